@@ -14,8 +14,9 @@ use crate::sign::{Domain, SignatureCheck};
 use crate::state::{State, UnitStatus};
 use crate::submission::{Authentic, KeySource, Rejection};
 use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
+use hashbrown::HashSet;
 use minicbor::{Decode, Encode};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// A voter was identified. Scope: the unit; signed by its device. Public part.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -132,11 +133,19 @@ impl Attestation {
 }
 
 /// Attestations used within their validity, so that each is used once.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct UsedAttestations {
     /// In the order in which they came, each with the time until which it is remembered.
     recent: VecDeque<(u64, Nonce)>,
-    set: BTreeSet<Nonce>,
+    /// Only ever asked about one nonce: its order, which differs from node to node, decides nothing.
+    set: HashSet<Nonce>,
+}
+
+/// Without the set, so that equal states are printed alike.
+impl std::fmt::Debug for UsedAttestations {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(&self.recent).finish()
+    }
 }
 
 impl UsedAttestations {
