@@ -145,6 +145,9 @@ pub struct StationRoll {
     pub(crate) admitted: Vec<u32>,
 }
 
+/// By so many places the second guess of [`StationRoll::find`] is seldom off, on a roll of some thousand voters.
+const GUESS_OFF_BY: usize = 12;
+
 impl StationRoll {
     /// Voters on the roll.
     #[must_use]
@@ -182,8 +185,23 @@ impl StationRoll {
         self.amendments += 1;
     }
 
+    /// The place of a leaf on the roll.
+    ///
+    /// A nation's rolls do not fit the processor's cache, so each step of a search waits for memory. Leaves are
+    /// digests: their first bytes tell about where they stand. On a roll where they do not, all of it is searched.
     pub(crate) fn find(&self, leaf: &RollLeaf) -> Option<usize> {
-        self.leaves.binary_search(leaf).ok()
+        let share = |&RollLeaf([a, b, c, ..]): &RollLeaf| i64::from(u32::from_be_bytes([0, a, b, c]));
+        // Below 2^32, as the total is.
+        let last = self.leaves.len().checked_sub(1)? as i64;
+        let step = |from: usize, by: i64| (from as i64 + ((by * last) >> 24)).clamp(0, last) as usize;
+        let guess = step(0, share(leaf));
+        let guess = step(guess, share(leaf) - share(self.leaves.get(guess)?));
+        let first = guess.saturating_sub(GUESS_OFF_BY);
+        let near = self.leaves.get(first..self.leaves.len().min(guess + GUESS_OFF_BY))?;
+        match near.binary_search(leaf) {
+            Ok(place) => Some(first + place),
+            Err(_) => self.leaves.binary_search(leaf).ok(),
+        }
     }
 
     /// The leaf index of this voter's admission.
@@ -361,4 +379,29 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
         roll.amend(&removed, &added);
         roll.additional += if sealed { added.len() as u32 } else { 0 };
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leaf_is_found_where_it_stands_however_leaves_are_spread() {
+        let digest = |number: u32| RollLeaf(*blake3::hash(&number.to_le_bytes()).as_bytes().first_chunk().unwrap());
+        let at_the_start = |number: u32| RollLeaf(u128::from(number).to_be_bytes());
+        let at_the_end = |number: u32| RollLeaf((!u128::from(number)).to_be_bytes());
+        let at_both = |number: u32| if number.is_multiple_of(3) { at_the_start(number) } else { at_the_end(number) };
+        let spreads: [&dyn Fn(u32) -> RollLeaf; 4] = [&digest, &at_the_start, &at_the_end, &at_both];
+        for spread in spreads {
+            for voters in [0, 1, 2, 25, 3_400] {
+                let mut leaves: Vec<RollLeaf> = (0..voters).map(|voter| spread(2 * voter)).collect();
+                leaves.sort_unstable();
+                let roll = StationRoll { leaves, ..StationRoll::default() };
+                for (place, leaf) in roll.leaves.iter().enumerate() {
+                    assert_eq!(roll.find(leaf), Some(place));
+                }
+                assert!((0..=voters).all(|voter| roll.find(&spread(2 * voter + 1)).is_none()));
+            }
+        }
+    }
 }
