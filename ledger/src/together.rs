@@ -74,9 +74,6 @@ impl Chance {
     }
 }
 
-/// Points of which all sums are made at once.
-const POINTS_A_TABLE: usize = 6;
-
 /// Signatures that are to be checked together.
 #[derive(Debug)]
 pub(crate) struct Together {
@@ -173,27 +170,40 @@ fn have_prime_order<'p>(
     choices: usize,
     random: &mut OutputReader,
 ) -> bool {
-    let mut sums = vec![EdwardsPoint::identity(); choices];
-    let mut chosen = vec![0; choices];
-    // The sum of each choice out of a few points, by the choice's bits.
-    let mut table = Vec::with_capacity(1 << POINTS_A_TABLE);
-    let mut points = points.peekable();
-    while points.peek().is_some() {
-        table.clear();
-        table.push(EdwardsPoint::identity());
-        for point in points.by_ref().take(POINTS_A_TABLE) {
-            table.extend_from_within(..);
-            let half = table.len() / 2;
-            table[half..].iter_mut().for_each(|sum| *sum += point);
-        }
-        random.fill(&mut chosen);
-        for (sum, chosen) in sums.iter_mut().zip(&chosen) {
-            *sum += table[usize::from(*chosen) % table.len()];
-        }
-    }
+    let points: Vec<_> = points.collect();
+    // A round takes an addition for each point, and two for each pattern: few patterns beside the points.
+    let at_once = points.len().max(1).ilog2().saturating_sub(2).clamp(1, u8::BITS) as usize;
+    let mut patterns = vec![0; points.len()];
     // ℓ − 1 is the largest scalar.
     let almost = -Scalar::ONE;
-    sums.iter().all(|sum| EdwardsPoint::vartime_double_scalar_mul_basepoint(&almost, sum, &Scalar::ZERO) == -sum)
+    let vanishes =
+        |sum: &EdwardsPoint| EdwardsPoint::vartime_double_scalar_mul_basepoint(&almost, sum, &Scalar::ZERO) == -sum;
+    (0..choices).step_by(at_once).all(|made| {
+        random.fill(&mut patterns);
+        chosen_sums(&points, &patterns, at_once.min(choices - made)).iter().all(vanishes)
+    })
+}
+
+/// The sums of up to eight choices: a point is in the n-th if its pattern has the n-th bit.
+fn chosen_sums(points: &[&EdwardsPoint], patterns: &[u8], choices: usize) -> Vec<EdwardsPoint> {
+    let add = |sum: &mut Option<EdwardsPoint>, point: &EdwardsPoint| *sum = Some(sum.map_or(*point, |sum| sum + point));
+    // Points of one pattern are in the same choices, so they are added up once for all of these.
+    let mut by_pattern = vec![None; 1 << choices];
+    for (point, pattern) in points.iter().zip(patterns) {
+        add(&mut by_pattern[usize::from(*pattern) % (1 << choices)], point);
+    }
+    let mut sums = vec![None; choices];
+    for (bit, sum) in sums.iter_mut().enumerate().rev() {
+        // The upper half has this bit. For the bits below it, both halves are one.
+        let (without, with) = by_pattern[..2 << bit].split_at_mut(1 << bit);
+        for (without, with) in without.iter_mut().zip(&*with) {
+            if let Some(with) = with {
+                add(sum, with);
+                add(without, with);
+            }
+        }
+    }
+    sums.into_iter().map(|sum| sum.unwrap_or_else(EdwardsPoint::identity)).collect()
 }
 
 #[cfg(test)]

@@ -158,6 +158,33 @@ fn prime_order_is_what_the_library_says() {
     }
 }
 
+#[test]
+fn chosen_sums_are_the_plain_sums() {
+    let mut random = Hasher::new().finalize_xof();
+    let points: Vec<EdwardsPoint> = (1..=300_u64).map(|number| B * Scalar::from(number.pow(5))).collect();
+    for (count, choices) in [0, 1, 7, 300].into_iter().flat_map(|count| (1..=8).map(move |choices| (count, choices))) {
+        let (points, mut patterns): (Vec<_>, _) = (points[..count].iter().collect(), vec![0; count]);
+        random.fill(&mut patterns);
+        let plain = |bit: usize| -> EdwardsPoint {
+            points.iter().zip(&patterns).filter(|(_, pattern)| *pattern >> bit & 1 == 1).map(|(point, _)| *point).sum()
+        };
+        assert_eq!(chosen_sums(&points, &patterns, choices), (0..choices).map(plain).collect::<Vec<_>>());
+    }
+}
+
+/// What the chance of an escape rests on: each choice is made, and by bits of its own.
+#[test]
+fn a_point_of_another_order_escapes_each_choice_half_of_the_time() {
+    let mut random = Hasher::new().finalize_xof();
+    // So many that choices are made two at once.
+    let mut points = vec![B; 16];
+    points[5] += EIGHT_TORSION[4];
+    for (choices, due) in [(1, 170..230), (2, 75..125), (3, 32..68), (5, 3..24)] {
+        let escaped = (0..400).filter(|_| have_prime_order(points.iter(), choices, &mut random)).count();
+        assert!(due.contains(&escaped), "{escaped} of 400 with {choices} choices");
+    }
+}
+
 /// The identity as R satisfies the equation with S = k·a, and is refused.
 #[test]
 fn a_nonce_of_zero_is_refused() {
