@@ -277,7 +277,7 @@ fn basis_result(state: &State, constituency: &Constituency, basis: Basis, legal:
         result.remote_counts = opening.counts.clone();
         result.remote_uncertain = state.remote_changes(opening, basis, number, legal).papers;
         add(&mut result.counts, &opening.counts);
-    } else if state.covered_cells(basis, number, legal).is_some_and(|cells| cells.papers == 0) {
+    } else if state.covers_no_paper(basis, number, legal) {
         result.remote_opened = true;
     }
     result

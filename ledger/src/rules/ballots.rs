@@ -216,13 +216,24 @@ impl State {
     #[must_use]
     pub fn covered_cells(&self, basis: Basis, constituency: u32, legal: &Legal) -> Option<RemoteCells> {
         let mut covered = RemoteCells::default();
-        for id in self.definition.units().filter(|id| !legal.is_annulled(*id) && self.is_due(*id, basis)) {
+        for id in self.units_covered(basis, legal) {
             if let Some((papers, commitment)) = self.hidden_cell(basis, id, constituency)? {
                 covered.papers += papers;
                 covered.commitments.push(commitment);
             }
         }
         Some(covered)
+    }
+
+    /// Whether all [`covered_cells`](Self::covered_cells) are in, and none has a paper. Results ask this for each
+    /// constituency at each checkpoint, so it ends at the first paper.
+    pub(crate) fn covers_no_paper(&self, basis: Basis, constituency: u32, legal: &Legal) -> bool {
+        let is_empty = |id| matches!(self.hidden_cell(basis, id, constituency), Some(None | Some((0, _))));
+        self.units_covered(basis, legal).all(is_empty)
+    }
+
+    fn units_covered(&self, basis: Basis, legal: &Legal) -> impl Iterator<Item = UnitId> {
+        self.definition.units().filter(move |id| !legal.is_annulled(*id) && self.is_due(*id, basis))
     }
 
     /// A unit's cell that is not shown by itself. The outer absence: it is not in yet; the inner one: there is none, its papers are
