@@ -63,6 +63,14 @@ impl RecordIndex {
         }
     }
 
+    /// Makes room for so many leaves in all. Tables that grow by themselves move each leaf some nine times, which would be
+    /// most of what a start takes.
+    pub(crate) fn make_room(&mut self, leaves: u32) {
+        // As full as tables are between two growths.
+        let slots = leaves as usize / TABLES * 16 / 13;
+        self.tables.iter_mut().filter(|table| table.slots.len() < slots).for_each(|table| table.grow_to(slots));
+    }
+
     /// The ids of some leaves, in order; zeros where there is none. Leaves beyond the last are left out.
     pub(crate) fn ids(&self, from: u32, to: u32) -> Vec<ShortId> {
         let to = to.min(self.len);
@@ -165,10 +173,19 @@ impl Slot {
 /// Leaves by the ids of their records: open addressing, a leaf stands in the first empty slot from its id's place on.
 ///
 /// Invariant: at most seven eighths of the slots are taken, so every probe ends.
-#[derive(Debug, Clone, Default)]
+#[derive(Clone, Default)]
 struct Table {
     slots: Vec<Slot>,
     taken: usize,
+}
+
+/// What it holds, however much room it has: a state that was loaded is printed like the one that was saved.
+impl std::fmt::Debug for Table {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let mut taken: Vec<_> = self.slots.iter().filter(|slot| !slot.is_empty()).collect();
+        taken.sort_unstable_by_key(|slot| slot.leaf);
+        f.debug_list().entries(taken).finish()
+    }
 }
 
 impl Table {
@@ -181,13 +198,16 @@ impl Table {
     /// A repeated id then names the later leaf.
     fn insert(&mut self, blocks: &Blocks, id: &ShortId, leaf: u32) {
         if (self.taken + 1) * 8 > self.slots.len() * 7 {
-            let more = self.slots.len() + self.slots.len() / 8 + 8;
-            let old = std::mem::replace(&mut self.slots, vec![Slot::EMPTY; more]);
-            self.taken = 0;
-            // They differ from each other already.
-            old.into_iter().filter(|slot| !slot.is_empty()).for_each(|slot| self.put(slot, |_| false));
+            self.grow_to(self.slots.len() + self.slots.len() / 8 + 8);
         }
         self.put(Slot { leaf, hash: hash(id) }, |leaf| blocks.get(leaf) == *id);
+    }
+
+    fn grow_to(&mut self, slots: usize) {
+        let old = std::mem::replace(&mut self.slots, vec![Slot::EMPTY; slots]);
+        self.taken = 0;
+        // They differ from each other already.
+        old.into_iter().filter(|slot| !slot.is_empty()).for_each(|slot| self.put(slot, |_| false));
     }
 
     fn put(&mut self, slot: Slot, same: impl Fn(u32) -> bool) {
@@ -298,6 +318,11 @@ mod tests {
             for leaf in 0..=LEAVES {
                 if aside == Some(leaf) {
                     index.spill_to(file(&disk));
+                }
+                // More room than there is, and later less.
+                if aside == Some(0) && [5_000, 90_000].contains(&leaf) {
+                    index.make_room(LEAVES - leaf);
+                    assert!(index.tables.iter().all(|table| table.slots.len() * TABLES > (LEAVES - leaf) as usize));
                 }
                 if leaf == LEAVES - 100 {
                     clone = Some(index.clone());

@@ -21,6 +21,8 @@ const BLOCK_ROLL: usize = 1 << 16;
 /// Leaves, and roll leaves, of one step: what is copied while others may wait for the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
+/// Reading makes room for so many times the leaves that it has read: the size that a head names is only a claim.
+const ROOM_AHEAD: u32 = 8;
 
 /// Whether a mark can be of this state, earlier.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
@@ -161,7 +163,8 @@ fn chained(before: &Digest, block: &[u8]) -> Digest {
 /// Fills `state`, which has every roll without leaves, from the journal that the stamp names.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
-    let mut mark = Mark::new();
+    let (mut mark, mut room) = (Mark::new(), 0);
+    let size = u32::try_from(stamp.head.size.get()).unwrap_or(u32::MAX);
     while let Some((at, tag)) = blocks.next(before(mark.chain, &stamp.election), &mut mark.chain)? {
         let payload = blocks.payload();
         let damaged = |what| SavedError::Journal { at, what };
@@ -169,6 +172,10 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
             ROLL => read_roll(state, &mut mark, payload).map_err(damaged)?,
             LEAVES => read_leaves(state, &mut mark, payload).map_err(damaged)?,
             _ => return Err(damaged("a block of an unknown kind")),
+        }
+        if mark.leaves > room {
+            room = size.min(mark.leaves.saturating_mul(ROOM_AHEAD));
+            state.ids.make_room(room);
         }
     }
     state.mark_repeated();
