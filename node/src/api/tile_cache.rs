@@ -29,19 +29,25 @@ const HEIGHT_KEPT_MIN: u8 = 3;
 pub(super) struct Tile {
     /// As on the wire.
     pub(super) bytes: Bytes,
-    /// From [`HEIGHT_KEPT_MIN`] up to the one hash over a full tile.
-    rows: Vec<Box<[Hash]>>,
+    /// From the one hash over a full tile down to [`HEIGHT_KEPT_MIN`], row after row ([`row_start`]). They lie in one
+    /// piece because a proof reads one of each row, and waits for memory at each pointer that it follows.
+    above: [Hash; row_start(HEIGHT_KEPT_MIN - 1)],
+}
+
+/// Where the hashes of this height begin in [`Tile::above`]: each row has room for one more than all rows above it.
+const fn row_start(height: u8) -> usize {
+    (1 << (TILE_HEIGHT - height)) - 1
 }
 
 impl Tile {
     fn new<H: StoredTree>(bytes: Vec<u8>) -> Self {
         let mut row: Vec<Hash> = bytes.as_chunks::<32>().0.iter().copied().map(Hash::new).collect();
-        let mut rows = Vec::new();
+        let mut above = [Hash::new([0; 32]); _];
         for height in 1..=TILE_HEIGHT {
             row = row.as_chunks::<2>().0.iter().map(|[left, right]| H::node(left, right)).collect();
-            rows.extend((height >= HEIGHT_KEPT_MIN).then(|| row.as_slice().into()));
+            above.iter_mut().skip(row_start(height)).zip(&row).for_each(|(kept, hash)| *kept = *hash);
         }
-        Self { bytes: bytes.into(), rows }
+        Self { bytes: bytes.into(), above }
     }
 
     /// The hash over `2^height` of the tile's hashes, the `place`-th such; none where the tile does not reach.
@@ -51,7 +57,10 @@ impl Tile {
             1..HEIGHT_KEPT_MIN => {
                 Some(H::node(&self.hash::<H>(height - 1, 2 * place)?, &self.hash::<H>(height - 1, 2 * place + 1)?))
             }
-            _ => self.rows.get(usize::from(height - HEIGHT_KEPT_MIN))?.get(place).copied(),
+            HEIGHT_KEPT_MIN..=TILE_HEIGHT if place < (self.bytes.len() / 32) >> height => {
+                self.above.get(row_start(height) + place).copied()
+            }
+            _ => None,
         }
     }
 }

@@ -61,7 +61,7 @@ pub fn prove_inclusion<H: TreeHash, R: HashReader>(
     size: TreeSize,
 ) -> Result<InclusionProof<H>, ProveError<R::Error>> {
     index.within(size).map_err(|_| ProofError::IndexOutsideTree { index, size })?;
-    let mut path = Vec::new();
+    let mut path = Vec::with_capacity(size.get().ilog2() as usize + 1);
     let (mut low, mut high) = (0, size.get());
     while high - low > 1 {
         let middle = low + split(high - low);
@@ -116,6 +116,11 @@ pub(super) const fn split(count: u64) -> u64 {
 
 /// `MTH(D[low:high])`, `low` being a multiple of the power of two that covers the range, as in every split of the RFC.
 pub(super) fn range_hash<H: TreeHash, R: HashReader>(reader: &mut R, low: u64, high: u64) -> Result<Hash, R::Error> {
+    if (high - low).is_power_of_two() {
+        // All hashes of a proof but one: they need no list.
+        let level = (high - low).ilog2();
+        return reader.subtree(level as u8, low >> level);
+    }
     let mut edge = Vec::new();
     let mut at = low;
     while at < high {
