@@ -287,5 +287,10 @@ async fn revoked(rehearsal: &Rehearsal) {
             }
         })
         .await;
+        // This node has applied the revocation now.
+        let next = world.identification(3, Voter { home: 3, number: MIDDLE + node });
+        let outcome = rehearsal.client_alone(node).submit(&next).await.unwrap().outcome;
+        let tamga_client::device::Outcome::Refused { refusal, .. } = outcome else { panic!("{outcome:?}") };
+        assert_eq!(refusal.code, "key-revoked");
     }
 }

@@ -261,6 +261,12 @@ impl Intake {
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
+        // Nearly all records are identifications. Of the refusals below, only that of a revoked key can meet one.
+        let is_revoked = |signer| state.key(signer).is_some_and(|key| key.revoked.is_some());
+        let is_identification = matches!(authentic.content(), Content::Identification(..));
+        if is_identification && !authentic.record().signers.iter().any(is_revoked) {
+            return Ok(());
+        }
         match state.review(now_ms, authentic) {
             Some(Verdict::Refused(refusal @ (Refusal::Embargo | Refusal::SmallCell))) => {
                 Err((refusal, "The record was not taken, so that it does not become public.".to_owned()))
