@@ -5,8 +5,10 @@
 //! the state that it saved at its end, and with a tail behind the saved state as a crash leaves it. Time is from the call to
 //! the running core; nobody else is there, so that it does not include catching up.
 //!
-//! Last, the node is used: 500 verdicts and 500 receipts one after the other, then 20,000 verdicts with 64 in flight. Memory
-//! is what the process has at the end, with a little that building the ledger has left.
+//! Then the node is used: 500 verdicts and 500 receipts one after the other, and 20,000 verdicts with 64 in flight.
+//!
+//! Last, it is started in a process of its own, whose memory is the node's alone. This one has had the builder's state too,
+//! and the allocator keeps much of what was freed.
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' cluster")]
 
@@ -44,6 +46,8 @@ const TAIL: u64 = 10_000;
 const ONE_BY_ONE: u64 = 500;
 const AT_ONCE: u64 = 20_000;
 const IN_FLIGHT: u64 = 64;
+/// Tells the last start's process when the election was founded, and its folder.
+const ALONE: &str = "TAMGA_BENCH_ALONE";
 
 #[tokio::main]
 async fn main() {
@@ -52,8 +56,13 @@ async fn main() {
     let entries = std::env::var("TAMGA_BENCH_ENTRIES").ok().and_then(|text| text.parse().ok()).unwrap_or(50_000_u64);
     let voters = entries + TAIL + ONE_BY_ONE + AT_ONCE;
     let stations = u32::try_from(voters / u64::from(VOTERS) + 1).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Cluster::new(folder.path(), TestElection::in_a_hurry(stations, VOTERS, now_ms()));
+    let founded = |folder: &Path, at_ms| Cluster::new(folder, TestElection::in_a_hurry(stations, VOTERS, at_ms));
+    if let Ok(alone) = std::env::var(ALONE) {
+        let (founded_ms, folder) = alone.split_once(' ').unwrap();
+        return start_alone(founded(Path::new(folder), founded_ms.parse().unwrap())).await;
+    }
+    let (folder, founded_ms) = (tempfile::tempdir().unwrap(), now_ms());
+    let mut cluster = founded(folder.path(), founded_ms);
     cluster.tuning.save_entries = u64::MAX;
     // A log with its members, and a ledger with the genesis record.
     cluster.start_node(1).await;
@@ -77,6 +86,20 @@ async fn main() {
     start(&mut cluster, &format!("from the saved state and {TAIL} entries behind it")).await;
     drop(builder);
     serve(cluster, stations, entries + TAIL).await;
+
+    let mut alone = std::process::Command::new(std::env::current_exe().unwrap());
+    assert!(alone.env(ALONE, format!("{founded_ms} {}", folder.path().display())).status().unwrap().success());
+}
+
+async fn start_alone(mut cluster: Cluster) {
+    let begun = Instant::now();
+    cluster.start_node(1).await;
+    let took = begun.elapsed().as_secs_f64();
+    cluster.wait_ready().await;
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let memory = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap_or("unknown").trim();
+    println!("in a process of its own: started in {took:.2} s; memory at most {memory}");
+    cluster.stop().await;
 }
 
 /// Uses the node as voters and readers do.
@@ -120,10 +143,8 @@ async fn serve(mut cluster: Cluster, stations: u32, used: u64) {
         times.sort_unstable();
         times[times.len() / 2]
     };
-    let memory = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let memory = memory.lines().find(|line| line.starts_with("VmRSS")).unwrap_or("VmRSS: unknown").to_owned();
     println!(
-        "in use: a verdict {:.2?}, a receipt {:.2?}, {rate:.0} records a second with {IN_FLIGHT} in flight; {memory}",
+        "in use: a verdict {:.2?}, a receipt {:.2?}, {rate:.0} records a second with {IN_FLIGHT} in flight",
         median(&mut verdicts),
         median(&mut receipts)
     );
