@@ -313,6 +313,12 @@ async fn check_grpc(node: &Running, cluster: &Cluster) {
     let key_of = |id| cluster.trust.node(id).map(|node| node.keys.promise_key);
     let refusal = NodeRefusal::verify(refusal, key_of).unwrap();
     assert_eq!((refusal.code.as_str(), refusal.election), ("not-canonical", *cluster.trust.election_id()));
+    // One at a time does not pass the router; the answer is the same, and names its request too.
+    let one = SubmitRequest { correlation: 7, submission: Bytes::from(vec![0xff; 10]), wait_ms: 0 };
+    let alone = submission.submit(one).await.unwrap();
+    assert!(alone.metadata().contains_key("x-request-id"), "{alone:?}");
+    let Some(submit_reply::Answer::Refusal(same)) = &alone.get_ref().answer else { panic!("{alone:?}") };
+    assert_eq!((alone.get_ref().correlation, NodeRefusal::verify(same, key_of).unwrap().code), (7, refusal.code));
     let too_long = SubmitRequest { correlation: 1, submission: vec![0; 200_000].into(), wait_ms: 0 };
     let status = submission.submit(too_long).await.unwrap_err();
     assert_eq!(status.code(), tonic::Code::OutOfRange);

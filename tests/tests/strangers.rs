@@ -198,6 +198,10 @@ async fn what_is_no_record_is_refused_by_its_own_code_and_not_logged() {
         let metrics = http::found(rehearsal.node(node).admin_address(), "/metrics").await;
         let metrics = metrics.text();
         assert!(metrics.contains(r#"tamga_refusals_total{code="bad-signature"}"#), "{metrics}");
+        // Submissions do not pass the router, and are counted all the same.
+        let counter = r#"tamga_public_requests_total{route="/tamga.v1.Submission/{*rest}",status="200"} "#;
+        let counted = metrics.lines().find_map(|line| line.strip_prefix(counter)?.parse::<u64>().ok());
+        assert!(counted > Some(0), "{metrics}");
         let tag = rehearsal.world.tag(Voter { home: 1, number: 20 }).to_string();
         assert!(!rehearsal.log(node).contains(&tag) && !metrics.contains(&tag));
     }

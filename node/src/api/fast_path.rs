@@ -10,12 +10,12 @@ use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
 use http::{HeaderValue, Method, Request, header};
-use metrics::{Counter, Histogram};
 use tamga_ledger::store::StoredTree;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileKind, TreeHash as _};
 use tokio::time::Instant;
 
-use super::{Site, middleware, proofs, tiles};
+use super::middleware::{self, Counted};
+use super::{Site, proofs, tiles};
 use crate::server::Caller;
 
 const SHA256: &str = "/tile/{*path}";
@@ -29,23 +29,6 @@ pub(crate) struct FastPath {
     sha256: Counted,
     blake3: Counted,
     inclusion: Counted,
-}
-
-/// What the long way counts for a route.
-struct Counted {
-    route: &'static str,
-    requests: Counter,
-    seconds: Histogram,
-}
-
-impl Counted {
-    fn new(route: &'static str) -> Self {
-        Self {
-            route,
-            requests: metrics::counter!("tamga_public_requests_total", "route" => route, "status" => "200"),
-            seconds: metrics::histogram!("tamga_public_request_seconds", "route" => route),
-        }
-    }
 }
 
 /// An answer without what all answers have.
@@ -80,8 +63,7 @@ impl FastPath {
         if caller.is_some_and(|caller| !self.site.budgets.pays(caller, counted.route)) {
             return None;
         }
-        counted.requests.increment(1);
-        counted.seconds.record(started.elapsed());
+        counted.answered(started);
         Some(self.complete(found))
     }
 

@@ -13,7 +13,9 @@ use std::time::Duration;
 use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
+use futures::FutureExt as _;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use metrics::{Counter, Histogram};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
@@ -35,7 +37,7 @@ tokio::task_local! {
 pub(crate) struct Requests(AtomicU64);
 
 impl Requests {
-    fn next(&self) -> u64 {
+    pub(super) fn next(&self) -> u64 {
         self.0.fetch_add(1, Ordering::Relaxed)
     }
 
@@ -52,16 +54,40 @@ pub(crate) fn request_id() -> Option<String> {
 
 /// Gives each request an id. It is this node's own: a caller's would let anybody write into our log.
 pub(crate) async fn identified(State(site): SiteState, request: Request, next: Next) -> Response {
-    let number = site.requests.next();
-    CURRENT
-        .scope(Cell::new(number), async move {
-            let mut response = next.run(request).await;
-            if let Some(id) = request_id().and_then(|id| HeaderValue::try_from(id).ok()) {
-                response.headers_mut().insert(REQUEST_ID, id);
-            }
-            response
-        })
-        .await
+    with_id(site.requests.next(), next.run(request)).await
+}
+
+/// Answers the request of this number, and names it in the answer.
+pub(super) fn with_id(number: u64, answering: impl Future<Output = Response>) -> impl Future<Output = Response> {
+    let named = answering.map(|mut response| {
+        if let Some(id) = request_id().and_then(|id| HeaderValue::try_from(id).ok()) {
+            response.headers_mut().insert(REQUEST_ID, id);
+        }
+        response
+    });
+    CURRENT.scope(Cell::new(number), named)
+}
+
+/// What the router counts for a route, for answers with status 200 that do not pass it.
+pub(super) struct Counted {
+    pub(super) route: &'static str,
+    requests: Counter,
+    seconds: Histogram,
+}
+
+impl Counted {
+    pub(super) fn new(route: &'static str) -> Self {
+        Self {
+            route,
+            requests: metrics::counter!("tamga_public_requests_total", "route" => route, "status" => "200"),
+            seconds: metrics::histogram!("tamga_public_request_seconds", "route" => route),
+        }
+    }
+
+    pub(super) fn answered(&self, started: Instant) {
+        self.requests.increment(1);
+        self.seconds.record(started.elapsed());
+    }
 }
 
 /// What a request costs, in units of "a small answer from memory".

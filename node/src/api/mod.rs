@@ -23,6 +23,7 @@
 //! | `middleware` | request ids, budgets, tags: what all answers have in common |
 //! | [`peer`] | the gRPC service for the other nodes |
 //! | `grpc` | the gRPC services for authors and readers |
+//! | `submit` | their call `Submit`, past the router |
 //! | `receipts` | the gRPC service for devices that need many receipts at once |
 //! | `problem` | every error, as RFC 9457 says |
 //!
@@ -50,6 +51,7 @@ pub mod peer;
 pub(crate) mod problem;
 mod proofs;
 mod receipts;
+pub(crate) mod submit;
 mod tile_cache;
 pub(crate) mod tiles;
 
@@ -270,15 +272,17 @@ fn worth_compressing() -> impl Predicate {
         .and(NotForContentType::const_new("application/cbor"))
 }
 
+fn submission_service(site: &Arc<Site>) -> SubmissionServer<grpc::SubmissionService> {
+    SubmissionServer::new(grpc::SubmissionService::new(Arc::clone(site))).max_decoding_message_size(REQUEST_BYTES_MAX)
+}
+
 fn services(site: &Arc<Site>) -> Router {
-    let submission = SubmissionServer::new(grpc::SubmissionService::new(Arc::clone(site)))
-        .max_decoding_message_size(REQUEST_BYTES_MAX);
     let reading =
         ReadingServer::new(grpc::ReadingService::new(Arc::clone(site))).max_decoding_message_size(REQUEST_BYTES_MAX);
     let receipts = ReceiptsServer::new(receipts::ReceiptsService::new(Arc::clone(site)))
         .max_decoding_message_size(REQUEST_BYTES_MAX);
     let health = tonic_health::server::HealthService::from_health_reporter(health(site));
-    let mut routes = Routes::new(submission)
+    let mut routes = Routes::new(submission_service(site))
         .add_service(reading)
         .add_service(receipts)
         .add_service(tonic_health::pb::health_server::HealthServer::new(health));
@@ -333,9 +337,7 @@ async fn bounded(State(site): SiteState, request: Request, next: Next) -> Respon
     let limit = Duration::from_millis(site.limits.request_timeout_ms);
     let response = match tokio::time::timeout(limit, next.run(request)).await {
         Ok(response) => response,
-        Err(_) if grpc => {
-            tonic::Status::deadline_exceeded("the node did not answer in time; retrying is safe").into_http()
-        }
+        Err(_) if grpc => grpc_too_slow(),
         Err(_) => Problem::too_slow().into_response(),
     };
     let status = response.status().as_str().to_owned();
@@ -344,7 +346,11 @@ async fn bounded(State(site): SiteState, request: Request, next: Next) -> Respon
     response
 }
 
-fn is_grpc(request: &Request) -> bool {
+fn grpc_too_slow() -> Response {
+    tonic::Status::deadline_exceeded("the node did not answer in time; retrying is safe").into_http()
+}
+
+fn is_grpc<B>(request: &Request<B>) -> bool {
     let content_type = request.headers().get(header::CONTENT_TYPE).map(HeaderValue::as_bytes);
     content_type.is_some_and(|value| value.starts_with(b"application/grpc"))
 }

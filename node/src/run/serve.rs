@@ -91,6 +91,7 @@ pub(super) fn serve_public(
     let site = Site::new(Arc::clone(core), blocking, clock, limits.clone(), stop.clone());
     let (router, quick) = (api::router(&site), api::quick(&site));
     let server = HttpServer::new(router, header_timeout(config), limits.concurrent_streams_max);
+    let server = server.with_shortcut(api::submit::Submit::new(&site));
     let handler = PublicListener {
         server: server.with_quick(Arc::new(move |request| quick.answer(request))),
         tls: public_server_by_name(&prepared.certificates.public(), &prepared.certificates.peer())?,

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::Body;
-use futures::future::Either;
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Either};
 use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
@@ -40,6 +41,7 @@ pub(super) enum Version {
 pub struct HttpServer {
     router: Router,
     quick: Option<Quick>,
+    shortcut: Option<Arc<dyn Shortcut>>,
     header_timeout: Duration,
     concurrent_streams_max: u32,
     window_bytes: u32,
@@ -47,6 +49,15 @@ pub struct HttpServer {
 
 /// Answers some requests before the router is asked.
 pub type Quick = Arc<dyn Fn(&Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
+
+/// Takes some requests in the router's place. Unlike [`Quick`], it may read their bodies and wait.
+pub(crate) trait Shortcut: Send + Sync {
+    /// Whether this request is one of them.
+    fn takes(&self, request: &Request<Incoming>) -> bool;
+
+    /// What the router would answer.
+    fn answer(self: Arc<Self>, request: Request<Incoming>) -> BoxFuture<'static, Response<Body>>;
+}
 
 impl std::fmt::Debug for HttpServer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -58,13 +69,19 @@ impl HttpServer {
     /// `header_timeout` bounds the head of each request and the quiet time between two on HTTP/1.1.
     #[must_use]
     pub const fn new(router: Router, header_timeout: Duration, concurrent_streams_max: u32) -> Self {
-        Self { router, quick: None, header_timeout, concurrent_streams_max, window_bytes: WINDOW_BYTES }
+        Self { router, quick: None, shortcut: None, header_timeout, concurrent_streams_max, window_bytes: WINDOW_BYTES }
     }
 
     /// With answers that need no router.
     #[must_use]
     pub fn with_quick(self, quick: Quick) -> Self {
         Self { quick: Some(quick), ..self }
+    }
+
+    /// With requests that do not pass the router.
+    #[must_use]
+    pub(crate) fn with_shortcut(self, shortcut: impl Shortcut + 'static) -> Self {
+        Self { shortcut: Some(Arc::new(shortcut)), ..self }
     }
 
     /// With a larger window, for peers that are known.
@@ -80,13 +97,16 @@ impl HttpServer {
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
         P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
     {
-        let (router, quick) = (self.router.clone(), self.quick.clone());
+        let (router, quick, shortcut) = (self.router.clone(), self.quick.clone(), self.shortcut.clone());
         let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
             prepare(&mut request);
-            match quick.as_ref().and_then(|quick| quick(&request)) {
-                Some(answer) => Either::Left(std::future::ready(Ok::<_, Infallible>(answer))),
-                None => Either::Right(router.clone().oneshot(request)),
+            if let Some(answer) = quick.as_ref().and_then(|quick| quick(&request)) {
+                return Either::Left(std::future::ready(Ok::<_, Infallible>(answer)));
             }
+            Either::Right(match shortcut.as_ref().filter(|shortcut| shortcut.takes(&request)) {
+                Some(shortcut) => Either::Left(Arc::clone(shortcut).answer(request).map(Ok)),
+                None => Either::Right(router.clone().oneshot(request)),
+            })
         });
         let io = TokioIo::new(stream);
         match version {

@@ -25,6 +25,7 @@ pub mod tls;
 
 pub use accept::{Handler, accept_connections};
 pub use gate::{Gate, Pass};
+pub(crate) use http::Shortcut;
 pub use http::{HttpServer, Quick};
 pub use network::{Listener, Network, TcpNetwork};
 pub use peer::PeerListener;

@@ -1,0 +1,61 @@
+//! The gRPC call `Submit`, past the router.
+//!
+//! Every voter causes this call, and it waits until a majority has the record. Each layer of the router would keep memory
+//! for so long, and the processor would have to fetch it again at the end. What the layers do is done here: the request
+//! gets its id, its time limit, and is counted.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::response::Response;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use http::{Method, Request};
+use hyper::body::Incoming;
+use tokio::time::{Instant, timeout};
+use tower::ServiceExt as _;
+
+use super::grpc::SubmissionService;
+use super::middleware::{Counted, with_id};
+use super::{Site, grpc_too_slow, is_grpc, submission_service};
+use crate::proto::submission_server::SubmissionServer;
+use crate::server::Shortcut;
+
+const PATH: &str = "/tamga.v1.Submission/Submit";
+/// How the router names all calls of this service in metrics.
+const ROUTE: &str = "/tamga.v1.Submission/{*rest}";
+
+/// Answers `Submit`.
+pub(crate) struct Submit {
+    site: Arc<Site>,
+    service: SubmissionServer<SubmissionService>,
+    counted: Counted,
+}
+
+impl Submit {
+    pub(crate) fn new(site: &Arc<Site>) -> Self {
+        Self { site: Arc::clone(site), service: submission_service(site), counted: Counted::new(ROUTE) }
+    }
+
+    async fn in_time(&self, request: Request<Incoming>) -> Response {
+        let (started, limit) = (Instant::now(), Duration::from_millis(self.site.limits.request_timeout_ms));
+        let answer = match timeout(limit, self.service.clone().oneshot(request)).await {
+            Ok(Ok(answer)) => answer.map(Body::new),
+            Err(_) => grpc_too_slow(),
+        };
+        // gRPC has status 200 for its errors too.
+        self.counted.answered(started);
+        answer
+    }
+}
+
+impl Shortcut for Submit {
+    fn takes(&self, request: &Request<Incoming>) -> bool {
+        request.method() == Method::POST && request.uri().path() == PATH && is_grpc(request)
+    }
+
+    fn answer(self: Arc<Self>, request: Request<Incoming>) -> BoxFuture<'static, Response> {
+        with_id(self.site.requests.next(), async move { self.in_time(request).await }).boxed()
+    }
+}
