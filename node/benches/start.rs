@@ -1,14 +1,14 @@
 //! What a long ledger costs a node: `TAMGA_BENCH_ENTRIES=2000000 cargo bench --package tamga-node --bench start`.
 //!
 //! Method: a ledger of identifications (two signatures each, confidential bodies, a published checkpoint every 1,000
-//! entries) is built straight into a node's folder. The node is then started three times: with everything to replay, with
-//! the state that it saved at its end, and with a tail behind the saved state as a crash leaves it. Time is from the call to
-//! the running core; nobody else is there, so that it does not include catching up.
+//! entries) is built straight into a node's folder. The node is started with everything to replay, and then with the state
+//! that it saved at its end. Time is from the call to the running core; nobody else is there, so that it does not include
+//! catching up.
 //!
 //! Then the node is used: 500 verdicts and 500 receipts one after the other, and 20,000 verdicts with 64 in flight.
 //!
-//! Last, it is started in a process of its own, whose memory is the node's alone. This one has had the builder's state too,
-//! and the allocator keeps much of what was freed.
+//! It is started once in a process of its own, whose memory is the node's alone: this one has had the builder's state too,
+//! and the allocator keeps much of what was freed. The last start has the saved state of before the use, as after a crash.
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' cluster")]
 
@@ -40,13 +40,11 @@ const VOTERS: u32 = 3_400;
 /// More than any answer takes.
 const PATIENCE: Duration = Duration::from_secs(30);
 const FRAME: usize = 500;
-/// Entries behind the saved state in the third start; a node saves every so many.
-const TAIL: u64 = 10_000;
-/// Voters of the last measurement: with one client, and with many.
+/// Voters who use the node: with one client, and with many.
 const ONE_BY_ONE: u64 = 500;
 const AT_ONCE: u64 = 20_000;
 const IN_FLIGHT: u64 = 64;
-/// Tells the last start's process when the election was founded, and its folder.
+/// Tells the process of its own when the election was founded, and its folder.
 const ALONE: &str = "TAMGA_BENCH_ALONE";
 
 #[tokio::main]
@@ -54,7 +52,7 @@ async fn main() {
     let level = tracing_subscriber::fmt().with_env_filter(tracing_subscriber::EnvFilter::from_default_env());
     level.init();
     let entries = std::env::var("TAMGA_BENCH_ENTRIES").ok().and_then(|text| text.parse().ok()).unwrap_or(50_000_u64);
-    let voters = entries + TAIL + ONE_BY_ONE + AT_ONCE;
+    let voters = entries + ONE_BY_ONE + AT_ONCE;
     let stations = u32::try_from(voters / u64::from(VOTERS) + 1).unwrap();
     let founded = |folder: &Path, at_ms| Cluster::new(folder, TestElection::in_a_hurry(stations, VOTERS, at_ms));
     if let Ok(alone) = std::env::var(ALONE) {
@@ -75,20 +73,22 @@ async fn main() {
     builder.prepare();
     builder.identify(entries);
     println!("built {} entries in {:.1} s", builder.state.head().size, begun.elapsed().as_secs_f64());
-    drop(builder.store.take());
+    // Nothing more can be built once the node has run: its log may be in a later term than the builder's positions, and
+    // openraft panics at a ledger that goes on in an earlier one.
+    drop(builder);
 
     start(&mut cluster, "everything replayed").await;
     start(&mut cluster, "from the saved state").await;
 
-    builder.reopen(&ledger);
-    builder.identify(TAIL);
-    drop(builder.store.take());
-    start(&mut cluster, &format!("from the saved state and {TAIL} entries behind it")).await;
-    drop(builder);
-    serve(cluster, stations, entries + TAIL).await;
+    let head = cluster.node_folder(1).join("state/head");
+    let before_use = std::fs::read(&head).unwrap();
+    serve(&mut cluster, stations, entries).await;
 
     let mut alone = std::process::Command::new(std::env::current_exe().unwrap());
     assert!(alone.env(ALONE, format!("{founded_ms} {}", folder.path().display())).status().unwrap().success());
+
+    std::fs::write(&head, before_use).unwrap();
+    start(&mut cluster, "from the saved state and the entries behind it").await;
 }
 
 async fn start_alone(mut cluster: Cluster) {
@@ -103,7 +103,7 @@ async fn start_alone(mut cluster: Cluster) {
 }
 
 /// Uses the node as voters and readers do.
-async fn serve(mut cluster: Cluster, stations: u32, used: u64) {
+async fn serve(cluster: &mut Cluster, stations: u32, used: u64) {
     cluster.start_node(1).await;
     cluster.wait_ready().await;
     let identify = |voter: u64| {
@@ -171,32 +171,24 @@ struct Builder {
     trust: Trust,
     stations: u32,
     state: State,
-    store: Option<Store>,
+    store: Store,
     position: LogPosition,
     voter: u64,
-}
-
-fn open(ledger: &Path) -> Option<Store> {
-    Some(Store::open(Arc::new(OsDisk), ledger, Options::default()).unwrap().0)
 }
 
 impl Builder {
     fn open(ledger: &Path, election: Arc<TestElection>, stations: u32) -> Self {
         let trust = Trust::from_submission(election.genesis().clone(), None).unwrap();
-        let store = open(ledger);
-        let position = store.as_ref().and_then(Store::position).unwrap();
+        let store = Store::open(Arc::new(OsDisk), ledger, Options::default()).unwrap().0;
+        let position = store.position().unwrap();
         Self { election, trust, stations, state: State::empty(), store, position, voter: 0 }
-    }
-
-    fn reopen(&mut self, ledger: &Path) {
-        self.store = open(ledger);
     }
 
     fn prepare(&mut self) {
         let genesis = authenticate(&self.election.genesis().to_bytes(), &ElectionId::ZERO, &self.state).unwrap();
-        let written = self.store.as_ref().unwrap().entry(LeafIndex::ZERO).unwrap();
+        let written = self.store.entry(LeafIndex::ZERO).unwrap();
         self.state.replay(&Entry::from_bytes(&written).unwrap(), &written, genesis).unwrap();
-        assert_eq!(self.state.head(), self.store.as_ref().unwrap().head(), "only the genesis record is there");
+        assert_eq!(self.state.head(), self.store.head(), "only the genesis record is there");
         let mut records = self.election.preparation();
         records.extend((1..=self.stations).map(|station| self.election.phase(station, Phase::Open)));
         for record in records {
@@ -231,7 +223,7 @@ impl Builder {
             }
         }
         self.publish();
-        self.store.as_ref().unwrap().sync().unwrap();
+        self.store.sync().unwrap();
     }
 
     fn append(&mut self, records: Vec<Authentic>) {
@@ -248,7 +240,7 @@ impl Builder {
             .map(|leaf| NewEntry { entry: &leaf.entry, confidential: &leaf.confidential, class: class(leaf) })
             .collect();
         self.position.index += 1;
-        self.store.as_ref().unwrap().append(self.position, &entries).unwrap();
+        self.store.append(self.position, &entries).unwrap();
     }
 
     fn publish(&self) {
@@ -262,6 +254,6 @@ impl Builder {
         }
         let line = LogKey::new(self.trust.origin().clone(), secrets(1).log).unwrap().sign(&note);
         note.add(line).unwrap();
-        self.store.as_ref().unwrap().archive_checkpoint(head.size, now_ms(), &note.to_string()).unwrap();
+        self.store.archive_checkpoint(head.size, now_ms(), &note.to_string()).unwrap();
     }
 }
