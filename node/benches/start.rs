@@ -2,8 +2,8 @@
 //!
 //! Method: a ledger of identifications (two signatures each, confidential bodies, a published checkpoint every 1,000
 //! entries) is built straight into a node's folder. The node is started with everything to replay, and then with the state
-//! that it saved at its end. Time is from the call to the running core; nobody else is there, so that it does not include
-//! catching up.
+//! that it saved at its end. A start is timed until `Core::start` returns. The cluster has this one node, so no time goes
+//! to catching up with others.
 //!
 //! Then the node is used: 500 verdicts and 500 receipts one after the other, and 20,000 verdicts with 64 in flight.
 //!
