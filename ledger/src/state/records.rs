@@ -63,8 +63,8 @@ impl RecordIndex {
         }
     }
 
-    /// Makes room for so many leaves in all. Tables that grow by themselves move each leaf some nine times, which would be
-    /// most of what a start takes.
+    /// Makes room for so many leaves in all. Tables that grow by themselves move each leaf some nine times, and a start
+    /// would wait for that.
     pub(crate) fn make_room(&mut self, leaves: u32) {
         // As full as tables are between two growths.
         let slots = leaves as usize / TABLES * 16 / 13;
