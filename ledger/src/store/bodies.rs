@@ -39,7 +39,9 @@ impl Bodies<'_> {
     pub fn read(&mut self, leaf: LeafIndex) -> Result<Confidential, StoreError> {
         let (store, size) = (self.store, self.size);
         leaf.within(size).map_err(|_| StoreError::NoSuchLeaf { leaf: leaf.get(), size })?;
-        let Some((segment, class, mark)) = store.segments.body(leaf.get()) else { return Ok(Confidential::None) };
+        let Some((segment, class, mark)) = store.heed(store.segments.body(leaf.get()))? else {
+            return Ok(Confidential::None);
+        };
         if segment < store.erased_below(class) {
             return Ok(Confidential::Erased { class });
         }

@@ -11,7 +11,7 @@
 //! | `reader`, `bodies` | everything that reads; where in the log a size stands |
 //! | `fsck` | verifying everything, writing nothing |
 //! | [`repair`] | damaged files made again from what can be proven |
-//! | `frame`, `scan`, `segments`, `mark` | entry segments, and which leaf is where |
+//! | `frame`, `scan`, `segments`, `closed`, `mark` | entry segments, and which leaf is where |
 //! | `tiles` | both trees: their full tiles, and the right edges that readers see |
 //! | `confidential`, `archive` | the other files |
 //! | `layout`, `types`, `error` | headers and names; arguments and answers; failures |
@@ -81,7 +81,7 @@
 //! Index of a closed segment: `TAMGA/IX`, version u32, segment u32, first leaf u64, end of the last frame u32, position as in
 //! the header (28 bytes), bytes of entries alone u64, leaves u32, classes u32; a word u32 a leaf (class << 28 | offset of the
 //! length prefix); for each class: class u32, end of its last body u32, marks u32, and every 16th body as (leaf − first leaf
-//! u32, offset u32); sum. Four bytes a leaf, in memory too.
+//! u32, offset u32); sum. Four bytes a leaf.
 //!
 //! Sync marks: two slots of 16 bytes at 0 and 4096, written in turn: `TSM1`, segment u32, offset u32, sum. The furthest whole
 //! one counts.
@@ -98,6 +98,7 @@
 
 mod archive;
 mod bodies;
+mod closed;
 mod confidential;
 mod error;
 mod frame;

@@ -34,7 +34,8 @@ pub(super) fn open(disk: Arc<dyn Disk>, folder: &Path, options: Options) -> Resu
     create_folders(&disk, &folders)?;
     let erased = read_erased(&disk, &folders)?;
     let count = find_segments(&disk, &folders)?;
-    let mut opening = Opening { disk, folders, options, erased, segments: Segments::default(), indexes_rebuilt: 0 };
+    let segments = Segments::new(Arc::clone(&disk), folders.clone());
+    let mut opening = Opening { disk, folders, options, erased, segments, indexes_rebuilt: 0 };
     let mut before = (0, None);
     for number in 0..count - 1 {
         before = opening.closed_segment(number, before)?;

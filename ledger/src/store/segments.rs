@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-use tamga_platform::disk::DiskFile;
+use tamga_platform::disk::{Disk, DiskFile};
 
+use super::closed::ClosedIndexes;
 use super::confidential::Erased;
 use super::error::StoreError;
 use super::frame::{BodyPlace, Frame};
-use super::layout::{Fields, index_start, is_index, put_position, seal, unseal};
+use super::layout::{Fields, Folders, index_start, is_index, put_position, seal, unseal};
 use super::types::{CLASS_MAX, LogPosition, Usage};
 
 /// One read takes at most so many leaves and, but for a single large entry, so many bytes.
@@ -22,22 +23,57 @@ const PREFIXED_ENTRY_BYTES_MAX: u32 = 2 + u16::MAX as u32;
 pub(super) struct Segment {
     pub(super) file: Arc<dyn DiskFile>,
     pub(super) path: Arc<Path>,
+    /// Whole for the last segment; of the others its [`outline`](SegmentIndex::outline).
     pub(super) index: SegmentIndex,
     /// Bytes of its index file; 0 while it is being written.
     pub(super) index_bytes: u64,
 }
 
 /// All segments; the last one grows. The lock is held for memory only, never during I/O.
-#[derive(Debug, Default)]
-pub(super) struct Segments(RwLock<Vec<Segment>>);
+#[derive(Debug)]
+pub(super) struct Segments {
+    list: RwLock<Vec<Segment>>,
+    closed: ClosedIndexes,
+}
 
 impl Segments {
-    fn list(&self) -> RwLockReadGuard<'_, Vec<Segment>> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn new(disk: Arc<dyn Disk>, folders: Folders) -> Self {
+        Self { list: RwLock::default(), closed: ClosedIndexes::new(disk, folders) }
     }
 
+    fn list(&self) -> RwLockReadGuard<'_, Vec<Segment>> {
+        self.list.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adds the next segment. The one before is closed, and its index file is written.
     pub(super) fn push(&self, segment: Segment) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).push(segment);
+        let mut segments = self.list.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(closed) = segments.last_mut() {
+            let outline = closed.index.outline();
+            self.closed.keep(Arc::new(std::mem::replace(&mut closed.index, outline)));
+        }
+        segments.push(segment);
+    }
+
+    /// Looks at the segment that holds a leaf, with its whole index.
+    fn look<T>(
+        &self,
+        leaf: u64,
+        look: impl FnOnce(&Segment, &SegmentIndex) -> Option<T>,
+    ) -> Result<Option<T>, StoreError> {
+        let segments = self.list();
+        // An empty segment starts at the same leaf as the one after it; the last that starts at or before holds the leaf.
+        let after = segments.partition_point(|segment| segment.index.first_leaf <= leaf);
+        let Some(segment) = after.checked_sub(1).and_then(|place| segments.get(place)) else { return Ok(None) };
+        if after == segments.len() {
+            return Ok(look(segment, &segment.index));
+        }
+        if let Some(index) = self.closed.get(segment.index.number) {
+            return Ok(look(segment, &index));
+        }
+        let segment = segment.clone();
+        drop(segments);
+        Ok(look(&segment, &*self.closed.load(&segment)?))
     }
 
     /// The segments in which a ledger of that size can have ended.
@@ -50,41 +86,18 @@ impl Segments {
 
     /// Takes in a frame written to the last segment.
     pub(super) fn extend(&self, frame: &Frame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
-        if let Some(segment) = self.0.write().unwrap_or_else(PoisonError::into_inner).last_mut() {
+        if let Some(segment) = self.list.write().unwrap_or_else(PoisonError::into_inner).last_mut() {
             segment.index.extend(frame, entries, bodies);
         }
     }
 
     /// The index file of the last segment, which is being closed.
     pub(super) fn close_last(&self) -> Vec<u8> {
-        let mut segments = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut segments = self.list.write().unwrap_or_else(PoisonError::into_inner);
         let Some(segment) = segments.last_mut() else { return Vec::new() };
         let bytes = segment.index.to_bytes();
         segment.index_bytes = segment.index.file_bytes();
         bytes
-    }
-
-    /// Where to read the next leaves of `[from, to)`; `None` when `from` is not there.
-    fn run(&self, from: u64, to: u64) -> Option<Run> {
-        let segments = self.list();
-        // An empty segment starts at the same leaf as the one after it; the last that starts at or before holds the leaf.
-        let after = segments.partition_point(|segment| segment.index.first_leaf <= from);
-        let segment = segments.get(after.checked_sub(1)?)?;
-        let to = to.min(segment.index.next_leaf()).min(from + RUN_LEAVES_MAX);
-        if from >= to {
-            return None;
-        }
-        let start = segment.index.offset(from)?;
-        let mut offsets = vec![start];
-        for leaf in from + 1..=to {
-            let (last, next) = (offsets.last().copied()?, segment.index.offset(leaf)?);
-            let far = next > last + PREFIXED_ENTRY_BYTES_MAX || next - start > RUN_BYTES_MAX;
-            offsets.push(next.min(last + PREFIXED_ENTRY_BYTES_MAX));
-            if far {
-                break;
-            }
-        }
-        Some(Run { file: Arc::clone(&segment.file), path: Arc::clone(&segment.path), first_leaf: from, offsets })
     }
 
     /// Reads entries `[from, to)` in order and gives each, with its length prefix, to `take` until that says stop (false).
@@ -97,7 +110,8 @@ impl Segments {
     ) -> Result<(), StoreError> {
         let mut leaf = from;
         while leaf < to {
-            let run = self.run(leaf, to).ok_or_else(|| missing(leaf))?;
+            let run =
+                self.look(leaf, |segment, index| Run::of(segment, index, leaf, to))?.ok_or_else(|| missing(leaf))?;
             let bytes = run.read()?;
             for (start, end) in run.offsets.iter().zip(run.offsets.iter().skip(1)) {
                 let place = run.place(&bytes, leaf, *start, *end)?;
@@ -111,12 +125,8 @@ impl Segments {
     }
 
     /// Segment, class and mark from which to walk to the body of a leaf.
-    pub(super) fn body(&self, leaf: u64) -> Option<(u32, u8, u32)> {
-        let segments = self.list();
-        let after = segments.partition_point(|segment| segment.index.first_leaf <= leaf);
-        let index = &segments.get(after.checked_sub(1)?)?.index;
-        let (class, mark) = index.body(leaf)?;
-        Some((index.number, class, mark))
+    pub(super) fn body(&self, leaf: u64) -> Result<Option<(u32, u8, u32)>, StoreError> {
+        self.look(leaf, |_, index| index.body(leaf).map(|(class, mark)| (index.number, class, mark)))
     }
 
     /// Bytes of entries, indexes and bodies.
@@ -169,6 +179,25 @@ impl<'a> ReadEntry<'a> {
 }
 
 impl Run {
+    /// Where to read the next leaves of `[from, to)`; `None` when `from` is not in the segment.
+    fn of(segment: &Segment, index: &SegmentIndex, from: u64, to: u64) -> Option<Self> {
+        let to = to.min(index.next_leaf()).min(from + RUN_LEAVES_MAX);
+        if from >= to {
+            return None;
+        }
+        let start = index.offset(from)?;
+        let mut offsets = vec![start];
+        for leaf in from + 1..=to {
+            let (last, next) = (offsets.last().copied()?, index.offset(leaf)?);
+            let far = next > last + PREFIXED_ENTRY_BYTES_MAX || next - start > RUN_BYTES_MAX;
+            offsets.push(next.min(last + PREFIXED_ENTRY_BYTES_MAX));
+            if far {
+                break;
+            }
+        }
+        Some(Self { file: Arc::clone(&segment.file), path: Arc::clone(&segment.path), first_leaf: from, offsets })
+    }
+
     /// All bytes from the first offset to the last; the last may lie beyond what has been written.
     fn read(&self) -> Result<Vec<u8>, StoreError> {
         let (Some(start), Some(end)) = (self.offsets.first(), self.offsets.last()) else { return Ok(Vec::new()) };
@@ -232,19 +261,37 @@ pub(super) struct SegmentIndex {
     pub(super) position: Option<LogPosition>,
     /// Bytes of the entries alone.
     pub(super) entry_bytes: u64,
+    leaves: u64,
+    /// One a leaf; none in an outline.
     words: Vec<u32>,
     pub(super) bodies: BTreeMap<u8, Bodies>,
 }
 
 impl SegmentIndex {
     pub(super) const fn new(number: u32, first_leaf: u64, end: u32, position: Option<LogPosition>) -> Self {
-        Self { number, first_leaf, end, position, entry_bytes: 0, words: Vec::new(), bodies: BTreeMap::new() }
+        Self {
+            number,
+            first_leaf,
+            end,
+            position,
+            entry_bytes: 0,
+            leaves: 0,
+            words: Vec::new(),
+            bodies: BTreeMap::new(),
+        }
+    }
+
+    /// All of it but where each entry and each body stands.
+    pub(super) fn outline(&self) -> Self {
+        let ends = self.bodies.iter().map(|(class, bodies)| (*class, Bodies { end: bodies.end, ..Bodies::default() }));
+        Self { words: Vec::new(), bodies: ends.collect(), ..*self }
     }
 
     /// Takes in the frame that stands at the end. `entries` and `bodies` are the frame's own.
     pub(super) fn extend(&mut self, frame: &Frame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
         let first = self.words.len();
         self.words.extend(entries.iter().map(|(offset, _)| offset & OFFSET_MASK));
+        self.leaves = self.words.len() as u64;
         self.entry_bytes += entries.iter().map(|(_, entry)| entry.len() as u64).sum::<u64>();
         for place in bodies {
             let at = first + place.entry as usize;
@@ -258,7 +305,7 @@ impl SegmentIndex {
     }
 
     pub(super) fn count(&self) -> u64 {
-        self.words.len() as u64
+        self.leaves
     }
 
     /// The leaf after the last.
@@ -327,6 +374,7 @@ impl SegmentIndex {
         index.entry_bytes = fields.u64()?;
         let (words, classes) = (fields.u32()?, fields.u32()?);
         index.words = words_of(fields.bytes((words as usize).checked_mul(4)?)?);
+        index.leaves = words.into();
         for _ in 0..classes {
             let class = u8::try_from(fields.u32()?).ok().filter(|class| (1..=CLASS_MAX).contains(class))?;
             let (end, marks) = (fields.u32()?, fields.u32()?);

@@ -6,10 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use ct_merkle::mem_backed_tree::MemoryBackedTree;
 use tamga_ledger::store::{CONFIDENTIAL_BYTES_MAX, Confidential, LogPosition, NewEntry, Options, Store, StoreError};
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileWidth, TreeHash};
-use tamga_platform::disk::{MemDisk, OsDisk};
+use tamga_platform::disk::{Disk as _, MemDisk, OsDisk};
 
 use super::support::{
-    SMALL_SEGMENTS, append, assert_clean, batches, check_everything, copy, entry, leaf, open, roots, size,
+    SMALL_SEGMENTS, append, assert_clean, batches, check_everything, copy, entry, files, folder, leaf, open, roots,
+    size,
 };
 
 fn at(index: u64) -> LogPosition {
@@ -253,4 +254,28 @@ fn the_disk_budget_of_the_design_holds() {
     let used = usage.entries + usage.tiles + usage.index;
     let allowed = store.entry_bytes() * 5 / 4 + 70 * 20_000;
     assert!(used <= allowed, "{used} bytes used, {allowed} allowed: {usage:?}");
+}
+
+/// Of many closed segments only some indexes are in memory.
+#[test]
+fn an_index_file_that_goes_bad_while_the_ledger_is_open_costs_no_entry() {
+    let disk = MemDisk::default();
+    let store = filled(&disk, Options { segment_bytes: 4_096, ..SMALL_SEGMENTS }, 2_000);
+    let indexes =
+        files(&disk, folder()).into_iter().filter(|(path, _)| path.extension().is_some_and(|end| end == "idx"));
+    let indexes: Vec<_> = indexes.collect();
+    assert!(indexes.len() > 32, "{}", indexes.len());
+    check_everything(&store, &[]);
+    for (number, (path, mut bytes)) in indexes.iter().cloned().enumerate() {
+        match number % 3 {
+            0 => disk.remove(&path).unwrap(),
+            1 => disk.replace(&path, &indexes[number - 1].1).unwrap(),
+            _ => {
+                bytes[80] ^= 1;
+                disk.replace(&path, &bytes).unwrap();
+            }
+        }
+    }
+    check_everything(&store, &[]);
+    assert_eq!(store.damage(), None);
 }

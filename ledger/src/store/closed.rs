@@ -1,0 +1,72 @@
+//! The indexes of closed segments that were read from last. The others are in their files only, so that memory does not
+//! grow with the ledger.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tamga_platform::disk::Disk;
+
+use super::error::StoreError;
+use super::layout::Folders;
+use super::scan::{Tail, read_header, scan_segment};
+use super::segments::{Segment, SegmentIndex};
+
+/// An index has about a megabyte. These are those of some three million entries.
+const KEPT: usize = 16;
+
+/// See the module.
+#[derive(Debug)]
+pub(super) struct ClosedIndexes {
+    disk: Arc<dyn Disk>,
+    folders: Folders,
+    /// The one that was used last comes first. Never locked during I/O.
+    kept: Mutex<VecDeque<Arc<SegmentIndex>>>,
+}
+
+impl ClosedIndexes {
+    pub(super) fn new(disk: Arc<dyn Disk>, folders: Folders) -> Self {
+        Self { disk, folders, kept: Mutex::default() }
+    }
+
+    fn kept(&self) -> MutexGuard<'_, VecDeque<Arc<SegmentIndex>>> {
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn keep(&self, index: Arc<SegmentIndex>) {
+        let mut kept = self.kept();
+        kept.retain(|other| other.number != index.number);
+        kept.push_front(index);
+        kept.truncate(KEPT);
+    }
+
+    /// The index of this segment, if it is in memory.
+    pub(super) fn get(&self, number: u32) -> Option<Arc<SegmentIndex>> {
+        let mut kept = self.kept();
+        let place = kept.iter().position(|index| index.number == number)?;
+        kept.make_contiguous().get_mut(..=place)?.rotate_right(1);
+        kept.front().cloned()
+    }
+
+    /// Reads the index of a closed segment. If its file has gone bad since the ledger was opened, the frames give it.
+    pub(super) fn load(&self, segment: &Segment) -> Result<Arc<SegmentIndex>, StoreError> {
+        let (number, file, path) = (segment.index.number, segment.file.as_ref(), &segment.path);
+        let fits = |index: &SegmentIndex| index.outline() == segment.index;
+        let bytes = self.disk.read(&self.folders.index(number), segment.index_bytes).unwrap_or_default();
+        let index = match SegmentIndex::parse(&bytes).filter(fits) {
+            Some(index) => index,
+            None => {
+                let damaged = |what| StoreError::damaged(path, 0, Some(segment.index.first_leaf), what);
+                let header =
+                    read_header(file, path, number)?.ok_or_else(|| damaged("the segment's header is damaged"))?;
+                match scan_segment(file, path, &header, None, |_| Ok(true))? {
+                    (_, Tail::Damaged(fault)) => return Err(StoreError::Damaged(fault)),
+                    (index, _) if fits(&index) => index,
+                    _ => return Err(damaged("the segment does not have the frames that it had")),
+                }
+            }
+        };
+        let index = Arc::new(index);
+        self.keep(Arc::clone(&index));
+        Ok(index)
+    }
+}
