@@ -220,8 +220,7 @@ impl State {
         if self.collisions.len() >= COLLISIONS_MAX {
             return;
         }
-        let admitted = |leaf: &u32| self.units.iter().find(|(_, unit)| unit.has_admitted(*leaf)).map(|(id, _)| *id);
-        let first_unit = u32::try_from(first_leaf).ok().as_ref().and_then(admitted);
+        let first_unit = u32::try_from(first_leaf).ok().and_then(|leaf| self.admitted_at(leaf));
         self.collisions.push(Collision { leaf, unit, remote, first_leaf, first_unit });
     }
 }

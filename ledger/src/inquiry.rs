@@ -191,7 +191,7 @@ impl Inquiry {
             inquiry: digest(sent),
             at_ms: now_ms,
             size: state.head().size,
-            listed: roll.is_some_and(|roll| roll.find(&leaf).is_some()),
+            listed: roll.is_some_and(|roll| roll.voters.find(&leaf).is_some()),
             admitted,
         }
     }

@@ -16,10 +16,10 @@
 //! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, relations of forms, which bytes are authentic |
 //! | rules | [`rules`] with [`kinds`], [`state`], [`balance`], [`tally`], [`judge`] | the kinds of records, the verdict on every record, the results |
 //! | messages | [`batch`], [`inquiry`], [`reservation`] | what nodes send each other, and what devices ask them |
-//! | whole ledgers | [`store`], [`state_cache`], [`audit`] | files on disk, the judging state as a cache, re-deriving everything |
+//! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | files on disk, the judging state in files, re-deriving everything |
 //! | files for a court | [`court`], [`evidence`] | what a unit's records prove; who signed what must not have been signed |
 //!
-//! Architecture invariants: no async, no sockets, no clock, no randomness; the only I/O is [`store`], through
+//! Architecture invariants: no async, no sockets, no clock, no randomness; the only I/O is [`store`] and [`shelf`], through
 //! [`tamga_platform::disk::Disk`]. Everything that decides is a total, deterministic function of its arguments: no floats,
 //! no iteration over hash maps, no time zones, no Unicode tables.
 
@@ -35,6 +35,7 @@ pub mod judge;
 pub mod kinds;
 pub mod reservation;
 pub mod rules;
+pub mod shelf;
 pub mod state;
 pub mod state_cache;
 pub mod store;

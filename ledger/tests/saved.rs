@@ -400,3 +400,9 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_state_that_is_shelved_saved_and_loaded_at_any_moment_gives_the_same_entries() {
+    let world = story(|_| {});
+    (0..40).for_each(|seed| shelved::judge_again(&world, seed));
+}

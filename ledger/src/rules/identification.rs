@@ -289,8 +289,8 @@ fn decide_online(
         return Err(Refusal::UnitNotOpen);
     }
     let attestation = check_attestation(state, secret, check, time_ms)?;
-    let position = roll_position(state, secret).ok_or(Refusal::NotOnRoll)?;
-    if admission(state, secret.home_station, position).is_some() {
+    let (position, first) = on_roll(state, secret).ok_or(Refusal::NotOnRoll)?;
+    if first.is_some() {
         return Err(Refusal::AlreadyAdmitted);
     }
     let remote = serves(state, unit, secret.home_station)?;
@@ -319,9 +319,8 @@ fn decide_offline(
     time_ms: u64,
 ) -> Decision {
     let unit = state.unit_with_voters(unit_id)?;
-    let position = roll_position(state, secret).ok_or(Refusal::NotOnRoll)?;
+    let (position, first) = on_roll(state, secret).ok_or(Refusal::NotOnRoll)?;
     let mut flags = Vec::new();
-    let first = admission(state, secret.home_station, position);
     if let Some(leaf) = first {
         flags.push(Flag::with(FlagCode::OfflineCollision, leaf));
     }
@@ -355,8 +354,8 @@ pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { r
     let id = unit_of(record)?;
     let ballot = VoidedBallot::from_number(void.ballot).ok_or(Refusal::ContentInvalid)?;
     let unit = state.units.get(&id).ok_or(Refusal::UnitNotOpen)?;
-    let leaf = state.ids.leaf_of(&void.target.short()).ok_or(Refusal::VoidTargetInvalid)?;
-    if !unit.has_admitted(leaf) || unit.voided.contains_key(&leaf) {
+    let leaf = state.leaf_with(&void.target.short()).ok_or(Refusal::VoidTargetInvalid)?;
+    if state.admitted_at(leaf) != Some(id) || unit.voided.contains_key(&leaf) {
         return Err(Refusal::VoidTargetInvalid);
     }
     let closed = unit.status == UnitStatus::Closed;
@@ -414,13 +413,11 @@ fn check_attestation(
     Ok((attestation.nonce, until_ms))
 }
 
-fn roll_position(state: &State, secret: &IdentificationSecret) -> Option<usize> {
-    state.rolls.get(&secret.home_station)?.find(&secret.tag.roll_leaf())
-}
-
-fn admission(state: &State, station: u32, position: usize) -> Option<u64> {
-    let admitted = *state.rolls.get(&station)?.admitted.get(position)?;
-    u64::from(admitted).checked_sub(1)
+/// The voter's place on the roll of their station, and the leaf that admitted them, if one did.
+fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
+    let (voters, leaf) = (&state.rolls.get(&secret.home_station)?.voters, secret.tag.roll_leaf());
+    let position = voters.find(&leaf)?;
+    Some((position, voters.admission(position, &leaf)))
 }
 
 /// Whether the voter of `home` is a remote voter at `unit`, or has to go home.
@@ -491,9 +488,9 @@ impl Identify {
             state.attestations.insert(nonce, time_ms, until_ms);
         }
         if let Some((station, position)) = self.mark
-            && let Some(admitted) = state.rolls.get_mut(&station).and_then(|roll| roll.admitted.get_mut(position))
+            && let Some(roll) = state.rolls.get_mut(&station)
         {
-            *admitted = u32::try_from(leaf + 1).unwrap_or(u32::MAX);
+            roll.voters.set_mark(position, u32::try_from(leaf + 1).unwrap_or(u32::MAX));
             state.mark_other_rolls(station, position);
         }
         state.admitted_unseen += u64::from(self.mark.is_none() && self.collision.is_none());

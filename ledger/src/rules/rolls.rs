@@ -5,7 +5,7 @@ use super::seals::Stage;
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, Maybe, RollLeaf};
 use crate::record::Scope;
-use crate::state::State;
+use crate::state::{State, Voters};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
@@ -121,7 +121,7 @@ impl RollAmendment {
     }
 }
 
-/// One station's roll: leaves ascending, and beside each the leaf index + 1 of its admission (0: none).
+/// One station's roll, and who of it was admitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct StationRoll {
@@ -140,13 +140,8 @@ pub struct StationRoll {
     #[n(5)]
     pub(crate) additional: u32,
     #[cbor(skip)]
-    pub(crate) leaves: Vec<RollLeaf>,
-    #[cbor(skip)]
-    pub(crate) admitted: Vec<u32>,
+    pub(crate) voters: Voters,
 }
-
-/// By so many places the second guess of [`StationRoll::find`] is seldom off, on a roll of some thousand voters.
-const GUESS_OFF_BY: usize = 12;
 
 impl StationRoll {
     /// Voters on the roll.
@@ -175,40 +170,16 @@ impl StationRoll {
 
     /// Both lists ascend; those that go are on the roll and not admitted, those that come are not on it.
     pub(crate) fn amend(&mut self, removed: &[RollLeaf], added: &[RollLeaf]) {
-        let stays = |(leaf, _): &(RollLeaf, u32)| removed.binary_search(leaf).is_err();
-        let old = self.leaves.iter().copied().zip(self.admitted.iter().copied()).filter(stays);
-        let mut all: Vec<(RollLeaf, u32)> = old.chain(added.iter().map(|leaf| (*leaf, 0))).collect();
-        all.sort_unstable_by_key(|(leaf, _)| *leaf);
-        (self.leaves, self.admitted) = all.into_iter().unzip();
+        self.voters.amend(removed, added);
         // Below 2^32, as the chunks' total and the amendment's are.
-        self.total = self.leaves.len() as u32;
+        self.total = self.voters.len() as u32;
         self.amendments += 1;
-    }
-
-    /// The place of a leaf on the roll.
-    ///
-    /// A nation's rolls do not fit the processor's cache, so each step of a search waits for memory. Leaves are
-    /// digests: their first bytes tell about where they stand. On a roll where they do not, all of it is searched.
-    pub(crate) fn find(&self, leaf: &RollLeaf) -> Option<usize> {
-        let share = |&RollLeaf([a, b, c, ..]): &RollLeaf| i64::from(u32::from_be_bytes([0, a, b, c]));
-        // Below 2^32, as the total is.
-        let last = self.leaves.len().checked_sub(1)? as i64;
-        let step = |from: usize, by: i64| (from as i64 + ((by * last) >> 24)).clamp(0, last) as usize;
-        let guess = step(0, share(leaf));
-        let guess = step(guess, share(leaf) - share(self.leaves.get(guess)?));
-        let first = guess.saturating_sub(GUESS_OFF_BY);
-        let near = self.leaves.get(first..self.leaves.len().min(guess + GUESS_OFF_BY))?;
-        match near.binary_search(leaf) {
-            Ok(place) => Some(first + place),
-            Err(_) => self.leaves.binary_search(leaf).ok(),
-        }
     }
 
     /// The leaf index of this voter's admission.
     #[must_use]
     pub fn admission(&self, leaf: &RollLeaf) -> Option<u64> {
-        let admitted = self.admitted[self.find(leaf)?];
-        u64::from(admitted).checked_sub(1)
+        self.voters.admission(self.voters.find(leaf)?, leaf)
     }
 }
 
@@ -221,9 +192,6 @@ pub struct OnTwoRolls {
     pub stations: Vec<u32>,
 }
 
-/// Roll leaves are digests: so many parts of about the same size by their first byte.
-const PARTS: u16 = 16;
-
 impl State {
     /// Voters who are on the rolls of two stations or more, ascending by leaf; at most so many.
     ///
@@ -232,13 +200,10 @@ impl State {
     #[must_use]
     pub fn on_two_rolls(&self, most: usize) -> Vec<OnTwoRolls> {
         let mut found = Vec::new();
-        for part in 0..PARTS {
+        for part in 0..16 {
             let mut leaves: Vec<(RollLeaf, u32)> = Vec::new();
             for (station, roll) in &self.rolls {
-                // A roll ascends.
-                let from = roll.leaves.partition_point(|leaf| part_of(leaf) < part);
-                let to = roll.leaves.partition_point(|leaf| part_of(leaf) <= part);
-                leaves.extend(roll.leaves.get(from..to).unwrap_or_default().iter().map(|leaf| (*leaf, *station)));
+                leaves.extend(roll.voters.part(part).iter().map(|leaf| (*leaf, *station)));
             }
             leaves.sort_unstable();
             for same in leaves.chunk_by(|a, b| a.0 == b.0).filter(|same| same.len() > 1) {
@@ -257,7 +222,7 @@ impl State {
         if self.on_several.is_empty() {
             return false;
         }
-        let stations = roll.leaves.get(position).and_then(|leaf| self.on_several.get(leaf));
+        let stations = roll.voters.leaf(position).and_then(|leaf| self.on_several.get(&leaf));
         stations.is_some_and(|stations| stations.first() != Some(&station))
     }
 
@@ -266,7 +231,7 @@ impl State {
     pub(crate) fn mark_repeated(&mut self) {
         let first = |(leaf, stations): (&RollLeaf, &Vec<u32>)| {
             let station = *stations.first()?;
-            Some((station, self.rolls.get(&station)?.find(leaf)?))
+            Some((station, self.rolls.get(&station)?.voters.find(leaf)?))
         };
         let found: Vec<(u32, usize)> = self.on_several.iter().filter_map(first).collect();
         for (station, position) in found {
@@ -277,23 +242,16 @@ impl State {
     /// The voter at this place of a station's roll was admitted: on every other roll where they stand as well.
     pub(crate) fn mark_other_rolls(&mut self, station: u32, position: usize) {
         let Some(roll) = self.rolls.get(&station).filter(|_| !self.on_several.is_empty()) else { return };
-        let (Some(leaf), Some(admitted)) = (roll.leaves.get(position).copied(), roll.admitted.get(position).copied())
-        else {
-            return;
-        };
+        let Some(mark) = roll.voters.mark(position) else { return };
+        let Some(leaf) = roll.voters.leaf(position) else { return };
         for other in self.on_several.get(&leaf).into_iter().flatten().filter(|other| **other != station) {
             if let Some(roll) = self.rolls.get_mut(other)
-                && let Some(position) = roll.find(&leaf)
-                && let Some(mark) = roll.admitted.get_mut(position)
+                && let Some(position) = roll.voters.find(&leaf)
             {
-                *mark = admitted;
+                roll.voters.set_mark(position, mark);
             }
         }
     }
-}
-
-fn part_of(leaf: &RollLeaf) -> u16 {
-    u16::from(leaf.0[0]) * PARTS / 256
 }
 
 pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: &Context<'_>) -> Decision {
@@ -306,35 +264,24 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
     let follows = chunk.number == roll.received
         && chunk.number < chunk.chunks
         && (first || (chunk.list_version, chunk.chunks, chunk.total) == (roll.list_version, roll.chunks, roll.total));
-    let ascending = leaves.is_sorted_by(|a, b| a < b)
-        && roll.leaves.last().zip(leaves.first()).is_none_or(|(last, next)| last < next);
+    let highest = roll.voters.len().checked_sub(1).and_then(|place| roll.voters.leaf(place));
+    let ascending =
+        leaves.is_sorted_by(|a, b| a < b) && highest.zip(leaves.first()).is_none_or(|(last, next)| last < *next);
     if !follows || !ascending || leaves.len() > ROLL_CHUNK_LEAVES_MAX {
         return Err(Refusal::RollOrder);
     }
-    let count = roll.leaves.len() + leaves.len();
+    let count = roll.voters.len() + leaves.len();
     let last = chunk.number + 1 == chunk.chunks;
     if count > chunk.total as usize || (last && count != chunk.total as usize) {
         return Err(Refusal::ContentInvalid);
     }
-    let chunk = StationRoll {
-        list_version: chunk.list_version,
-        chunks: chunk.chunks,
-        received: 1,
-        total: chunk.total,
-        leaves,
-        amendments: 0,
-        additional: 0,
-        admitted: Vec::new(),
-    };
+    let (list_version, chunks, total) = (chunk.list_version, chunk.chunks, chunk.total);
     accept(Vec::new(), move |state, _| {
         let roll = state.rolls.entry(station).or_default();
-        state.counts.roll += chunk.leaves.len() as u64;
-        roll.list_version = chunk.list_version;
-        roll.chunks = chunk.chunks;
-        roll.total = chunk.total;
+        state.counts.roll += leaves.len() as u64;
+        (roll.list_version, roll.chunks, roll.total) = (list_version, chunks, total);
         roll.received += 1;
-        roll.leaves.extend(chunk.leaves);
-        roll.admitted.resize(roll.leaves.len(), 0);
+        roll.voters.extend(leaves);
     })
 }
 
@@ -360,15 +307,15 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
     let whole = |roll: &&StationRoll| roll.is_complete() && roll.list_version == body.list_version;
     let roll = state.rolls.get(&station).filter(whole).ok_or(Refusal::RollOrder)?;
     for leaf in &removed {
-        let position = roll.find(leaf).ok_or(Refusal::RollLeafMisplaced)?;
-        if roll.admitted.get(position).is_none_or(|admitted| *admitted != 0) {
+        let position = roll.voters.find(leaf).ok_or(Refusal::RollLeafMisplaced)?;
+        if roll.voters.admission(position, leaf).is_some() {
             return Err(Refusal::AlreadyAdmitted);
         }
     }
-    if added.iter().any(|leaf| state.rolls.values().any(|roll| roll.find(leaf).is_some())) {
+    if state.rolls.values().any(|roll| roll.voters.has_any(&added)) {
         return Err(Refusal::RollLeafMisplaced);
     }
-    if roll.leaves.len() - removed.len() + added.len() != body.total as usize {
+    if roll.voters.len() - removed.len() + added.len() != body.total as usize {
         return Err(Refusal::ContentInvalid);
     }
     let flags = sealed.then(|| Flag::with(FlagCode::LateAddition, added.len() as u64));
@@ -379,29 +326,4 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
         roll.amend(&removed, &added);
         roll.additional += if sealed { added.len() as u32 } else { 0 };
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_leaf_is_found_where_it_stands_however_leaves_are_spread() {
-        let digest = |number: u32| RollLeaf(*blake3::hash(&number.to_le_bytes()).as_bytes().first_chunk().unwrap());
-        let at_the_start = |number: u32| RollLeaf(u128::from(number).to_be_bytes());
-        let at_the_end = |number: u32| RollLeaf((!u128::from(number)).to_be_bytes());
-        let at_both = |number: u32| if number.is_multiple_of(3) { at_the_start(number) } else { at_the_end(number) };
-        let spreads: [&dyn Fn(u32) -> RollLeaf; 4] = [&digest, &at_the_start, &at_the_end, &at_both];
-        for spread in spreads {
-            for voters in [0, 1, 2, 25, 3_400] {
-                let mut leaves: Vec<RollLeaf> = (0..voters).map(|voter| spread(2 * voter)).collect();
-                leaves.sort_unstable();
-                let roll = StationRoll { leaves, ..StationRoll::default() };
-                for (place, leaf) in roll.leaves.iter().enumerate() {
-                    assert_eq!(roll.find(leaf), Some(place));
-                }
-                assert!((0..=voters).all(|voter| roll.find(&spread(2 * voter + 1)).is_none()));
-            }
-        }
-    }
 }

@@ -1,12 +1,12 @@
 //! The state that judges: everything a verdict depends on, as one value at one tree size.
 //!
 //! It is a pure function of the entries before it. Nothing in it is iterated in an order that hashing decides. What it keeps
-//! of each kind of record is defined beside the kind's rules ([`crate::rules`]); here are the whole, the units (`units`) and
-//! which record is at which leaf (`records`).
+//! of each kind of record is defined beside the kind's rules ([`crate::rules`]); here are the whole, the units (`units`), the
+//! voters of a roll (`voters`) and which record is at which leaf (`records`).
 //!
 //! Invariants:
 //! - `ids.len() = frontier.size()`, and every id in `ids` names a leaf below that size;
-//! - a roll leaf is admitted at most once (`admitted[i] ≠ 0` is set once and never changed);
+//! - a roll leaf is admitted at most once (its mark is set once and never changed);
 //! - `time_ms` never decreases under version 1 of the rules; version 2 sets it back after a clock that was far ahead.
 
 use crate::definition::Definition;
@@ -17,10 +17,12 @@ use crate::rules::ballots::Basis;
 use crate::rules::identification::UsedAttestations;
 use crate::rules::keys::HolderClass;
 use crate::rules::seals::Stage;
+use crate::shelf::Shelf;
 use crate::sign::VerificationKey;
 use crate::state_cache::packed;
 use crate::submission::KeySource;
 use crate::tree::{Blake3Tree, Frontier, TreeHash as _, TreeHead, TreeSize, TwinFrontier};
+use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -29,6 +31,7 @@ use tamga_proof::genesis::Election;
 
 mod records;
 mod units;
+mod voters;
 
 pub use crate::balance::Collision;
 pub use crate::rules::acts::{Legal, RecordedAct, in_force};
@@ -44,6 +47,7 @@ pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::TableInForce;
 pub(crate) use records::RecordIndex;
 pub use units::{UnitState, UnitStatus};
+pub(crate) use voters::Voters;
 
 /// The judging state. [`crate::state_cache`] saves every field that has a number here; record ids are in its journal.
 #[derive(Debug, Clone, Default, Encode, Decode)]
@@ -66,6 +70,9 @@ pub struct State {
     pub(crate) nodes: Arc<Nodes>,
     #[cbor(skip)]
     pub(crate) ids: RecordIndex,
+    /// Has the ids, marks and admissions of the first leaves instead of `ids`, `rolls` and `units`.
+    #[cbor(skip)]
+    pub(crate) shelf: Option<Arc<Shelf>>,
     #[n(6)]
     pub(crate) rolls: BTreeMap<u32, StationRoll>,
     #[n(7)]
@@ -229,16 +236,21 @@ impl State {
     /// The leaf of a record, if it is in the ledger.
     #[must_use]
     pub fn leaf_of(&self, id: &RecordId) -> Option<u64> {
-        self.ids.leaf_of(&id.short()).map(u64::from)
+        self.leaf_with(&id.short()).map(u64::from)
     }
 
-    /// The first leaf at which `other` has another record, among the first `size` entries that both have.
+    pub(crate) fn leaf_with(&self, id: &records::ShortId) -> Option<u32> {
+        self.ids.leaf_of(id).or_else(|| self.shelf.as_ref()?.leaf_of(id))
+    }
+
+    /// The first leaf at which `other` has another record, among the first `size` entries that both have. Leaves that
+    /// one of them has on a shelf are not compared.
     #[must_use]
     pub fn first_other_record(&self, other: &Self, size: u64) -> Option<u64> {
         /// Leaves compared at a time.
         const STEP: u32 = 1 << 16;
         let size = u32::try_from(size.min(self.size().get()).min(other.size().get())).unwrap_or(u32::MAX);
-        (0..size).step_by(STEP as usize).find_map(|from| {
+        (self.ids.first().max(other.ids.first())..size).step_by(STEP as usize).find_map(|from| {
             let to = from.saturating_add(STEP).min(size);
             let (ours, theirs) = (self.ids.ids(from, to), other.ids.ids(from, to));
             let place = ours.iter().zip(&theirs).position(|(ours, theirs)| ours != theirs)?;
@@ -370,28 +382,23 @@ impl State {
     /// Roll leaves of admitted voters, ascending, each with the leaf index of the admission.
     #[must_use]
     pub fn admitted(&self) -> Vec<(RollLeaf, u64)> {
-        let marks = self.rolls.values().flat_map(|roll| &roll.admitted);
-        let mut admitted = Vec::with_capacity(marks.filter(|mark| **mark != 0).count());
+        let here: usize = self.rolls.values().map(|roll| roll.voters.marks().count()).sum();
+        let shelved = self.shelf.as_ref().map_or(0, |shelf| shelf.admission_count() as usize);
+        let mut admitted = Vec::with_capacity(here + shelved);
         admitted.extend(self.sorted_admissions());
         admitted
     }
 
-    /// The same, sorted a sixteenth at a time, by the first four bits of the leaf. All voters of a country at once take 40 MB,
-    /// and the Voting seal asks for them when a node has the most in memory.
-    fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
-        (0..16).flat_map(|part| {
-            let mut admitted = Vec::new();
-            for roll in self.rolls.values() {
-                let first = roll.leaves.partition_point(|leaf| leaf.0[0] >> 4 < part);
-                let marked = roll.leaves.iter().zip(&roll.admitted).skip(first);
-                let marked = marked.take_while(|(leaf, _)| leaf.0[0] >> 4 == part);
-                admitted.extend(marked.filter_map(|(leaf, mark)| Some((*leaf, u64::from(mark.checked_sub(1)?)))));
-            }
-            admitted.sort_unstable();
-            // Who stands on several rolls was admitted by one leaf.
-            admitted.dedup();
-            admitted
-        })
+    /// The same, one after the other. Rolls in memory are sorted a sixteenth at a time: all voters of a country at once take
+    /// 40 MB, and the Voting seal asks for them when a program has the most in memory.
+    pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
+        let rolls = || self.rolls.values().map(|roll| &roll.voters);
+        let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_memory(part)).sorted_unstable();
+        let recent = rolls().filter(|voters| voters.shelved().is_some()).flat_map(Voters::marked).sorted_unstable();
+        let here =
+            (0..16).flat_map(of_part).merge(recent).map(|(leaf, mark)| (leaf, u64::from(mark.saturating_sub(1))));
+        // Who stands on several rolls was admitted by one leaf.
+        here.merge(self.shelf.iter().flat_map(|shelf| shelf.admissions())).dedup()
     }
 
     /// Root of the BLAKE3 tree over the roll leaves of admitted voters, ascending: with it anybody who knows a tag can be

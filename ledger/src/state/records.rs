@@ -28,6 +28,8 @@ const TABLES: usize = 256;
 /// Invariant: `tables` holds exactly the leaves whose id is not [`NONE`] and is not repeated by a later leaf.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RecordIndex {
+    /// The leaves before this one are on a shelf. Blocks and tables count from here.
+    first: u32,
     blocks: Blocks,
     len: u32,
     /// None before the first record, then 256, by the id's first byte.
@@ -35,20 +37,37 @@ pub(crate) struct RecordIndex {
 }
 
 impl RecordIndex {
-    /// How many leaves there are.
+    /// An index whose first leaf will be this one.
+    pub(crate) fn from_leaf(first: u32) -> Self {
+        Self { first, ..Self::default() }
+    }
+
+    /// The first leaf whose id is here.
+    pub(crate) const fn first(&self) -> u32 {
+        self.first
+    }
+
+    /// How many leaves there are, those before the first too.
     pub(crate) const fn len(&self) -> usize {
-        self.len as usize
+        self.first as usize + self.len as usize
     }
 
     /// The leaf of the record with this id.
     pub(crate) fn leaf_of(&self, id: &ShortId) -> Option<u32> {
-        self.tables.get(usize::from(id[0]))?.find(&self.blocks, id)
+        Some(self.first + self.tables.get(usize::from(id[0]))?.find(&self.blocks, id)?)
+    }
+
+    /// Keeps the ids from this leaf on only.
+    pub(crate) fn forget_before(&mut self, leaf: u32) {
+        let kept = self.ids(leaf, u32::MAX);
+        *self = Self::from_leaf(leaf);
+        kept.into_iter().for_each(|id| self.push(Some(id)));
     }
 
     /// Adds the next leaf. A repeated id then names the later leaf.
     pub(crate) fn push(&mut self, id: Option<ShortId>) {
         let leaf = self.len;
-        if leaf == u32::MAX {
+        if self.first + leaf == u32::MAX {
             // No node gets here (`State::integrate` is full before); an auditor of such a thing finds no duplicates beyond.
             return;
         }
@@ -67,13 +86,13 @@ impl RecordIndex {
     /// would wait for that.
     pub(crate) fn make_room(&mut self, leaves: u32) {
         // As full as tables are between two growths.
-        let slots = leaves as usize / TABLES * 16 / 13;
+        let slots = leaves.saturating_sub(self.first) as usize / TABLES * 16 / 13;
         self.tables.iter_mut().filter(|table| table.slots.len() < slots).for_each(|table| table.grow_to(slots));
     }
 
-    /// The ids of some leaves, in order; zeros where there is none. Leaves beyond the last are left out.
+    /// The ids of some leaves, in order; zeros where there is none. Leaves that are not here are left out.
     pub(crate) fn ids(&self, from: u32, to: u32) -> Vec<ShortId> {
-        let to = to.min(self.len);
+        let (from, to) = (from.saturating_sub(self.first), to.saturating_sub(self.first).min(self.len));
         self.blocks.range(from as usize, to.max(from) as usize)
     }
 

@@ -71,7 +71,8 @@ pub struct UnitState {
     /// Cells by constituency, in the definition's order.
     #[n(9)]
     pub cells: Vec<CellSum>,
-    /// Leaves of the identifications that admitted a voter here, ascending.
+    /// Leaves of the identifications that admitted a voter here, ascending; without those on a shelf
+    /// ([`crate::shelf`]).
     #[n(10)]
     #[cbor(with = "packed::leaves")]
     pub admissions: Vec<u32>,
@@ -126,7 +127,7 @@ impl UnitState {
         self.identified().saturating_sub(self.voided.len() as u64)
     }
 
-    /// Whether the identification at this leaf admitted a voter here.
+    /// Whether this leaf is one of the [`admissions`](Self::admissions).
     #[must_use]
     pub fn has_admitted(&self, leaf: u32) -> bool {
         self.admissions.binary_search(&leaf).is_ok()
@@ -140,6 +141,14 @@ impl UnitState {
 }
 
 impl State {
+    /// The unit at which the identification at this leaf admitted a voter.
+    pub(crate) fn admitted_at(&self, leaf: u32) -> Option<UnitId> {
+        match self.shelf.as_ref().filter(|shelf| leaf < shelf.size) {
+            Some(shelf) => shelf.unit_of(leaf),
+            None => self.units.iter().find(|(_, unit)| unit.has_admitted(leaf)).map(|(id, _)| *id),
+        }
+    }
+
     /// When voting ends in a unit under these acts: its station's closing time, or what an act extends it to.
     #[must_use]
     pub fn closing_hour_ms(&self, unit: UnitId, legal: &Legal) -> u64 {

@@ -3,6 +3,7 @@
 use super::{SavedError, VERSION};
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
+use crate::shelf::Catalogue;
 use crate::state::State;
 use crate::store::LogPosition;
 use crate::tree::{Hash, Roots, TreeHead, TreeSize};
@@ -27,6 +28,7 @@ pub(super) struct Stamp {
     pub(super) position: Option<LogPosition>,
     pub(super) journal_bytes: u64,
     pub(super) chain: Option<Digest>,
+    pub(super) shelf: Option<Catalogue>,
 }
 
 #[derive(Encode, Decode)]
@@ -50,18 +52,20 @@ struct HeadBytes {
     chain: Option<Digest>,
     #[n(8)]
     state: State,
+    #[n(9)]
+    shelf: Option<Catalogue>,
 }
 
 /// Stamp and state as bytes.
 pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
-    let Stamp { rules, election, head, position, journal_bytes, chain } = stamp;
+    let Stamp { rules, election, head, position, journal_bytes, chain, shelf } = stamp;
     let position = position.map(|position| (position.term, position.leader, position.index));
     let (sha256, blake3) = (Digest(head.roots.sha256.to_bytes()), Digest(head.roots.blake3.to_bytes()));
     let mut bytes = Vec::with_capacity(HEAD_BYTES_USUAL);
     bytes.extend_from_slice(MAGIC);
     bytes.extend_from_slice(&VERSION.to_le_bytes());
     bytes.extend_from_slice(&[0; 8]);
-    let payload = (rules, election, head.size.get(), sha256, blake3, position, journal_bytes, chain, state);
+    let payload = (rules, election, head.size.get(), sha256, blake3, position, journal_bytes, chain, state, shelf);
     // A vector takes every byte, and no encoder of the state fails by itself; a reader would find bytes missing.
     let _infallible = minicbor::encode(payload, &mut bytes);
     let length = (bytes.len() - FRAME) as u64;
@@ -114,6 +118,7 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
         position,
         journal_bytes: raw.journal_bytes,
         chain: raw.chain,
+        shelf: raw.shelf,
     };
     Ok((stamp, raw.state))
 }

@@ -27,9 +27,20 @@ const ROOM_AHEAD: u32 = 8;
 /// Whether a mark can be of this state, earlier.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
-        state.rolls.get(station).is_some_and(|roll| roll.leaves.len() >= *saved as usize)
+        state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
     };
-    mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && mark.amendments == amendments(state)
+    let stands_as_then = mark.amendments == amendments(state) && mark.shelf == state.shelf_number();
+    mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && stands_as_then
+}
+
+/// The mark of an empty journal: it begins where the shelf ends.
+pub(super) fn beginning(state: &State) -> Mark {
+    Mark { shelf: state.shelf_number(), leaves: state.ids.first(), ..Mark::new() }
+}
+
+/// The rolls that belong in the journal, by station.
+fn in_memory(state: &State) -> impl Iterator<Item = (&u32, &[RollLeaf])> {
+    state.rolls.iter().filter_map(|(station, roll)| Some((station, roll.voters.in_memory()?)))
 }
 
 fn amendments(state: &State) -> u64 {
@@ -39,8 +50,7 @@ fn amendments(state: &State) -> u64 {
 /// Whether nothing of the state is missing in the journal.
 pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
     let saved = |station: &u32| mark.rolls.get(station).copied().unwrap_or(0) as usize;
-    mark.leaves as usize == state.ids.len()
-        && state.rolls.iter().all(|(station, roll)| saved(station) == roll.leaves.len())
+    mark.leaves as usize == state.ids.len() && in_memory(state).all(|(station, leaves)| saved(station) == leaves.len())
 }
 
 /// The next blocks, and the mark after them.
@@ -61,9 +71,9 @@ pub(super) fn append(state: &State, mark: &Mark) -> (Vec<u8>, Mark) {
 
 fn append_rolls(state: &State, out: &mut Writer) -> bool {
     let mut room = STEP_ROLL;
-    for (station, roll) in &state.rolls {
+    for (station, leaves) in in_memory(state) {
         let saved = out.mark.rolls.get(station).copied().unwrap_or(0) as usize;
-        let missing = roll.leaves.get(saved..).unwrap_or_default();
+        let missing = leaves.get(saved..).unwrap_or_default();
         for leaves in missing.chunks(BLOCK_ROLL) {
             if leaves.len() > room {
                 return false;
@@ -113,16 +123,15 @@ fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<Admitted>> {
     let blocks = (to - from).div_ceil(BLOCK_LEAVES) as usize;
     let mut found: Vec<Vec<Admitted>> = vec![Vec::new(); blocks];
     for (station, roll) in &state.rolls {
-        for (position, admitted) in roll.admitted.iter().enumerate() {
-            // 0: not admitted; otherwise leaf + 1.
-            if *admitted <= from || *admitted > to || state.is_repeated(*station, roll, position) {
+        for (position, mark) in roll.voters.marks() {
+            if mark <= from || mark > to || state.is_repeated(*station, roll, position as usize) {
                 continue;
             }
-            let leaf = admitted - 1;
+            let leaf = mark - 1;
             let Some(block) = found.get_mut(((leaf - from) / BLOCK_LEAVES) as usize) else { continue };
             match block.last_mut() {
-                Some((last, voters)) if last == station => voters.push((position as u32, leaf)),
-                _ => block.push((*station, vec![(position as u32, leaf)])),
+                Some((last, voters)) if last == station => voters.push((position, leaf)),
+                _ => block.push((*station, vec![(position, leaf)])),
             }
         }
     }
@@ -160,10 +169,10 @@ fn chained(before: &Digest, block: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key(CHAIN).update(&before.0).update(block).finalize().as_bytes())
 }
 
-/// Fills `state`, which has every roll without leaves, from the journal that the stamp names.
+/// Fills `state`, which has its shelf and no other ids or roll leaves, from the journal that the stamp names.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
-    let (mut mark, mut room) = (Mark::new(), 0);
+    let (mut mark, mut room) = (beginning(state), 0);
     let size = u32::try_from(stamp.head.size.get()).unwrap_or(u32::MAX);
     while let Some((at, tag)) = blocks.next(before(mark.chain, &stamp.election), &mut mark.chain)? {
         let payload = blocks.payload();
@@ -185,7 +194,8 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
         return Err(SavedError::Journal { at: blocks.at, what: "it does not end as the head says" });
     }
     for (station, roll) in &state.rolls {
-        if mark.rolls.entry(*station).or_default() != &(roll.leaves.len() as u32) || !is_plausible(roll) {
+        let Some(leaves) = roll.voters.in_memory() else { continue };
+        if mark.rolls.entry(*station).or_default() != &(leaves.len() as u32) || !is_plausible(roll, leaves) {
             return Err(SavedError::Shape(format!("the roll of station {station} is not whole")));
         }
     }
@@ -193,17 +203,15 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
 }
 
 /// As many leaves as the chunks can have brought, in order.
-fn is_plausible(roll: &StationRoll) -> bool {
-    let whole = !roll.is_complete() || roll.leaves.len() == roll.total as usize;
-    whole && roll.admitted.len() == roll.leaves.len() && roll.leaves.is_sorted_by(|a, b| a < b)
+fn is_plausible(roll: &StationRoll, leaves: &[RollLeaf]) -> bool {
+    (!roll.is_complete() || leaves.len() == roll.total as usize) && leaves.is_sorted_by(|a, b| a < b)
 }
 
 fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &'static str> {
     let (station, leaves) = number(payload).ok_or("a roll block without station")?;
     let (leaves, []) = leaves.as_chunks::<16>() else { return Err("a roll block with a part of a leaf") };
     let roll = state.rolls.get_mut(&station).ok_or("a roll block of a station without roll")?;
-    roll.leaves.extend(leaves.iter().map(|leaf| RollLeaf(*leaf)));
-    roll.admitted.resize(roll.leaves.len(), 0);
+    roll.voters.extend(leaves.iter().map(|leaf| RollLeaf(*leaf)));
     *mark.rolls.entry(station).or_default() += leaves.len() as u32;
     Ok(())
 }
@@ -226,11 +234,13 @@ fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(),
         for voter in voters.as_chunks::<8>().0 {
             let (position, leaf) = number(voter).ok_or("a part of an admission")?;
             let (leaf, _) = number(leaf).ok_or("a part of an admission")?;
-            let slot = roll.admitted.get_mut(position as usize).ok_or("an admission of nobody on the roll")?;
-            if *slot != 0 || !(first..end).contains(&leaf) {
+            if position as usize >= roll.voters.len() {
+                return Err("an admission of nobody on the roll");
+            }
+            if roll.voters.mark(position as usize).is_some() || !(first..end).contains(&leaf) {
                 return Err("an admission that cannot be");
             }
-            *slot = leaf + 1;
+            roll.voters.set_mark(position as usize, leaf + 1);
         }
         admissions = rest;
     }

@@ -6,6 +6,8 @@
 //!   leaf. A national roll (69 MB) is written once.
 //! - the **head** is replaced as a whole: everything small, and how much of the journal counts.
 //!
+//! What is on a shelf ([`crate::shelf`]) is in neither. The head names its files, and each shelving begins a new journal.
+//!
 //! ```text
 //! State::save(mark) ─► Step { append at an offset of the journal, head, mark } … until there is a head
 //! load(head, journal) ─► the state, and the mark from which the next save goes on
@@ -44,16 +46,21 @@ pub use head::HEAD_BYTES_MAX;
 
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
+use crate::nodes::Nodes;
+use crate::shelf::{Catalogue, Folder, journal_name};
 use crate::state::State;
 use crate::store::LogPosition;
 use crate::tree::{TreeHead, TreeSize};
 use head::Stamp;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
-use tamga_platform::disk::DiskFile;
+use std::sync::Arc;
+use tamga_platform::disk::{DiskFile, Open};
 
 /// Version of the bytes *and* of what judging keeps: to be raised with any change of a rule's effect on the state.
 const VERSION: u32 = 13;
+/// Read ahead so much of a journal.
+const READ_BYTES: usize = 1 << 20;
 
 /// What an earlier save has written. A save goes on from it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -68,6 +75,8 @@ pub struct Mark {
     /// Amendments of rolls so far. After one more the leaves stand elsewhere, and the journal begins anew: before
     /// voting it is short, and after the Roll seal few voters come.
     amendments: u64,
+    /// Number of the shelf behind which the journal begins; 0 for none.
+    shelf: u32,
 }
 
 impl Mark {
@@ -112,7 +121,7 @@ impl State {
     /// than this one starts a new journal.
     #[must_use]
     pub fn save(&self, mark: &Mark, position: Option<LogPosition>) -> Step {
-        let fresh = Mark::new();
+        let fresh = journal::beginning(self);
         let mark = if journal::continues(self, mark) { mark } else { &fresh };
         let at = mark.journal_bytes;
         let (append, mark) = journal::append(self, mark);
@@ -125,6 +134,7 @@ impl State {
                 position,
                 journal_bytes: mark.journal_bytes,
                 chain: mark.chain,
+                shelf: Catalogue::of(self),
             };
             head::seal(&stamp, self)
         });
@@ -163,6 +173,14 @@ pub fn peek(head: &[u8], election: &ElectionId) -> Result<Peek, SavedError> {
     Ok(Peek { head: stamp.head, position: stamp.position, journal_bytes: stamp.journal_bytes })
 }
 
+/// The nodes as a saved head has them.
+///
+/// # Errors
+/// As [`load`].
+pub fn nodes(head: &[u8], election: &ElectionId) -> Result<Arc<Nodes>, SavedError> {
+    Ok(head::open(head, election)?.1.nodes)
+}
+
 /// Loads a saved state. Reads `journal` from its first byte as far as the head says, block by block.
 ///
 /// Total over arbitrary bytes; memory grows only with bytes that were read and whose digest was right.
@@ -184,11 +202,32 @@ pub fn load_aside(
     ids: Option<Box<dyn DiskFile>>,
 ) -> Result<Loaded, SavedError> {
     let (stamp, mut state) = head::open(head, election)?;
+    if stamp.shelf.is_some() {
+        return Err(SavedError::Shelf("it is loaded from its folder only".to_owned()));
+    }
     if let Some(file) = ids {
         state.keep_ids_aside(file);
     }
-    let mark = journal::read(&mut state, journal, &stamp)?;
-    check(&state, &stamp)?;
+    fill(state, journal, &stamp)
+}
+
+/// Loads the state that is saved in a folder, with its shelf if it has one.
+///
+/// # Errors
+/// As [`load`]; [`SavedError::Io`] of the kind `NotFound` if nothing is saved there.
+pub fn load_from(folder: &Arc<Folder>, election: &ElectionId) -> Result<Loaded, SavedError> {
+    let (stamp, mut state) = head::open(&folder.disk().read(&folder.head(), HEAD_BYTES_MAX)?, election)?;
+    if let Some(shelf) = &stamp.shelf {
+        shelf.open(folder, &mut state).map_err(SavedError::Shelf)?;
+    }
+    let file = folder.disk().open(&folder.path().join(journal_name(state.shelf_number())), Open::Read)?;
+    let loaded = fill(state, &mut io::BufReader::with_capacity(READ_BYTES, FileReader::new(file.as_ref())), &stamp);
+    folder.failure().map_or(loaded, |why| Err(SavedError::Shelf(why.to_owned())))
+}
+
+fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Loaded, SavedError> {
+    let mark = journal::read(&mut state, journal, stamp)?;
+    check(&state, stamp)?;
     Ok(Loaded { state, mark, position: stamp.position })
 }
 
@@ -251,8 +290,11 @@ pub enum SavedError {
     /// Checksums hold, content does not: a bug, or bytes of another program.
     #[error("the saved state contradicts itself: {0}")]
     Shape(String),
+    /// A file of its shelf is missing or damaged.
+    #[error("the saved state has a shelf: {0}")]
+    Shelf(String),
     /// Reading failed.
-    #[error("the journal of the saved state cannot be read: {0}")]
+    #[error("the saved state cannot be read: {0}")]
     Io(#[from] io::Error),
 }
 

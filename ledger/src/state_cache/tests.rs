@@ -8,7 +8,7 @@ use crate::ids::{Digest, ElectionId, PublicKey, RecordId, RollLeaf};
 use crate::kinds::HolderClass;
 use crate::record::{Scope, UnitId};
 use crate::rules::keys::SequenceWindow;
-use crate::state::{CellSum, KeyEntry, ProtocolInForce, State, StationRoll, UnitState, UnitStatus};
+use crate::state::{CellSum, KeyEntry, ProtocolInForce, State, StationRoll, UnitState, UnitStatus, Voters};
 use crate::tree::{LeafHashes, TreeHead};
 use rayon::prelude::*;
 use std::path::Path;
@@ -50,16 +50,11 @@ fn state(size: &Size) -> State {
             let leaf = u64::from(station * each + voter) * 7_919 % u64::from(size.voters * 2);
             if leaf < u64::from(size.leaves) { leaf as u32 + 1 } else { 0 }
         });
-        let roll = StationRoll {
-            list_version: 1,
-            chunks: 1,
-            received: 1,
-            total: each,
-            amendments: 0,
-            additional: 0,
-            admitted: admitted.collect(),
-            leaves,
-        };
+        let mut voters = Voters::default();
+        voters.extend(leaves);
+        admitted.enumerate().for_each(|(place, mark)| voters.set_mark(place, mark));
+        let roll =
+            StationRoll { list_version: 1, chunks: 1, received: 1, total: each, amendments: 0, additional: 0, voters };
         state.rolls.insert(station, roll);
     }
     for number in 0..size.keys {
@@ -223,7 +218,7 @@ fn an_amended_roll_is_saved_anew_and_read_as_it_is() {
     save(&state, &mut mark);
     let roll = state.rolls.get_mut(&1).unwrap();
     let struck =
-        roll.leaves.iter().zip(&roll.admitted).find(|(_, admitted)| **admitted == 0).map(|(leaf, _)| *leaf).unwrap();
+        (0..30).find(|place| roll.voters.mark(*place).is_none()).and_then(|place| roll.voters.leaf(place)).unwrap();
     let added = RollLeaf(bytes("added", 1));
     roll.amend(&[struck], &[added]);
     let step = state.save(&mark, None);
@@ -232,5 +227,5 @@ fn an_amended_roll_is_saved_anew_and_read_as_it_is() {
     let loaded = load(&saved.head, &mut saved.journal.as_slice(), &state.election_id()).unwrap();
     assert_eq!((&loaded.state.rolls, &loaded.mark), (&state.rolls, &mark));
     let roll = &loaded.state.rolls[&1];
-    assert!(roll.find(&added).is_some() && roll.find(&struck).is_none() && roll.leaves.len() == 30);
+    assert!(roll.voters.find(&added).is_some() && roll.voters.find(&struck).is_none() && roll.voters.len() == 30);
 }

@@ -13,6 +13,7 @@ pub mod bodies;
 pub mod copy;
 pub mod counted;
 pub mod founding;
+pub mod shelved;
 pub mod version_2;
 
 pub use bodies::{attest, secret, unit};
@@ -210,6 +211,7 @@ impl World {
         world
     }
 
+    /// A state with everything on its shelf judges the record too, so every test of a rule tests the shelf.
     pub fn try_submit(&mut self, submission: &Submission) -> Outcome {
         let election = self.state.election_id();
         let authentic = match authenticate(&submission.to_bytes(), &election, &self.state) {
@@ -217,7 +219,12 @@ impl World {
             Err(rejection) => return Outcome::Rejected(rejection),
         };
         self.state.advance_time(self.time_ms);
-        match self.state.integrate(self.time_ms, authentic) {
+        let twin = shelved::twin(&self.state).map(|mut twin| (twin.integrate(self.time_ms, authentic.clone()), twin));
+        let integrated = self.state.integrate(self.time_ms, authentic);
+        if let Some((from_shelf, twin)) = twin {
+            assert_eq!((&from_shelf, shelved::told(&twin)), (&integrated, shelved::told(&self.state)));
+        }
+        match integrated {
             Integrated::Leaf(leaf) => {
                 self.leaves.push((*leaf).clone());
                 Outcome::Leaf(leaf)

@@ -1,0 +1,84 @@
+//! Which keys may be on the shelf: a Bloom filter that sets three bits of one word for each.
+//!
+//! It never denies a key that was added. Its size is fixed, so it never costs more memory; as it fills, more looks go on
+//! to the tables and find nothing there.
+
+use super::folder::Folder;
+use super::table::{Label, Table, Writing};
+use std::io;
+use std::sync::Arc;
+
+const KIND: &str = "filter";
+
+/// The filter, and the table that has its words.
+#[derive(Debug)]
+pub(super) struct Filter {
+    words: Vec<u64>,
+    table: Table<8>,
+}
+
+impl Filter {
+    /// The filter `before` with more keys, or a new one of so many words.
+    pub(super) fn write(
+        by: Writing<'_>,
+        before: Option<&Self>,
+        words: usize,
+        keys: impl Iterator<Item = [u8; 16]>,
+    ) -> io::Result<Self> {
+        let mut words = before.map_or_else(|| vec![0; words.max(1)], |before| before.words.clone());
+        for key in keys {
+            let (place, bits) = bits_of(&key, words.len());
+            if let Some(word) = words.get_mut(place) {
+                *word |= bits;
+            }
+        }
+        let table = Table::write(by, KIND, words.iter().map(|word| word.to_le_bytes()))?;
+        Ok(Self { words, table })
+    }
+
+    pub(super) fn open(folder: &Arc<Folder>, label: Label) -> Result<Self, String> {
+        let table = Table::open(folder, KIND, label)?;
+        let words: Vec<u64> = table.read(table.whole()).map(u64::from_le_bytes).collect();
+        folder.failure().map_or(Ok(Self { words, table }), |why| Err(why.to_owned()))
+    }
+
+    pub(super) const fn label(&self) -> Label {
+        self.table.label()
+    }
+
+    pub(super) fn name(&self) -> &str {
+        self.table.name()
+    }
+
+    pub(super) fn may_have(&self, key: &[u8; 16]) -> bool {
+        let (place, bits) = bits_of(key, self.words.len());
+        self.words.get(place).is_none_or(|word| word & bits == bits)
+    }
+}
+
+/// Keys are digests, so their own bytes are the hash. Other keys only make looks slower.
+fn bits_of(key: &[u8; 16], words: usize) -> (usize, u64) {
+    let [.., one, two, three, a, b, c, d] = *key;
+    let place = (u128::from(u32::from_le_bytes([a, b, c, d])) * words as u128) >> 32;
+    (usize::try_from(place).unwrap_or(0), 1 << (one % 64) | 1 << (two % 64) | 1 << (three % 64))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "test code")]
+
+    use super::super::table::tests::{digest, folder};
+    use super::*;
+
+    #[test]
+    fn it_has_every_key_and_few_others() {
+        let folder = folder();
+        let by = |number| Writing { folder: &folder, number, root: [0; 32] };
+        let first = Filter::write(by(1), None, 1_000, (0..1_500).map(digest)).unwrap();
+        let second = Filter::write(by(2), Some(&first), 7, (1_500..3_000).map(digest)).unwrap();
+        let filter = Filter::open(&folder, second.label()).unwrap();
+        assert!((0..3_000).all(|number| filter.may_have(&digest(number))));
+        let others = (3_000..13_000).filter(|number| filter.may_have(&digest(*number))).count();
+        assert!(others < 100, "{others} of 10,000");
+    }
+}

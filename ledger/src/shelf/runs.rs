@@ -1,0 +1,102 @@
+//! A sorted set of rows that only grows, as a few sorted tables.
+//!
+//! Each table has at least twice the rows of the next one: new rows are merged with the newest tables until that holds
+//! again. So there are at most log n tables, and a row is written some log n times.
+
+use super::folder::Folder;
+use super::table::{Label, Table, Writing};
+use itertools::Itertools as _;
+use std::io;
+use std::sync::Arc;
+
+/// The tables, the oldest and largest first.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Runs<const WIDTH: usize>(Vec<Arc<Table<WIDTH>>>);
+
+impl<const WIDTH: usize> Runs<WIDTH> {
+    pub(super) fn open(folder: &Arc<Folder>, kind: &str, labels: &[Label]) -> Result<Self, String> {
+        labels.iter().map(|label| Table::open(folder, kind, *label).map(Arc::new)).try_collect().map(Self)
+    }
+
+    pub(super) fn labels(&self) -> Vec<Label> {
+        self.0.iter().map(|table| table.label()).collect()
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|table| table.name())
+    }
+
+    pub(super) fn rows(&self) -> u64 {
+        self.0.iter().map(|table| table.label().rows).sum()
+    }
+
+    /// The rows that begin with this key.
+    pub(super) fn with(&self, key: &[u8]) -> impl Iterator<Item = [u8; WIDTH]> {
+        self.0.iter().flat_map(move |table| table.seek(table.whole(), key).take_while(move |row| row.starts_with(key)))
+    }
+
+    /// All rows, ascending.
+    pub(super) fn all(&self) -> impl Iterator<Item = [u8; WIDTH]> + '_ {
+        merged(&self.0)
+    }
+
+    /// How many tables stay as they are when so many rows come, and the rows of the table that is written.
+    fn plan(&self, new: usize) -> (usize, u64) {
+        let (mut kept, mut rows) = (self.0.as_slice(), new as u64);
+        while let Some((last, before)) = kept.split_last()
+            && last.label().rows < 2 * rows
+        {
+            (kept, rows) = (before, rows + last.label().rows);
+        }
+        (kept.len(), rows)
+    }
+
+    /// Bytes that are written when so many rows come.
+    pub(super) fn bytes_to_add(&self, new: usize) -> u64 {
+        Table::<WIDTH>::bytes_of(self.plan(new).1)
+    }
+
+    /// These runs with more rows.
+    pub(super) fn and(&self, by: Writing<'_>, kind: &str, mut rows: Vec<[u8; WIDTH]>) -> io::Result<Self> {
+        if rows.is_empty() {
+            return Ok(self.clone());
+        }
+        rows.sort_unstable();
+        let (kept, taken) = self.0.split_at(self.plan(rows.len()).0);
+        let table = Table::write(by, kind, merged(taken).merge(rows))?;
+        Ok(Self(kept.iter().cloned().chain([Arc::new(table)]).collect()))
+    }
+}
+
+fn merged<const WIDTH: usize>(tables: &[Arc<Table<WIDTH>>]) -> impl Iterator<Item = [u8; WIDTH]> + '_ {
+    // Boxed, because the merge moves them about at each row.
+    tables.iter().map(|table| Box::new(table.read(table.whole()))).kmerge()
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "test code")]
+
+    use super::super::table::tests::{digest, folder};
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn every_row_stays_and_tables_and_writes_grow_with_the_logarithm() {
+        for sizes in [[64].as_slice(), &[1, 200, 0, 37, 90, 5]] {
+            let (folder, mut runs, mut model) = (folder(), Runs::<16>::default(), BTreeSet::new());
+            let mut written = 0;
+            for (number, size) in (1..=128).zip(sizes.iter().cycle()) {
+                let rows: Vec<_> = (0..*size).map(|row| digest(number * 1_000 + row)).collect();
+                model.extend(rows.iter().copied());
+                written += runs.plan(rows.len()).1;
+                runs = runs.and(Writing { folder: &folder, number, root: [0; 32] }, "ids", rows).unwrap();
+                assert!(runs.0.len() as u32 <= model.len().ilog2() + 1, "{} tables", runs.0.len());
+            }
+            assert!(written <= model.len() as u64 * 8, "{written} rows were written for {}", model.len());
+            assert!(runs.all().eq(model.iter().copied()));
+            assert!(model.iter().all(|row| runs.with(row).eq([*row])));
+            assert_eq!(runs.with(&digest(0)).next(), None);
+        }
+    }
+}

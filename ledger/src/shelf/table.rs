@@ -1,0 +1,302 @@
+//! One file of the shelf: rows of one width, written once.
+//!
+//! The file is pages of 4,096 bytes: as many rows as fit, zeros, and a CRC-32C. The sum covers the table's salt and the
+//! page's number too, so a page of another table or another place does not pass.
+
+use super::folder::{Folder, table_name};
+use minicbor::{Decode, Encode};
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+use tamga_platform::disk::{DiskFile, Open};
+
+const PAGE: usize = 4_096;
+/// Bytes of a page in front of its sum.
+const ROOM: usize = PAGE - 4;
+/// Bytes of one write.
+const WRITE_BYTES: usize = 64 * PAGE;
+/// So often a search guesses the place from the key's first bytes; then it halves, for keys that are no digests.
+const GUESSES: usize = 4;
+
+/// What a saved state says of a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(super) struct Label {
+    /// The shelving that wrote it.
+    #[n(0)]
+    pub(super) number: u32,
+    #[n(1)]
+    pub(super) rows: u64,
+    #[n(2)]
+    salt: u32,
+}
+
+/// The shelving that writes some tables.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Writing<'a> {
+    pub(super) folder: &'a Arc<Folder>,
+    pub(super) number: u32,
+    /// What tells these tables from those that another ledger has under the same names.
+    pub(super) root: [u8; 32],
+}
+
+/// An open table.
+pub(super) struct Table<const WIDTH: usize> {
+    file: Box<dyn DiskFile>,
+    folder: Arc<Folder>,
+    name: String,
+    label: Label,
+}
+
+impl<const WIDTH: usize> std::fmt::Debug for Table<WIDTH> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Table").field("name", &self.name).field("label", &self.label).finish_non_exhaustive()
+    }
+}
+
+impl<const WIDTH: usize> Table<WIDTH> {
+    const PAGE_ROWS: u64 = (ROOM / WIDTH) as u64;
+
+    /// Bytes of a table of so many rows.
+    pub(super) const fn bytes_of(rows: u64) -> u64 {
+        rows.div_ceil(Self::PAGE_ROWS).saturating_mul(PAGE as u64)
+    }
+
+    /// Writes the rows and syncs the file. Its name is durable once the folder is synced.
+    pub(super) fn write(by: Writing<'_>, kind: &str, rows: impl Iterator<Item = [u8; WIDTH]>) -> io::Result<Self> {
+        let name = table_name(by.number, kind);
+        let salt = crc32c::crc32c_append(crc32c::crc32c(&by.root), name.as_bytes());
+        let file = by.folder.disk().open(&by.folder.path().join(&name), Open::CreateNew)?;
+        let mut rows = rows.peekable();
+        let (mut bytes, mut written, mut count) = (Vec::new(), 0, 0);
+        while rows.peek().is_some() {
+            let start = bytes.len();
+            for row in rows.by_ref().take(ROOM / WIDTH) {
+                bytes.extend_from_slice(&row);
+                count += 1;
+            }
+            bytes.resize(start + ROOM, 0);
+            let sum = sum(salt, (count - 1) / Self::PAGE_ROWS, bytes.get(start..).unwrap_or_default());
+            bytes.extend_from_slice(&sum);
+            if bytes.len() >= WRITE_BYTES || rows.peek().is_none() {
+                file.write_all_at(&bytes, written)?;
+                written += bytes.len() as u64;
+                bytes.clear();
+            }
+        }
+        file.sync_data()?;
+        Ok(Self { file, folder: Arc::clone(by.folder), name, label: Label { number: by.number, rows: count, salt } })
+    }
+
+    /// Opens the table that a saved state names. Its pages are checked when they are read.
+    pub(super) fn open(folder: &Arc<Folder>, kind: &str, label: Label) -> Result<Self, String> {
+        let name = table_name(label.number, kind);
+        let unread = |error: io::Error| format!("{name} cannot be read: {error}");
+        let file = folder.disk().open(&folder.path().join(&name), Open::Read).map_err(unread)?;
+        let (bytes, due) = (file.len().map_err(unread)?, Self::bytes_of(label.rows));
+        if bytes != due {
+            return Err(format!("{name} has {bytes} bytes instead of {due}"));
+        }
+        Ok(Self { file, folder: Arc::clone(folder), name, label })
+    }
+
+    pub(super) const fn label(&self) -> Label {
+        self.label
+    }
+
+    pub(super) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The places of all its rows.
+    pub(super) const fn whole(&self) -> Range<u64> {
+        0..self.label.rows
+    }
+
+    /// The rows at these places.
+    pub(super) fn read(&self, places: Range<u64>) -> Rows<'_, WIDTH> {
+        let places = places.start..places.end.min(self.label.rows);
+        Rows { table: self, places, page: None, bytes: Vec::new() }
+    }
+
+    /// The rows at these places, which ascend, from the first one on that is not below the key.
+    pub(super) fn seek(&self, places: Range<u64>, key: &[u8]) -> Rows<'_, WIDTH> {
+        let mut rows = self.read(places);
+        rows.places.start = rows.search(key).unwrap_or(rows.places.end);
+        rows
+    }
+}
+
+fn sum(salt: u32, page: u64, bytes: &[u8]) -> [u8; 4] {
+    crc32c::crc32c_append(crc32c::crc32c_append(salt, &page.to_le_bytes()), bytes).to_le_bytes()
+}
+
+/// Where some bytes stand between all zeros and all ones.
+fn share(bytes: &[u8]) -> u64 {
+    let mut first = [0; 8];
+    first.iter_mut().zip(bytes).for_each(|(place, byte)| *place = *byte);
+    u64::from_be_bytes(first)
+}
+
+/// Rows of a table, one after the other. They end early at a page that cannot be read; the folder knows of it then.
+#[derive(Debug)]
+pub(super) struct Rows<'a, const WIDTH: usize> {
+    table: &'a Table<WIDTH>,
+    places: Range<u64>,
+    /// Which page `bytes` is.
+    page: Option<u64>,
+    bytes: Vec<u8>,
+}
+
+impl<const WIDTH: usize> Rows<'_, WIDTH> {
+    /// The place of the next row.
+    pub(super) const fn place(&self) -> u64 {
+        self.places.start
+    }
+
+    /// The row at one of the places that are left.
+    pub(super) fn at(&mut self, place: u64) -> Option<[u8; WIDTH]> {
+        if !self.places.contains(&place) {
+            return None;
+        }
+        self.around(place, place..place + 1)?.1.first().copied()
+    }
+
+    /// The rows of the page that has this place, as far as they are `within`; and the place of the first.
+    fn around(&mut self, place: u64, within: Range<u64>) -> Option<(u64, &[[u8; WIDTH]])> {
+        let page = place / Table::<WIDTH>::PAGE_ROWS;
+        if self.page != Some(page) {
+            self.page = None;
+            self.load(page).inspect_err(|what| self.table.folder.fail(&self.table.name, what)).ok()?;
+            self.page = Some(page);
+        }
+        let start = page * Table::<WIDTH>::PAGE_ROWS;
+        let (first, end) = (within.start.max(start), within.end.min(start + Table::<WIDTH>::PAGE_ROWS));
+        // Both are places within one page.
+        let rows = self.bytes.as_chunks().0.get((first - start) as usize..end.checked_sub(start)? as usize)?;
+        Some((first, rows))
+    }
+
+    fn load(&mut self, page: u64) -> Result<(), String> {
+        let at = page * PAGE as u64;
+        self.bytes.resize(PAGE, 0);
+        let read = self.table.file.read_exact_at(&mut self.bytes, at);
+        read.map_err(|error| format!("cannot be read at byte {at}: {error}"))?;
+        match self.bytes.split_last_chunk() {
+            Some((rows, stated)) if *stated == sum(self.table.label.salt, page, rows) => Ok(()),
+            _ => Err(format!("is damaged in the page at byte {at}")),
+        }
+    }
+
+    /// The first place whose row is not below the key.
+    fn search(&mut self, key: &[u8]) -> Option<u64> {
+        // Rows before `low` are below the key, those from `high` on are not; the shares of the nearest ones.
+        let (mut low, mut high, mut below, mut above) = (self.places.start, self.places.end, 0, u64::MAX);
+        let mut guesses = 0..GUESSES;
+        while low < high {
+            let part = u128::from(share(key).saturating_sub(below)) * u128::from(high - low);
+            let ahead = match guesses.next() {
+                Some(_) => u64::try_from(part / (u128::from(above.saturating_sub(below)) + 1)).unwrap_or(u64::MAX),
+                None => (high - low) / 2,
+            };
+            let (first, rows) = self.around(low.saturating_add(ahead).min(high - 1), low..high)?;
+            let lower = rows.partition_point(|row| row.as_slice() < key);
+            if lower > 0 {
+                (low, below) = (first + lower as u64, share(rows.get(lower - 1)?));
+            }
+            if let Some(row) = rows.get(lower) {
+                (high, above) = (first + lower as u64, share(row));
+            }
+        }
+        Some(low)
+    }
+}
+
+impl<const WIDTH: usize> Iterator for Rows<'_, WIDTH> {
+    type Item = [u8; WIDTH];
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let row = self.at(self.places.start);
+        self.places.start = if row.is_some() { self.places.start + 1 } else { self.places.end };
+        row
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    #![allow(clippy::unwrap_used, reason = "test code")]
+
+    use super::*;
+    use std::path::Path;
+    use tamga_platform::disk::Disk as _;
+    use tamga_platform::sim_disk::SimDisk;
+
+    pub(in super::super) fn folder() -> Arc<Folder> {
+        let disk = SimDisk::new(0);
+        disk.create_dir_all(Path::new("/state")).unwrap();
+        Folder::new(Arc::new(disk), "/state".into())
+    }
+
+    pub(in super::super) fn digest(number: u32) -> [u8; 16] {
+        *blake3::hash(&number.to_le_bytes()).as_bytes().first_chunk().unwrap()
+    }
+
+    fn table(folder: &Arc<Folder>, number: u32, rows: &[[u8; 16]]) -> Table<16> {
+        Table::write(Writing { folder, number, root: [1; 32] }, "rolls", rows.iter().copied()).unwrap()
+    }
+
+    #[test]
+    fn a_search_ends_where_one_in_memory_does_however_rows_are_spread() {
+        let low = |number: u32| u128::from(number).to_be_bytes();
+        let high = |number: u32| (!u128::from(number)).to_be_bytes();
+        let both = |number: u32| if number.is_multiple_of(3) { low(number) } else { high(number) };
+        let repeated = |number: u32| digest(number / 1_400);
+        let spreads: [&dyn Fn(u32) -> [u8; 16]; 5] = [&digest, &low, &high, &both, &repeated];
+        for spread in spreads {
+            for count in [0, 1, 254, 255, 256, 510, 20_000] {
+                let mut rows: Vec<_> = (0..count).map(|number| spread(2 * number)).collect();
+                rows.sort_unstable();
+                let folder = folder();
+                let table = Table::<16>::open(&folder, "rolls", table(&folder, 1, &rows).label()).unwrap();
+                assert!(table.read(0..u64::MAX).eq(rows.iter().copied()));
+                let count = count as usize;
+                for (from, to) in [(0, count), (count / 3, count / 2)] {
+                    for key in (0..=2 * count as u32).step_by(count / 500 * 2 + 1).map(spread) {
+                        let due = from + rows[from..to].partition_point(|row| *row < key);
+                        let mut found = table.seek(from as u64..to as u64, &key);
+                        assert_eq!((found.place(), found.next()), (due as u64, rows[..to].get(due).copied()));
+                    }
+                }
+                assert_eq!(folder.failure(), None);
+            }
+        }
+    }
+
+    #[test]
+    fn a_page_that_is_not_the_one_written_gives_no_row_and_is_told() {
+        let rows: Vec<_> = (0..1_000_u128).map(u128::to_be_bytes).collect();
+        let page = |folder: &Folder, name: &str, number: usize| {
+            folder.disk().read(&folder.path().join(name), u64::MAX).unwrap()[number * PAGE..][..PAGE].to_vec()
+        };
+        let one_bit = |folder: &Folder| {
+            let mut bytes = page(folder, "shelf-1-rolls", 1);
+            bytes[77] ^= 1;
+            bytes
+        };
+        let wrong: [&dyn Fn(&Folder) -> Vec<u8>; 4] =
+            [&one_bit, &|_| vec![0; PAGE], &|folder| page(folder, "shelf-1-rolls", 2), &|folder| {
+                page(folder, "shelf-2-rolls", 1)
+            }];
+        for wrong in wrong {
+            let folder = folder();
+            let (table, _same_rows) = (table(&folder, 1, &rows), table(&folder, 2, &rows));
+            folder.disk().replace(&folder.head(), b"a head").unwrap();
+            table.file.write_all_at(&wrong(&folder), PAGE as u64).unwrap();
+            assert_eq!((table.read(0..255).count(), folder.failure()), (255, None));
+            assert_eq!(table.seek(table.whole(), &rows[300]).next(), None);
+            assert_eq!(folder.failure(), Some("/state/shelf-1-rolls is damaged in the page at byte 4096"));
+            assert_eq!(table.read(table.whole()).count(), 255);
+            assert!(folder.disk().open(&folder.head(), Open::Read).is_err(), "no start may rely on it");
+        }
+    }
+}

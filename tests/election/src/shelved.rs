@@ -1,0 +1,94 @@
+//! States with a shelf beside the one in memory, which is the oracle: both have to say the same.
+
+use std::sync::Arc;
+
+use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::saved::{self, Mark};
+use tamga_ledger::shelf::{AdmittedList, Folder};
+use tamga_ledger::state::State;
+use tamga_ledger::submission::{Confidential, Submission, authenticate_submission};
+use tamga_platform::disk::{MemDisk, Open};
+
+use crate::World;
+
+fn folder() -> Arc<Folder> {
+    Folder::new(Arc::new(MemDisk::default()), "/state".into())
+}
+
+/// The same state with all on a shelf that can be. None of a large one: this is done for each record.
+pub(crate) fn twin(state: &State) -> Option<State> {
+    if state.size().get() > 200 || state.counts().roll > 4_000 {
+        return None;
+    }
+    let (mut twin, folder) = (state.clone(), folder());
+    while let Some(packing) = twin.packing(1) {
+        twin.shelve(packing.write(&folder).unwrap());
+    }
+    Some(twin)
+}
+
+/// Judges the world's entries again as a node does: shelves are written while records come, and the state is saved and
+/// loaded in between. The seed says when.
+pub fn judge_again(world: &World, seed: u64) {
+    let mut dice = blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof();
+    let mut one_in = |sides: u8| {
+        let mut byte = [0];
+        dice.fill(&mut byte);
+        byte[0].is_multiple_of(sides)
+    };
+    let (folder, mut state, mut mark, mut packed) = (folder(), State::empty(), Mark::new(), None);
+    for leaf in &world.leaves {
+        let entry = Entry::from_bytes(&leaf.entry).unwrap();
+        match &entry.payload {
+            Payload::Stub(_) => state.replay_unread(Some(&entry), &leaf.entry),
+            Payload::Full(signed) => {
+                let submission = Submission { signed: signed.clone(), confidential: leaf.confidential.clone() };
+                let authentic =
+                    authenticate_submission(submission, &state.election_id(), &state, Confidential::Required);
+                assert_eq!(state.replay(&entry, &leaf.entry, authentic.unwrap()).as_ref(), Some(leaf), "seed {seed}");
+            }
+        }
+        if packed.is_none() && one_in(2) {
+            packed = state.packing(1 + u32::from(one_in(2)) * 6).map(|packing| packing.write(&folder).unwrap());
+        }
+        if let Some(packed) = packed.take_if(|_| one_in(3)) {
+            state.shelve(packed);
+        }
+        if packed.is_none() && one_in(3) {
+            mark = save(&state, mark, &folder);
+            let loaded = saved::load_from(&folder, &state.election_id()).unwrap();
+            let all = |state: &State| (state.save(&Mark::new(), None), told(state));
+            assert!(all(&loaded.state) == all(&state) && loaded.mark == mark, "seed {seed}");
+            state = loaded.state;
+        }
+    }
+    if let Some(packing) = state.packing(1).filter(|_| !state.has_shelf()) {
+        state.shelve(packing.write(&folder).unwrap());
+    }
+    assert!(state.has_shelf() && folder.failure().is_none(), "seed {seed}");
+    assert!(world.leaves.iter().all(|leaf| state.leaf_of(&leaf.id) == Some(leaf.index.get())), "seed {seed}");
+    assert_eq!(told(&state), told(&world.state), "seed {seed}");
+    let list = AdmittedList::write(&state, &folder).unwrap();
+    assert_eq!((list.rows(0..list.count()), list.rows(0..list.count() + 1)), (Some(world.state.admitted()), None));
+}
+
+/// What a state says of voters beside its verdicts.
+pub(crate) fn told(state: &State) -> String {
+    let collisions: Vec<_> = state.units().keys().flat_map(|unit| state.collisions_of(*unit)).collect();
+    format!("{:?} {:?} {collisions:?} {:?}", state.admitted(), state.on_two_rolls(10), state.counts())
+}
+
+fn save(state: &State, mut mark: Mark, folder: &Folder) -> Mark {
+    folder.disk().create_dir_all(folder.path()).unwrap();
+    let journal = folder.disk().open(&folder.path().join(state.journal_name()), Open::ReadWrite).unwrap();
+    loop {
+        let step = state.save(&mark, None);
+        journal.write_all_at(&step.append, step.at).unwrap();
+        mark = step.mark;
+        if let Some(head) = step.head {
+            folder.disk().replace(&folder.head(), &head).unwrap();
+            folder.sweep(&state.files()).unwrap();
+            return mark;
+        }
+    }
+}
