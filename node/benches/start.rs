@@ -80,15 +80,23 @@ async fn main() {
     start(&mut cluster, "everything replayed").await;
     start(&mut cluster, "from the saved state").await;
 
-    let head = cluster.node_folder(1).join("state/head");
-    let before_use = std::fs::read(&head).unwrap();
+    let (state, before_use) = (cluster.node_folder(1).join("state"), folder.path().join("before-use"));
+    copy_files(&state, &before_use);
     serve(&mut cluster, stations, entries).await;
 
     let mut alone = std::process::Command::new(std::env::current_exe().unwrap());
     assert!(alone.env(ALONE, format!("{founded_ms} {}", folder.path().display())).status().unwrap().success());
 
-    std::fs::write(&head, before_use).unwrap();
+    std::fs::remove_dir_all(&state).unwrap();
+    std::fs::rename(&before_use, &state).unwrap();
     start(&mut cluster, "from the saved state and the entries behind it").await;
+}
+
+fn copy_files(from: &Path, to: &Path) {
+    std::fs::create_dir(to).unwrap();
+    for file in std::fs::read_dir(from).unwrap().map(Result::unwrap) {
+        std::fs::copy(file.path(), to.join(file.file_name())).unwrap();
+    }
 }
 
 async fn start_alone(mut cluster: Cluster) {

@@ -16,21 +16,52 @@
 //! The root does not cover the leaf indexes: a reader looks the entry up. After the seal no voter is admitted, so the files never
 //! change.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
+use std::ops::Range;
 
 use serde_json::{Value, json};
 use tamga_ledger::ids::{Digest, RollLeaf};
 use tamga_ledger::kinds::{Kind, Stage};
+use tamga_ledger::shelf::AdmittedList;
 use tamga_ledger::tree::{
     Blake3Tree, Hash, TILE_WIDTH, TileBuilder, TileKind, TilePath, TileWidth, TreeHash as _, TreeSize,
 };
 
 use crate::record_index::{Line, Lists};
 
-/// The list and its tree. About 24 bytes a voter, and 32 for every 256th.
+/// Roll leaves with the leaf index of the admission, ascending.
+#[derive(Debug)]
+enum Rows {
+    /// 24 bytes a voter.
+    InMemory(Vec<(RollLeaf, u64)>),
+    InFile(AdmittedList),
+}
+
+impl Rows {
+    fn count(&self) -> u64 {
+        match self {
+            Self::InMemory(rows) => rows.len() as u64,
+            Self::InFile(list) => list.count(),
+        }
+    }
+
+    fn get(&self, places: Range<u64>) -> Option<Cow<'_, [(RollLeaf, u64)]>> {
+        match self {
+            Self::InMemory(rows) => {
+                rows.get(usize::try_from(places.start).ok()?..usize::try_from(places.end).ok()?).map(Cow::Borrowed)
+            }
+            Self::InFile(list) => list.rows(places).map(Cow::Owned),
+        }
+    }
+}
+
+/// The list and its tree: 48 bytes for each bucket, and the rows.
 #[derive(Debug)]
 pub struct Buckets {
-    rows: Vec<(RollLeaf, u64)>,
+    rows: Rows,
+    /// The first roll leaf of each bucket.
+    index: Vec<u8>,
     /// Full tiles above the lowest level; those of the lowest are made of the rows when asked for.
     tiles: HashMap<TilePath, Vec<u8>>,
     edge: TileBuilder<Blake3Tree>,
@@ -41,15 +72,29 @@ impl Buckets {
     /// Of roll leaves with the leaf index of the admission, ascending; none if they do not fit a tree.
     #[must_use]
     pub fn of(rows: Vec<(RollLeaf, u64)>) -> Option<Self> {
+        Self::over(Rows::InMemory(rows))
+    }
+
+    /// The same of rows that stay in their file; none if they cannot be read.
+    #[must_use]
+    pub fn of_file(list: AdmittedList) -> Option<Self> {
+        Self::over(Rows::InFile(list))
+    }
+
+    fn over(rows: Rows) -> Option<Self> {
         let mut edge = TileBuilder::<Blake3Tree>::new();
-        let mut tiles = HashMap::new();
-        for (leaf, _) in &rows {
-            let complete = edge.push(Blake3Tree::leaf(leaf.as_ref())).ok()?;
-            let upper = complete.into_iter().filter(|tile| tile.path.kind() != TileKind::Hashes(0));
-            tiles.extend(upper.map(|tile| (tile.path, tile.bytes)));
+        let (mut index, mut tiles) = (Vec::new(), HashMap::new());
+        for first in (0..rows.count()).step_by(TILE_WIDTH as usize) {
+            let bucket = rows.get(first..rows.count().min(first + TILE_WIDTH))?;
+            index.extend_from_slice(bucket.first()?.0.as_ref());
+            for (leaf, _) in bucket.iter() {
+                let complete = edge.push(Blake3Tree::leaf(leaf.as_ref())).ok()?;
+                let upper = complete.into_iter().filter(|tile| tile.path.kind() != TileKind::Hashes(0));
+                tiles.extend(upper.map(|tile| (tile.path, tile.bytes)));
+            }
         }
         let size = edge.size();
-        Some(Self { rows, tiles, edge, size })
+        Some(Self { rows, index, tiles, edge, size })
     }
 
     /// How many were admitted.
@@ -59,16 +104,17 @@ impl Buckets {
     }
 
     /// The rows of one bucket; nothing beyond the end.
-    fn rows(&self, path: &TilePath) -> Option<&[(RollLeaf, u64)]> {
-        let first = usize::try_from(path.index().checked_mul(TILE_WIDTH)?).ok()?;
-        self.rows.get(first..first.checked_add(path.width().count())?)
+    fn rows(&self, path: &TilePath) -> Option<Cow<'_, [(RollLeaf, u64)]>> {
+        let first = path.index().checked_mul(TILE_WIDTH)?;
+        self.rows.get(first..first.checked_add(path.width().count() as u64)?)
     }
 
     /// The bytes of one tile.
     #[must_use]
     pub fn tile(&self, path: &TilePath) -> Option<Vec<u8>> {
         if path.kind() == TileKind::Hashes(0) {
-            let hashes = self.rows(path)?.iter().map(|(leaf, _)| Blake3Tree::leaf(leaf.as_ref()));
+            let rows = self.rows(path)?;
+            let hashes = rows.iter().map(|(leaf, _)| Blake3Tree::leaf(leaf.as_ref()));
             return Some(hashes.flat_map(|hash: Hash| hash.to_bytes()).collect());
         }
         match path.width() {
@@ -87,7 +133,7 @@ impl Buckets {
     /// First roll leaf of each bucket.
     #[must_use]
     pub fn index(&self) -> Vec<u8> {
-        self.rows.iter().step_by(TILE_WIDTH as usize).flat_map(|(leaf, _)| leaf.as_ref().to_vec()).collect()
+        self.index.clone()
     }
 
     /// How many, the root, and the leaf of the Voting seal that carries it.
@@ -96,7 +142,7 @@ impl Buckets {
         let voting = |line: &&Line| line.detail == Stage::Voting as u8 && line.verdict < 2;
         json!({
             "count": self.size,
-            "buckets": self.rows.len().div_ceil(TILE_WIDTH as usize),
+            "buckets": self.size.get().div_ceil(TILE_WIDTH),
             "root": Digest(self.edge.root().to_bytes()),
             "seal": lists.kind(Kind::Seal as u16).iter().find(voting).map(|line| line.leaf),
         })
@@ -121,8 +167,12 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "test code")]
 
     use std::collections::BTreeMap;
+    use std::sync::Arc;
 
+    use tamga_ledger::shelf::Folder;
     use tamga_ledger::tree::Frontier;
+    use tamga_platform::disk::MemDisk;
+    use tamga_test_election::{World, voter};
 
     use super::*;
 
@@ -151,6 +201,18 @@ mod tests {
             assert_eq!(Digest(found.edge.root().to_bytes()).to_string(), case["root"]);
             assert_eq!(found.files().collect::<BTreeMap<_, _>>(), files);
         }
+    }
+
+    #[test]
+    fn rows_in_a_file_give_the_same_files() {
+        let mut world = World::open();
+        (0..25).for_each(|number| assert!(world.identify(1, 1, voter(1, number)).is_accepted()));
+        let folder = Folder::new(Arc::new(MemDisk::default()), "/state".into());
+        folder.disk().create_dir_all(folder.path()).unwrap();
+        let in_file = Buckets::of_file(AdmittedList::write(&world.state, &folder).unwrap()).unwrap();
+        assert_eq!(in_file.size().get(), 25);
+        assert!(in_file.files().eq(Buckets::of(world.state.admitted()).unwrap().files()));
+        assert!(folder.disk().list(folder.path()).unwrap().is_empty(), "nothing stays behind");
     }
 
     #[test]

@@ -23,10 +23,10 @@ async fn buckets(site: &Arc<Site>) -> Result<Arc<Site>, Problem> {
         return Err(Problem::confidential());
     }
     let own = Arc::clone(site);
-    site.read(move |core| own.admitted.0.get_or_init(|| Buckets::of(core.admitted())).is_some())
+    site.read(move |core| own.admitted.0.get_or_init(|| core.admitted()).is_some())
         .await
         .then(|| Arc::clone(site))
-        .ok_or_else(|| Problem::internal(&"the list of admitted voters does not fit a tree"))
+        .ok_or_else(|| Problem::internal(&"the list of admitted voters cannot be made"))
 }
 
 impl Site {
@@ -68,7 +68,7 @@ pub(super) async fn leaves(State(site): SiteState, Path(path): Path<String>) -> 
     let site = buckets(&site).await?;
     let found = site.buckets()?;
     let tile = parse(&format!("tile/entries/{path}"), found.size())?;
-    Ok(file(found.bucket(&tile).ok_or_else(|| Problem::no_such_tile(&tile, found.size()))?))
+    read(&site, tile, Buckets::bucket).await
 }
 
 /// `GET /admitted/tile/{*path}`.
@@ -76,6 +76,17 @@ pub(super) async fn tile(State(site): SiteState, Path(path): Path<String>) -> Re
     let site = buckets(&site).await?;
     let found = site.buckets()?;
     let tile = parse(&format!("tile/{path}"), found.size())?;
-    let bytes = found.tile(&tile).ok_or_else(|| Problem::no_such_tile(&tile, found.size()))?;
-    Ok(file(bytes))
+    read(&site, tile, Buckets::tile).await
+}
+
+/// The rows may lie in a file, so they are read where blocking is allowed.
+async fn read(
+    site: &Arc<Site>,
+    tile: TilePath,
+    bytes_of: fn(&Buckets, &TilePath) -> Option<Vec<u8>>,
+) -> Result<Response, Problem> {
+    let (own, size) = (Arc::clone(site), site.buckets()?.size());
+    let bytes = site.read(move |_| bytes_of(own.buckets().ok()?, &tile)).await;
+    site.serves()?;
+    Ok(file(bytes.ok_or_else(|| Problem::no_such_tile(&tile, size))?))
 }

@@ -157,7 +157,7 @@ impl ReadingService {
             Some(What::RecordId(id)) => {
                 let id = RecordId::try_from(&id[..])
                     .map_err(|_| Status::invalid_argument(format!("a record id has 32 bytes, not {}", id.len())))?;
-                self.site.core.lookup(&id).ok_or_else(|| Problem::no_such_record().into_grpc())
+                self.site.lookup(&id).map_err(Problem::into_grpc)
             }
             None => Err(Status::invalid_argument("give a record id or a leaf index")),
         }

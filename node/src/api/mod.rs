@@ -65,7 +65,9 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use http::{HeaderValue, Method, Uri, header};
-use tamga_ledger::tree::TreeSize;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::store::StoreError;
+use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 use tamga_platform::clock::Clock;
 use tokio::sync::{Semaphore, watch};
@@ -166,6 +168,11 @@ impl Site {
         if self.core.is_damaged() { Err(Problem::damaged()) } else { Ok(()) }
     }
 
+    /// The leaf of a record. A node whose read has failed does not say that there is no such record.
+    fn lookup(&self, id: &RecordId) -> Result<LeafIndex, Problem> {
+        self.core.lookup(id).ok_or_else(|| self.serves().err().unwrap_or_else(Problem::no_such_record))
+    }
+
     /// The latest published checkpoint.
     pub(crate) fn published(&self) -> Result<Arc<Published>, Problem> {
         self.serves()?;
@@ -198,6 +205,7 @@ impl Site {
         let mut published = self.core.published();
         let site = Arc::clone(&self);
         self.blocking.run(move || site.moments.open()).await;
+        let mut saved = None;
         loop {
             let latest = published.borrow_and_update().clone();
             if let Some(latest) = latest {
@@ -208,7 +216,8 @@ impl Site {
                 }
                 let size = latest.checkpoint.size;
                 let site = Arc::clone(&self);
-                let advanced = self.blocking.run(move || site.record_index.advance(site.core.store(), size)).await;
+                let (advanced, now_saved) = self.blocking.run(move || site.advance_lists(size, saved)).await;
+                saved = Some(now_saved);
                 self.covered.send_replace(self.record_index.now().size());
                 match advanced {
                     Ok(true) => continue,
@@ -222,6 +231,24 @@ impl Site {
                 () = self.stop.stopped() => return,
             }
         }
+    }
+
+    /// One step towards `published`, and whether there is more; and the size at which the lists were last saved. They
+    /// begin with their file when that size is not known yet. Blocks.
+    fn advance_lists(&self, published: TreeSize, saved: Option<u64>) -> (Result<bool, StoreError>, u64) {
+        let ((disk, path, every), store, lists) = (self.core.lists_file(), self.core.store(), &self.record_index);
+        let saved = saved.unwrap_or_else(|| {
+            lists.load(disk, &path, store, published);
+            lists.now().size()
+        });
+        let (advanced, size) = (lists.advance(store, published), lists.now().size());
+        if size.saturating_sub(saved) < every {
+            return (advanced, saved);
+        }
+        if let Err(error) = lists.save(disk, &path, store) {
+            tracing::warn!(%error, "the lists of published records are not saved; after a start they come later");
+        }
+        (advanced, size)
     }
 
     /// How long a caller may wait who asked for `wait_ms`; 0 leaves it to the node.

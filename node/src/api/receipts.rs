@@ -50,6 +50,8 @@ impl Receipts for ReceiptsService {
         let ids = ids.collect::<Result<Vec<_>, _>>()?;
         let none = || Response::new(GetReceiptsReply::default());
         let mut leaves: Vec<LeafIndex> = ids.iter().filter_map(|id| self.site.core.lookup(id)).collect();
+        // After a failed read, records would seem to be missing.
+        self.site.serves().map_err(Problem::into_grpc)?;
         let Some(last) = leaves.iter().copied().max() else { return Ok(none()) };
         let wait = self.site.wait(wait_ms).unwrap_or(Duration::ZERO);
         let covering = self.site.core.covering(last, wait).await;

@@ -203,6 +203,7 @@ impl Apply {
                 Outcome::default()
             }
         };
+        self.ledger.check_shelf().map_err(Fatal::new)?;
         self.store_leaves(position, &outcome.leaves)?;
         // Leaf 0 brings the nodes of the genesis record into the state; decisions change them.
         if outcome.leaves.iter().any(|(leaf, _)| matches!(leaf.kind, Kind::Governance | Kind::Election)) {

@@ -11,6 +11,7 @@ use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::promise::Judged;
+use tamga_ledger::shelf::Folder;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
@@ -32,6 +33,8 @@ pub(crate) struct Ledger {
     pub(crate) damage: Damage,
     /// Changed by apply and catch-up alone, which have the lock itself.
     pub(crate) state: ReadOnly<State>,
+    /// Where the state keeps older entries and whole rolls: see [`Ledger::check_shelf`].
+    pub(crate) shelf: Arc<Folder>,
     /// The nodes of the genesis record: those there are before leaf 0.
     pub(crate) genesis_nodes: Nodes,
     /// The registered keys, for authentication.
@@ -77,6 +80,17 @@ impl Ledger {
         if error.damage().is_none() {
             self.context.fail(&error.to_string());
         }
+    }
+
+    /// To be called between asking the state about records or voters and letting the answer out. After a failed read from
+    /// its shelf the state may say what is false, so this node stops.
+    pub(crate) fn check_shelf(&self) -> Result<(), String> {
+        let Some(failure) = self.shelf.failure() else { return Ok(()) };
+        let why = format!(
+            "{failure}; nothing is lost: the next start judges the ledger's entries again. Check the disk if this repeats"
+        );
+        self.context.fail(&why);
+        Err(why)
     }
 
     /// Whether a record is in the ledger.

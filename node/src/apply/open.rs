@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::saved::Mark;
+use tamga_ledger::shelf::Folder;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{ArchivedCheckpoint, Options, Store};
 use tamga_ledger::tree::TreeSize;
@@ -15,6 +16,7 @@ use super::compaction::Snapshot;
 use super::index::{load_view, open_index};
 use super::lock::Lock;
 use super::replay::{Replay, Replayed};
+use super::shelving::Shelver;
 use super::state_cache::{self, Saver, Unusable};
 use crate::core::{CoreError, CoreSeams, CoreSetup, Published};
 use crate::publish::Publisher;
@@ -48,17 +50,31 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
         None => None,
     };
     let view_from = latest.as_ref().filter(|_| kept.is_none()).map(|archived| archived.size);
-    let (state, saver) = load_state(setup, seams, trust, &store, view_from).await;
-    let (views, state) = (Views::default(), Arc::new(Lock::new(state)));
-    let replay = Replay {
-        store: &store,
-        election: *trust.election_id(),
-        rules: trust.election().rules_version,
-        blocking: &seams.blocking,
-        views: &views,
-        view_at: view_from,
+    let (views, state) = (Views::default(), Arc::new(Lock::new(State::empty())));
+    let mut saved = load_state(setup, seams, trust, &store, view_from).await;
+    let mut is_first = true;
+    let (mut replayed, saver) = loop {
+        let saver = begin_with(saved, &state, setup, seams, &store);
+        let replay = Replay {
+            store: &store,
+            election: *trust.election_id(),
+            rules: trust.election().rules_version,
+            blocking: &seams.blocking,
+            views: &views,
+            shelver: &saver.shelver,
+            view_at: view_from,
+        };
+        let replayed = replay.run(&state).await;
+        // After a failed read from the shelf, what judging gave says nothing about the ledger.
+        match saver.folder().failure().map(str::to_owned) {
+            None => break (replayed?, saver),
+            Some(why) if std::mem::take(&mut is_first) => saved = Err(Unusable::Shelf(why)),
+            Some(why) => {
+                let what = format!("{why}, although it was just written: check the disk");
+                return Err(CoreError::Damaged { path: saver.folder().path().to_owned(), what });
+            }
+        }
     };
-    let mut replayed = replay.run(&state).await?;
     let (head, judged) = (store.head(), state.read().head());
     if head != judged {
         let path = setup.data_dir.join("ledger");
@@ -85,35 +101,43 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
     Ok(Opened { store, state, views, view_store, replayed, published, saver, snapshot })
 }
 
-/// The saved state, or an empty one; and what saves it from here on. `view_from`: the size at which the published view has
-/// to be computed, which a state that is beyond it cannot do.
+/// A state as it was saved, with the folder in which it reads.
+type Saved = Result<(State, Mark, Arc<Folder>), Unusable>;
+
+fn state_folder(setup: &CoreSetup, seams: &CoreSeams) -> Arc<Folder> {
+    Folder::new(Arc::clone(&seams.disk), setup.data_dir.join("state"))
+}
+
+/// `view_from`: the size at which the published view has to be computed, which a state that is beyond it cannot do.
 async fn load_state(
     setup: &CoreSetup,
     seams: &CoreSeams,
     trust: &Arc<Trust>,
     store: &Arc<Store>,
     view_from: Option<TreeSize>,
-) -> (State, Saver) {
-    let (disk, folder) = (Arc::clone(&seams.disk), setup.data_dir.join("state"));
-    let (reader, path, ledger, election) = (Arc::clone(&disk), folder.clone(), Arc::clone(store), *trust.election_id());
+) -> Saved {
+    let folder = state_folder(setup, seams);
+    let (read, ledger, election) = (Arc::clone(&folder), Arc::clone(store), *trust.election_id());
     let started = tokio::time::Instant::now();
-    let loaded = seams.blocking.run(move || state_cache::load(reader.as_ref(), &path, &election, &ledger)).await;
-    let loaded = loaded.and_then(|(state, mark)| match view_from {
-        Some(size) if state.head().size > size => Err(Unusable::BeyondView(state.head().size)),
-        _ => Ok((state, mark)),
-    });
-    match loaded {
-        Ok((state, mark)) => {
-            tracing::info!(size = %state.head().size, seconds = started.elapsed().as_secs_f64(), "loaded the saved state");
-            (state, Saver::new(disk, folder, mark))
-        }
-        Err(why) => {
-            if !store.size().is_empty() {
-                tracing::warn!(%why, "the saved state is not used: every entry of the ledger is judged again");
-            }
-            (State::empty(), Saver::new(disk, folder, Mark::new()))
-        }
+    let (state, mark) = seams.blocking.run(move || state_cache::load(&read, &election, &ledger)).await?;
+    if view_from.is_some_and(|size| state.size() > size) {
+        return Err(Unusable::BeyondView(state.size()));
     }
+    tracing::info!(size = %state.size(), seconds = started.elapsed().as_secs_f64(), "loaded the saved state");
+    Ok((state, mark, folder))
+}
+
+/// Makes the saved state, or an empty one, the judging state. What saves it from here on.
+fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, seams: &CoreSeams, store: &Store) -> Saver {
+    let (begun, mark, folder) = saved.unwrap_or_else(|why| {
+        if !store.size().is_empty() {
+            tracing::warn!(%why, "the saved state is not used: every entry of the ledger is judged again");
+        }
+        (State::empty(), Mark::new(), state_folder(setup, seams))
+    });
+    let shelver = Shelver::new(folder, begun.files(), &setup.tuning);
+    *state.write() = begun;
+    Saver::new(shelver, mark)
 }
 
 /// The place in the log of the latest published checkpoint: nothing below it need be in the log any more.

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 use super::lock::Lock;
 use super::rejudge::{Read, Rejudge, Verified};
+use super::shelving::Shelver;
 use super::verify::Keys;
 use crate::core::CoreError;
 use crate::view::{View, Views};
@@ -47,6 +48,7 @@ pub(crate) struct Replay<'a> {
     pub(crate) rules: u32,
     pub(crate) blocking: &'a Arc<dyn Blocking>,
     pub(crate) views: &'a Views,
+    pub(super) shelver: &'a Shelver,
     /// At which size a view is wanted.
     pub(crate) view_at: Option<TreeSize>,
 }
@@ -65,6 +67,7 @@ impl Replay<'_> {
         // Three rounds at a time: one is read and one verified on other threads while one is judged here.
         let (mut at, end) = (progress.next, progress.end);
         let (mut read, mut verified) = (self.read_round(at, end).await?, Vec::new());
+        let mut shelves = true;
         while progress.next < end {
             at += read.len() as u64;
             let due = std::mem::take(&mut verified);
@@ -82,10 +85,18 @@ impl Replay<'_> {
             let (checked, next, judged) = futures::join!(rejudge.verify(read, &keys), next, judge);
             judged?;
             (read, verified) = (next?, checked);
+            shelves = shelves && self.shelve(state).await;
         }
         progress.finish();
         replayed.entries = progress.end - progress.begun;
         Ok(replayed)
+    }
+
+    /// Whether to try again after the next round.
+    async fn shelve(&self, state: &Arc<Lock<State>>) -> bool {
+        let (shelver, state) = (self.shelver.clone(), Arc::clone(state));
+        let shelved = self.blocking.run(move || shelver.shelve(&state)).await;
+        shelved.inspect_err(|error| tracing::warn!(%error, "the judging state stays in memory for now")).is_ok()
     }
 
     const fn rejudge(&self) -> Rejudge<'_> {

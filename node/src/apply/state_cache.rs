@@ -8,15 +8,19 @@
 //! Order of a save: journal, then the **store** made durable, then the journal, then the head. Crash before the head is
 //! replaced: the old head still names the beginning of the journal. A head that is ahead of the store after a power cut
 //! cannot be.
+//!
+//! Before a save, the state puts what it holds too much of onto its shelf (`shelving`). A new journal begins then; the
+//! old one and the old shelf are removed once the new head is durable.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::saved::{self, FileReader, HEAD_BYTES_MAX, Mark, SavedError, Step};
+use tamga_ledger::saved::{self, Mark, SavedError, Step};
+use tamga_ledger::shelf::Folder;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::TreeSize;
@@ -25,22 +29,20 @@ use tamga_platform::disk::{Disk, DiskFile, Open};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::ledger::Ledger;
+use super::lock::Lock;
+use super::shelving::Shelver;
 use crate::core::context::Context;
 
 /// How often growth is looked at.
 const TICK: Duration = Duration::from_secs(1);
 /// How long a save waits until what it holds is published: then a start finds the published view on its way.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
-/// Read ahead so much of the journal.
-const READ_BYTES: usize = 1 << 20;
 
 /// Why there is no saved state to start from.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Unusable {
     #[error("there is none")]
     Absent,
-    #[error("it cannot be read: {0}")]
-    Io(#[from] io::Error),
     #[error("{0}")]
     Saved(#[from] SavedError),
     #[error("it was saved at {saved} entries, and the ledger has {size}")]
@@ -49,6 +51,8 @@ pub(crate) enum Unusable {
     OtherRoots(TreeSize),
     #[error("it is at {0} entries, beyond the published view, which is not in the index and has to be computed")]
     BeyondView(TreeSize),
+    #[error("{0}")]
+    Shelf(String),
     #[error("the ledger cannot be compared with it: {0}")]
     Store(#[from] StoreError),
 }
@@ -56,69 +60,52 @@ pub(crate) enum Unusable {
 /// Writes saves, one at a time.
 #[derive(Debug)]
 pub(crate) struct Saver {
-    disk: Arc<dyn Disk>,
-    folder: PathBuf,
+    pub(super) shelver: Shelver,
     /// What is durable.
     mark: Mark,
 }
 
 impl Saver {
     /// Goes on after `mark`; from the start of the journal if nothing was loaded.
-    pub(crate) fn new(disk: Arc<dyn Disk>, folder: PathBuf, mark: Mark) -> Self {
-        Self { disk, folder, mark }
+    pub(super) const fn new(shelver: Shelver, mark: Mark) -> Self {
+        Self { shelver, mark }
     }
 
-    fn open_journal(&self) -> io::Result<Box<dyn DiskFile>> {
-        self.disk.create_dir_all(&self.folder)?;
-        let file = self.disk.open(&journal(&self.folder), Open::ReadWrite)?;
-        self.disk.sync_dir(&self.folder)?;
+    pub(crate) const fn folder(&self) -> &Arc<Folder> {
+        &self.shelver.folder
+    }
+
+    fn open_journal(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
+        let (disk, folder) = (self.folder().disk(), self.folder().path());
+        disk.create_dir_all(folder)?;
+        let file = disk.open(&folder.join(name), Open::ReadWrite)?;
+        disk.sync_dir(folder)?;
         Ok(file)
     }
 }
 
-fn journal(folder: &Path) -> PathBuf {
-    folder.join("journal")
-}
-
-fn head(folder: &Path) -> PathBuf {
-    folder.join("head")
-}
-
 /// Loads the saved state, if it is one of this very store; blocks.
-pub(crate) fn load(
-    disk: &dyn Disk,
-    folder: &Path,
-    election: &ElectionId,
-    store: &Store,
-) -> Result<(State, Mark), Unusable> {
-    let absent = |error: io::Error| match error.kind() {
-        io::ErrorKind::NotFound => Unusable::Absent,
-        _ => Unusable::Io(error),
-    };
-    let head = disk.read(&head(folder), HEAD_BYTES_MAX).map_err(absent)?;
-    let at = saved::peek(&head, election)?.head;
+pub(crate) fn load(folder: &Arc<Folder>, election: &ElectionId, store: &Store) -> Result<(State, Mark), Unusable> {
+    let loaded = saved::load_from(folder, election).map_err(|error| match error {
+        SavedError::Io(error) if error.kind() == io::ErrorKind::NotFound => Unusable::Absent,
+        error => Unusable::Saved(error),
+    })?;
+    let at = loaded.state.head();
     if at.size > store.size() {
         return Err(Unusable::Ahead { saved: at.size, size: store.size() });
     }
     if store.roots_at(at.size)? != at.roots {
         return Err(Unusable::OtherRoots(at.size));
     }
-    let file = disk.open(&journal(folder), Open::Read).map_err(absent)?;
-    let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(file.as_ref()));
-    // Loading compares the state with the head that was compared with the store.
-    let loaded = saved::load(&head, &mut reader, election)?;
     Ok((loaded.state, loaded.mark))
 }
 
 /// The nodes as the saved state has them, even if its ledger is damaged; blocks. A repair of that ledger uses them to know
 /// which peers to ask; they prove nothing.
 pub(crate) fn nodes(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Option<Arc<Nodes>> {
-    let head = disk.read(&head(folder), HEAD_BYTES_MAX).ok()?;
-    let file = disk.open(&journal(folder), Open::Read).ok()?;
-    let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(file.as_ref()));
-    let loaded = saved::load(&head, &mut reader, election);
-    let loaded = loaded.inspect_err(|why| tracing::info!(%why, "the saved state does not tell who the nodes are"));
-    Some(Arc::clone(loaded.ok()?.state.nodes()))
+    let head = disk.read(&folder.join("head"), saved::HEAD_BYTES_MAX).ok()?;
+    let nodes = saved::nodes(&head, election);
+    nodes.inspect_err(|why| tracing::info!(%why, "the saved state does not tell who the nodes are")).ok()
 }
 
 /// Why a save was given up. The one before stands.
@@ -128,6 +115,8 @@ enum SaveError {
     Io(#[from] io::Error),
     #[error("making the ledger durable: {0}")]
     Store(#[from] StoreError),
+    #[error("{0}")]
+    Shelf(String),
 }
 
 /// Saves the judging state as the ledger grows. See the module.
@@ -135,6 +124,8 @@ enum SaveError {
 pub(crate) struct StateSaver {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
+    /// The judging state, to be shelved.
+    pub(crate) state: Arc<Lock<State>>,
     /// One save at a time.
     pub(crate) saver: tokio::sync::Mutex<Saver>,
 }
@@ -150,11 +141,21 @@ impl StateSaver {
                 _ = tick.tick() => {}
                 () = self.context.stopped() => return Ok(()),
             }
+            // Also for a read that failed where nobody looked.
+            self.ledger.check_shelf()?;
+            let shelved = self.shelve().await;
             let grown = self.ledger.store.size().get().saturating_sub(self.saver.lock().await.mark.size().get());
-            if grown >= self.context.tuning.save_entries {
+            if grown >= self.context.tuning.save_entries || matches!(shelved, Ok(true)) {
                 self.save(true).await.map_err(|error| error.to_string())?;
             }
+            shelved.map_err(|error| format!("the judging state stays in memory, and grows there: {error}"))?;
         }
+    }
+
+    async fn shelve(&self) -> io::Result<bool> {
+        let saver = self.saver.lock().await;
+        let (shelver, state) = (saver.shelver.clone(), Arc::clone(&self.state));
+        self.context.seams.blocking.run(move || shelver.shelve(&state)).await
     }
 
     /// At the end: saves what came since the last time. Nothing changes the state any more.
@@ -189,7 +190,10 @@ impl StateSaver {
 
     /// Whether a head was written; not when this node stops in the middle of a save that may wait for its end.
     async fn save_with(self: &Arc<Self>, saver: &mut Saver, wait: bool) -> Result<bool, SaveError> {
-        let journal: Arc<dyn DiskFile> = Arc::from(saver.open_journal()?);
+        // Only who has the saver shelves, so these stay as they are.
+        let name = self.state.read().journal_name();
+        let files = self.state.read().files();
+        let journal: Arc<dyn DiskFile> = Arc::from(saver.open_journal(&name)?);
         let mut mark = saver.mark.clone();
         loop {
             if wait && self.context.is_stopping() {
@@ -207,14 +211,21 @@ impl StateSaver {
             if !self.is_behind(&mark, wait).await {
                 return Ok(false);
             }
-            let (this, disk, path) = (Arc::clone(self), Arc::clone(&saver.disk), head(&saver.folder));
-            let replaced = self.context.seams.blocking.run(move || -> Result<(), SaveError> {
+            // After a failure it is not known which head stands.
+            saver.shelver.named.retain(|name| !files.contains(name));
+            saver.shelver.named.extend(files.iter().cloned());
+            let (this, mut shelver) = (Arc::clone(self), saver.shelver.clone());
+            let replaced = self.context.seams.blocking.run(move || -> Result<Shelver, SaveError> {
                 this.ledger.store.sync()?;
                 journal.sync_data()?;
-                // Crash here: the old head stands, and what it names of the journal is untouched.
-                Ok(disk.replace(&path, &bytes)?)
+                this.ledger.check_shelf().map_err(SaveError::Shelf)?;
+                // Crash here: the old head stands, and what it names of journal and shelf is untouched.
+                shelver.folder.disk().replace(&shelver.folder.head(), &bytes)?;
+                shelver.named = files;
+                shelver.sweep(&this.state);
+                Ok(shelver)
             });
-            replaced.await?;
+            saver.shelver = replaced.await?;
             saver.mark = mark;
             return Ok(true);
         }

@@ -40,14 +40,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::Stream;
 use tamga_consensus::{RaftServer, Service};
-use tamga_ledger::ids::{KeyId, PublicKey, RecordId, RollLeaf};
+use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::receipt::Receipt;
+use tamga_ledger::shelf::AdmittedList;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::Blocking;
 use tamga_platform::disk::Disk;
+use tamga_site::admitted::Buckets;
 use tokio::sync::watch;
 
 use self::parts::Parts;
@@ -134,9 +136,9 @@ impl Core {
         self.parts.checkpoints.publisher.add_outside(size, lines).await
     }
 
-    /// Whether a read has found damage in this node's ledger, of which nothing is served then.
+    /// Whether a read has found damage in this node's ledger or on its shelf; nothing is served then.
     pub(crate) fn is_damaged(&self) -> bool {
-        self.parts.ledger.damage.is_known()
+        self.parts.ledger.damage.is_known() || self.parts.ledger.check_shelf().is_err()
     }
 
     /// The keys with which the nodes sign as the log, one a node: those that readers of a checkpoint of that size know.
@@ -199,10 +201,22 @@ impl Core {
         self.parts.ledger.published.borrow().as_ref().is_some_and(|published| published.view.voting_sealed)
     }
 
-    /// Roll leaves of admitted voters, ascending, each with the leaf index of the admission. Final once the Voting seal is there.
-    #[must_use]
-    pub(crate) fn admitted(&self) -> Vec<(RollLeaf, u64)> {
-        self.parts.ledger.state.read().admitted()
+    /// Who was admitted, for readers; final once the Voting seal is there. None after a failed read. Blocks.
+    pub(crate) fn admitted(&self) -> Option<Buckets> {
+        let Parts { ledger, context, .. } = &self.parts;
+        let (state, shelf) = (ledger.state.read(), &ledger.shelf);
+        // A short list stays in memory, as does one for which the disk has no room.
+        let needed = context.tuning.disk_reserve_bytes.saturating_add(state.counts().roll.saturating_mul(21));
+        let in_file = state.has_shelf() && shelf.disk().free_bytes(shelf.path()).is_ok_and(|free| free >= needed);
+        let list = in_file.then(|| AdmittedList::write(&state, shelf).ok()).flatten().ok_or_else(|| state.admitted());
+        drop(state);
+        list.map_or_else(Buckets::of, Buckets::of_file).filter(|_| ledger.check_shelf().is_ok())
+    }
+
+    /// The file for the site's lists, and after how many entries it is written again.
+    pub(crate) fn lists_file(&self) -> (&dyn Disk, PathBuf, u64) {
+        let context = &self.parts.context;
+        (context.seams.disk.as_ref(), context.data_dir.join("lists"), context.tuning.save_entries.saturating_mul(10))
     }
 
     /// This node's view of itself.

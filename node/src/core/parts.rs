@@ -148,6 +148,7 @@ pub(super) async fn assemble(
         store: opened.store,
         damage,
         state: ReadOnly::new(Arc::clone(&opened.state)),
+        shelf: Arc::clone(opened.saver.folder()),
         views: opened.views,
         published: watch::Sender::new(opened.published),
     });
@@ -285,6 +286,7 @@ pub(super) async fn assemble(
     let state_saver = Arc::new(StateSaver {
         context: Arc::clone(&context),
         ledger: Arc::clone(&ledger),
+        state: Arc::clone(&opened.state),
         saver: tokio::sync::Mutex::new(opened.saver),
     });
     let background = Background {

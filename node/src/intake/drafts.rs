@@ -126,6 +126,8 @@ impl Drafts {
             let due = matches!(verdict, Some(Verdict::Refused(Refusal::SealRootMismatch)));
             Ok(Drafted { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) })
         };
-        self.context.seams.blocking.run(review).await
+        let drafted = self.context.seams.blocking.run(review).await;
+        let damaged = |_| unavailable("a file of this node is damaged; ask another node".to_owned());
+        self.ledger.check_shelf().map_err(damaged).and(drafted)
     }
 }

@@ -55,6 +55,7 @@ impl Intake {
         // One look: size and answer belong together.
         let now_ms = self.time.now_ms();
         let answer = inquiry.answer(&sent, &self.ledger.state.read(), now_ms);
+        self.ledger.check_shelf().map_err(|_| unavailable("a file of this node is damaged; ask another node"))?;
         let signed = self.context.signing(&self.members.promise_key(), move |key| answer.sign_with(key)).await;
         signed.map_err(|error| unavailable(&error.to_string()))
     }

@@ -5,8 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Phase;
-use tamga_ledger::saved::{self, HEAD_BYTES_MAX, Mark};
+use tamga_ledger::saved::{self, HEAD_BYTES_MAX};
+use tamga_ledger::shelf::Folder;
 use tamga_node::core::Tuning;
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, alone_tuning, other_cosigners};
 use tamga_platform::blocking::Inline;
@@ -45,20 +47,17 @@ fn saved_size(election: &TestElection, disk: &SimDisk) -> u64 {
     saved::peek(&head, &election.id()).map_or(0, |peek| peek.head.size.get())
 }
 
-/// Everything that is saved, in one canonical form.
-fn dump(election: &TestElection, disk: &SimDisk) -> Vec<u8> {
-    let head = disk.read(&state_folder().join("head"), HEAD_BYTES_MAX).unwrap();
-    let journal = disk.read(&state_folder().join("journal"), 1 << 24).unwrap();
-    let state = saved::load(&head, &mut journal.as_slice(), &election.id()).unwrap().state;
-    let (mut mark, mut bytes) = (Mark::new(), Vec::new());
-    loop {
-        let step = state.save(&mark, None);
-        bytes.extend(step.append);
-        mark = step.mark;
-        if let Some(head) = step.head {
-            return [bytes, head].concat();
-        }
+/// Everything that is saved, in one form whatever of it was on the shelf.
+fn dump(story: &Story, disk: &SimDisk) -> (Vec<u8>, String) {
+    let folder = Folder::new(Arc::new(disk.clone()), state_folder());
+    let mut state = saved::load_from(&folder, &story.election.id()).unwrap().state;
+    if let Some(packing) = state.packing(1) {
+        state.shelve(packing.write(&folder).unwrap());
     }
+    let leaves: Vec<_> = story.records.iter().map(|id| state.leaf_of(id)).collect();
+    let shelved = format!("{leaves:?} {:?}", state.admitted());
+    assert_eq!(folder.failure(), None);
+    (tamga_ledger::codec::encode(&state), shelved)
 }
 
 struct Story {
@@ -67,6 +66,8 @@ struct Story {
     election: TestElection,
     /// Length of the journal, and the size that was saved by then.
     saved: Vec<(usize, u64)>,
+    /// The identifications.
+    records: Vec<RecordId>,
 }
 
 impl Story {
@@ -74,7 +75,9 @@ impl Story {
         for voter in voters {
             self.clock.advance(STEP_MS / 4);
             let record = self.election.identification(1, 1, voter, START_MS);
-            assert!(alone.submit(record, VERDICT).await.unwrap().judged.is_some());
+            let promise = alone.submit(record, VERDICT).await.unwrap();
+            assert!(promise.judged.is_some());
+            self.records.push(promise.record);
         }
         self.publish(alone).await;
     }
@@ -98,7 +101,7 @@ async fn story() -> Story {
     let election = TestElection::new(NODES, 1, VOTERS, START_MS);
     setup(&election, &disk, &clock).begin().await.unwrap();
     disk.record();
-    let mut story = Story { disk, clock, election, saved: Vec::new() };
+    let mut story = Story { disk, clock, election, saved: Vec::new(), records: Vec::new() };
     let start = |story: &Story| setup(&story.election, &story.disk, &story.clock);
 
     let alone = start(&story).start().await.unwrap();
@@ -124,7 +127,7 @@ async fn story() -> Story {
 /// What a start made of what it found.
 struct Restarted {
     /// The state after it.
-    state: Vec<u8>,
+    state: (Vec<u8>, String),
     /// Entries judged again.
     replayed: u64,
     /// Size of what it knew as published from the beginning.
@@ -140,16 +143,16 @@ async fn restarted(story: &Story, disk: &SimDisk) -> Result<Restarted, String> {
         return Err("something is under way, and both starts would take it up at times of their own".to_owned());
     }
     alone.core.shutdown().await;
-    let state = dump(&story.election, disk);
+    let state = dump(story, disk);
     Ok(Restarted { state, replayed: status.replayed_entries, published: status.published_size })
 }
 
 /// Whether the saved state was used.
 async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) -> bool {
     let without = disk.fork(7);
-    for name in ["head", "journal"] {
-        // It may not be there yet.
-        let _ = without.remove(&state_folder().join(name));
+    // It may not be there yet.
+    for name in without.list(&state_folder()).unwrap_or_default() {
+        without.remove(&state_folder().join(name)).unwrap();
     }
     let told = story.saved.iter().rfind(|(at, _)| *at <= crash.operations).map_or(0, |(_, size)| *size);
     let saved = saved_size(&story.election, disk);
@@ -168,6 +171,10 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) -> bool {
 #[test]
 fn a_state_that_was_being_saved_when_the_node_died_is_loaded_right_or_not_at_all() {
     let story = block_on(story());
+    let files = story.disk.list(&state_folder()).unwrap();
+    let shelved_twice =
+        !files.iter().any(|name| name == "journal-1") && files.iter().any(|name| name.ends_with("-marks"));
+    assert!(shelved_twice, "{files:?}");
     let journal = story.disk.journal();
     let places: Vec<usize> = story.saved.iter().map(|(at, _)| *at).collect();
     let touches = |at: Option<usize>| {

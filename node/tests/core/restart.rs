@@ -148,3 +148,71 @@ async fn restarted_from_entries(cluster: &mut Cluster, voter: &mut u32) {
     judges_as_before(cluster, 1, *voter).await;
     *voter += 1;
 }
+
+/// Node 1 with the roll and its first voters on its shelf.
+async fn shelved(folder: &Path) -> Cluster {
+    let mut cluster = voted(folder, 2).await;
+    cluster.stop_node(1).await;
+    // A replay shelves all that it has judged.
+    std::fs::remove_dir_all(state_of(&cluster, 1)).unwrap();
+    cluster.start_node(1).await;
+    cluster.wait_ready().await;
+    cluster.stop_node(1).await;
+    cluster
+}
+
+/// Changes a bit in every page of these files of node 1's shelf.
+fn spoil(cluster: &Cluster, kind: &str) {
+    let paths = std::fs::read_dir(state_of(cluster, 1)).unwrap().map(|file| file.unwrap().path());
+    let paths: Vec<PathBuf> = paths.filter(|path| path.to_str().unwrap().ends_with(kind)).collect();
+    assert!(!paths.is_empty(), "{kind}");
+    for path in paths {
+        let mut bytes = std::fs::read(&path).unwrap();
+        bytes.iter_mut().step_by(4_096).for_each(|byte| *byte ^= 1);
+        std::fs::write(&path, &bytes).unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_with_a_damaged_shelf_stores_no_false_verdict_and_its_next_start_mends_it() {
+    for kind in ["-marks", "-rolls"] {
+        let folder = tempfile::tempdir().unwrap();
+        let mut cluster = shelved(folder.path()).await;
+        spoil(&cluster, kind);
+        cluster.start_node(1).await;
+        cluster.wait_ready().await;
+        // Without the marks node 1 would admit this voter again; without the roll it would not know them.
+        let again = cluster.submit(2, cluster.election.identification(2, 1, 3, now_ms())).await;
+        let judged = again.judged.expect("a verdict");
+        assert_eq!(judged.verdict, Verdict::Refused(Refusal::AlreadyAdmitted));
+        eventually("node 1 stops", || cluster.core(1).status().fatal.is_some()).await;
+        let why = cluster.core(1).status().fatal.unwrap();
+        assert!(why.contains(&format!("{kind} is damaged in the page at byte")), "{why}");
+        assert!(cluster.core(1).store().size().get() <= judged.leaf.get());
+        cluster.stop_node(1).await;
+        restarted_from_entries(&mut cluster, &mut 50).await;
+        cluster.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damage_of_the_shelf_that_a_start_meets_costs_a_replay_and_nothing_else() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = shelved(folder.path()).await;
+    // Node 1 goes on, and gets back the saved state of before: its next start has entries to judge.
+    let (state, kept) = (state_of(&cluster, 1), folder.path().join("kept"));
+    std::fs::rename(&state, &kept).unwrap();
+    cluster.start_node(1).await;
+    cluster.wait_ready().await;
+    judges_as_before(&cluster, 1, 49).await;
+    cluster.stop_node(1).await;
+    std::fs::remove_dir_all(&state).unwrap();
+    std::fs::rename(&kept, &state).unwrap();
+    spoil(&cluster, "-rolls");
+    restarted_from_entries(&mut cluster, &mut 50).await;
+    // The filter is read whole when the state is loaded.
+    cluster.stop_node(1).await;
+    spoil(&cluster, "-filter");
+    restarted_from_entries(&mut cluster, &mut 51).await;
+    cluster.stop().await;
+}

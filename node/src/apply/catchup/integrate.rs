@@ -108,7 +108,10 @@ impl CatchUp {
 
     fn take_in_now(&self, checked: Checked, position: LogPosition) -> Result<(), CatchUpError> {
         let Checked { round, checkpoints, frontier } = checked;
-        let taken = self.judge_part(round, &checkpoints)?;
+        let taken = self.judge_part(round, &checkpoints);
+        // First, so that no entry is blamed for this node's own disk.
+        self.ledger.check_shelf().map_err(CatchUpError::Shelf)?;
+        let taken = taken?;
         // Crash here, or in the append: the part comes again.
         self.store_part(position, &taken, frontier.head())?;
         for checkpoint in &checkpoints {

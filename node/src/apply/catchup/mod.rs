@@ -118,6 +118,8 @@ pub(crate) enum CatchUpError {
     Contradiction(u64),
     #[error("{0}")]
     Store(#[from] StoreError),
+    #[error("{0}")]
+    Shelf(String),
     #[error("the mark of a catch-up cannot be written: {0}; check the disk and restart")]
     Mark(std::io::Error),
 }

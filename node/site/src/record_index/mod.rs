@@ -1,14 +1,17 @@
 //! What has been published, by place and by kind: a list of leaves for pages and for the API, kept in memory.
 //!
 //! It follows the published checkpoint through the store, in the background, and says up to which size it has come. It is a pure
-//! function of the entries below that size and can always be made again: nothing of it is written down.
+//! function of the entries below that size and can always be made again. A node writes it down now and then (`file`).
 //!
 //! Identifications without a flag are counted elsewhere ([`crate::view`]) and not listed: a list by place and time of who came when
 //! would be a feed of voters.
 
+mod file;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use minicbor::{Decode, Encode};
 use parking_lot::{RwLock, RwLockReadGuard};
 use serde::Serialize;
 use tamga_ledger::definition::Definition;
@@ -30,25 +33,34 @@ const LINES_MAX: usize = 2_000_000;
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// One entry in a list.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Encode, Decode)]
 pub struct Line {
     /// Its leaf.
+    #[n(0)]
     pub leaf: u64,
     /// Sequenced time, ms UTC.
+    #[n(1)]
     pub time_ms: u64,
     /// Its kind's number.
+    #[n(2)]
     pub kind: u16,
     /// 0 accepted, 1 accepted with flags, 2 refused.
+    #[n(3)]
     pub verdict: u8,
     /// Number of the phase, basis, stage or event of custody, where the kind has one; else 0. Bases count from 1 here.
+    #[n(4)]
     pub detail: u8,
     /// Station; 0 for none.
+    #[n(5)]
     pub station: u32,
     /// Unit; 0 for none.
+    #[n(6)]
     pub unit: u32,
     /// Number of the refusal; 0 for none.
+    #[n(7)]
     pub refusal: u16,
     /// A bit for each flag, by its number.
+    #[n(8)]
     pub flags: u64,
 }
 
@@ -61,20 +73,38 @@ impl Line {
 }
 
 /// The lists at one size.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Encode, Decode)]
 pub struct Lists {
+    #[n(0)]
     size: u64,
+    #[n(1)]
+    #[cbor(encode_with = "Definition::encode", decode_with = "shared_definition")]
     definition: Arc<Definition>,
+    #[n(2)]
     by_station: BTreeMap<u32, Vec<Line>>,
+    #[n(3)]
     by_kind: BTreeMap<u16, Vec<Line>>,
+    #[n(4)]
     irregular: Vec<Line>,
+    #[n(5)]
     by_serial: BTreeMap<String, Vec<Line>>,
     /// Leaves of protocols by the short code on their paper.
+    #[n(6)]
     by_code: BTreeMap<String, u64>,
     /// How many records of a kind have a flag, or were refused for a reason.
+    #[n(7)]
     remarks: BTreeMap<(u16, u16), u64>,
+    #[n(8)]
     kept: usize,
+    #[n(9)]
     dropped: u64,
+}
+
+fn shared_definition<C>(
+    decoder: &mut minicbor::Decoder<'_>,
+    context: &mut C,
+) -> Result<Arc<Definition>, minicbor::decode::Error> {
+    Definition::decode(decoder, context).map(Arc::new)
 }
 
 impl Lists {
@@ -83,7 +113,7 @@ impl Lists {
         self.size
     }
 
-    /// Whether they have come up to a checkpoint. A node makes them anew after each start. To be asked before something is
+    /// Whether they have come up to a checkpoint. After a start they have to catch up. To be asked before something is
     /// looked for: what is missing then is not in the ledger.
     pub const fn has_read(&self, published: TreeSize) -> bool {
         // They are always a moment behind. Only after a start do they lack more than the entries of some seconds.
