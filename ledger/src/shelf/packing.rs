@@ -28,10 +28,13 @@ pub struct Packing {
     units: Vec<[u8; 12]>,
     /// Of rolls in memory.
     marks: Vec<[u8; 24]>,
-    /// Of rolls on the shelf: station, roll, and marks by place. Who stands at these places has to be read.
-    marks_by_place: Vec<(u32, ShelvedRoll, Vec<(u32, u32)>)>,
+    /// Of rolls on the shelf. Who stands at these places has to be read.
+    marks_by_place: Vec<MarksByPlace>,
     rolls: Vec<PackedRoll<Vec<RollLeaf>>>,
 }
+
+/// A station, its roll, and marks behind their places.
+type MarksByPlace = (u32, ShelvedRoll, Vec<(u32, u32)>);
 
 #[derive(Debug)]
 struct PackedRoll<Leaves> {

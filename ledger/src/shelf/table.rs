@@ -283,7 +283,8 @@ pub(super) mod tests {
             bytes[77] ^= 1;
             bytes
         };
-        let wrong: [&dyn Fn(&Folder) -> Vec<u8>; 4] =
+        type Page<'a> = &'a dyn Fn(&Folder) -> Vec<u8>;
+        let wrong: [Page<'_>; 4] =
             [&one_bit, &|_| vec![0; PAGE], &|folder| page(folder, "shelf-1-rolls", 2), &|folder| {
                 page(folder, "shelf-2-rolls", 1)
             }];
