@@ -110,7 +110,7 @@ pub struct RollAmendment {
 body!(RollAmendment, RollAmendment);
 
 /// Most roll leaves in an amendment, those that go and those that come together: each that comes is looked for on every
-/// station's roll, a millisecond at a nation's size.
+/// station's roll, which takes milliseconds at a nation's size.
 pub const ROLL_AMENDMENT_LEAVES_MAX: usize = 256;
 
 impl RollAmendment {

@@ -42,7 +42,7 @@ impl Folder {
         self.path.join(HEAD)
     }
 
-    /// The first read from the shelf that failed. Whatever its state has said since may be false.
+    /// The first read from the shelf that failed. Every answer of the state since then may be false.
     #[must_use]
     pub fn failure(&self) -> Option<&str> {
         self.failure.get().map(String::as_str)

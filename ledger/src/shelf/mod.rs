@@ -27,9 +27,9 @@
 //! | `admitted` | all who were admitted as one list, for readers |
 //!
 //! # When a read fails
-//! Judging cannot fail, so it goes on as if the row were not there, and the [`Folder`] remembers. **Whoever has asked a
-//! state with a shelf looks at [`Folder::failure`] before anything leaves**: a leaf, an answer, a saved state. After a
-//! failure the state is of no use. Nothing is lost: the entries give it again.
+//! Judging cannot fail, so it goes on as if the row were not there, and the [`Folder`] remembers. **The caller has to
+//! check [`Folder::failure`] before it lets out anything that the state has said**: a leaf, an answer, a saved state.
+//! After a failure the state is of no use. Nothing is lost: the entries give it again.
 //!
 //! # Crash cases
 //! Files are written once, under new names, and are durable before a head names them. Those of the head before stay

@@ -10,7 +10,7 @@ use tamga_ledger::state::State;
 use super::lock::Lock;
 use crate::core::Tuning;
 
-/// Most entries that stay in memory: some 10 MB, which a start reads in a twentieth of a second.
+/// Most entries that stay in memory, and that a start reads from the journal: some 10 MB.
 const ENTRIES_MAX: u32 = 1 << 18;
 
 /// Shelves one state, and removes the files that nothing needs any more. One call at a time; all of them block.

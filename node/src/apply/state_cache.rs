@@ -141,7 +141,7 @@ impl StateSaver {
                 _ = tick.tick() => {}
                 () = self.context.stopped() => return Ok(()),
             }
-            // Also for a read that failed where nobody looked.
+            // Stops the node also after a failed read whose caller does not check, such as the leader's look for repeats.
             self.ledger.check_shelf()?;
             let shelved = self.shelve().await;
             let grown = self.ledger.store.size().get().saturating_sub(self.saver.lock().await.mark.size().get());

@@ -47,7 +47,7 @@ fn saved_size(election: &TestElection, disk: &SimDisk) -> u64 {
     saved::peek(&head, &election.id()).map_or(0, |peek| peek.head.size.get())
 }
 
-/// Everything that is saved, in one form whatever of it was on the shelf.
+/// Everything that is saved. All of it is shelved first, so that states with different shelves can be compared.
 fn dump(story: &Story, disk: &SimDisk) -> (Vec<u8>, String) {
     let folder = Folder::new(Arc::new(disk.clone()), state_folder());
     let mut state = saved::load_from(&folder, &story.election.id()).unwrap().state;
