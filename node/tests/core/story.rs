@@ -315,11 +315,13 @@ async fn the_index_on_disk_is_the_published_view_or_nothing() {
     let view = cluster.core(1).published().borrow().clone().unwrap().view.clone();
 
     let index = folder.path().join("index");
-    let open = || SledViews::open(Arc::new(OsDisk), &index).unwrap();
-    let views = open();
+    let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
     views.put(&view).unwrap();
     drop(views);
-    let views = open();
+    // sled's own threads keep its file open, and so locked, a moment longer. A node opens its index once.
+    let is_free = || std::fs::File::open(index.join("db")).unwrap().try_lock().is_ok();
+    eventually("the index is closed", is_free).await;
+    let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
     assert_eq!(views.load(&view.head).unwrap().as_ref(), Some(&view));
     // Of another head nothing is believed, and nothing stays.
     let mut head = view.head;
