@@ -8,6 +8,7 @@ mod contact;
 mod dialer;
 mod peer;
 mod service;
+mod stale;
 mod wire;
 
 #[cfg(test)]

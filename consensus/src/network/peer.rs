@@ -26,6 +26,7 @@ use tonic::transport::{Channel, Endpoint};
 use super::contact::Contact;
 use super::dialer::Dialer;
 use super::proto::{self, raft_client::RaftClient};
+use super::stale::until_stale;
 use super::wire;
 use crate::error::Malformed;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
@@ -231,7 +232,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let patience = self.patience(&option);
             let window = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
             let (envelope, room) = (self.envelope(), Arc::clone(&window));
-            let mut messages = Box::pin(input.then(move |request| {
+            let mut messages = Box::pin(until_stale(input).then(move |request| {
                 let (message, room) = (wire::append_request(envelope.clone(), request), Arc::clone(&room));
                 async move {
                     // The semaphore is never closed. The reply gives the permit back.

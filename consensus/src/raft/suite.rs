@@ -6,13 +6,15 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::StorageError;
+use openraft::entry::RaftEntry;
+use openraft::storage::{RaftLogReader as _, RaftLogStorage as _, RaftLogStorageExt as _};
 use openraft::testing::log::{StoreBuilder, Suite};
 use tamga_platform::blocking::{Blocking, Inline, ThreadPool};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, MemDisk, OsDisk};
 use tamga_platform::entropy::SeededEntropy;
 
-use super::{Files, LogStore, StateMachine, TypeConfig};
+use super::{Files, LogStore, StateMachine, TypeConfig, position_to_raft};
 use crate::application::Application;
 use crate::error::{Fatal, InstallError};
 use crate::types::{ClusterId, Committed, EntryKind, LogPosition, NodeId};
@@ -97,4 +99,14 @@ async fn the_suite_passes_with_tiny_segments_and_no_cache() {
 #[tokio::test]
 async fn the_suite_passes_in_memory_on_the_runtimes_own_thread() {
     Suite::test_all(StoreKind::Memory).await.unwrap();
+}
+
+#[tokio::test]
+async fn replication_gets_no_entries_behind_a_gap_that_a_purge_has_left() {
+    let (_, mut log, _) = StoreKind::Memory.build().await.unwrap();
+    let at = |index| position_to_raft(LogPosition { term: 1, leader: NodeId(1), index });
+    log.blocking_append((0..9).map(|index| RaftEntry::new_blank(at(index)))).await.unwrap();
+    log.purge(at(4)).await.unwrap();
+    assert_eq!(log.limited_get_log_entries(2, 9).await.unwrap().len(), 0);
+    assert_eq!(log.limited_get_log_entries(5, 9).await.unwrap().len(), 4);
 }
