@@ -30,6 +30,8 @@ async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_re
     let (lines, filter) = (Lines::default(), format!("info,{LOG_DIRECTIVES}"));
     let writer = lines.clone();
     let subscriber = tracing_subscriber::fmt().with_env_filter(filter).with_writer(move || writer.clone()).finish();
+    // While there is one subscriber only, `tracing` switches a line off for all if another test's thread reaches it first.
+    let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::default());
     // One thread runs everything here.
     let _logging = tracing::subscriber::set_default(subscriber);
     let wires = Arc::new(Wires::default());
