@@ -11,8 +11,8 @@ use crate::raft::TypeConfig;
 
 type Request = AppendEntriesRequest<TypeConfig>;
 
-/// The requests up to the first one that has no entries although committed ones follow its place. Ending is always
-/// safe: openraft opens another stream for whatever was not acknowledged.
+/// The requests up to the first one that has no entries although committed ones follow its place. No entry is lost
+/// by ending early: openraft sends the entries that were not acknowledged again, in a new stream.
 pub(super) fn until_stale(requests: impl Stream<Item = Request>) -> impl Stream<Item = Request> {
     let mut is_stale = false;
     requests.take_while(move |request| {
