@@ -65,11 +65,19 @@ title = "УИК № 3"
 /** A synthetic personal number: no real one begins with a 9. @param {number} station @param {number} voter */
 export const pin = (station, voter) => String(90000000000000 + station * 1000000 + voter);
 
-/** @returns {Promise<number>} */
-const freePort = () => new Promise((resolve, reject) => {
-  const server = createServer().on("error", reject).listen(0, "127.0.0.1", () => {
+/**
+ * A port for a node that starts later. An open connection to it keeps the system from giving it to another program.
+ * @returns {Promise<number>}
+ */
+const reservedPort = () => new Promise((resolve, reject) => {
+  const server = createServer((called) => {
+    called.unref();
+    server.close();
+    resolve(called.localPort ?? 0);
+  });
+  server.on("error", reject).listen(0, "127.0.0.1", () => {
     const place = server.address();
-    server.close(() => resolve(typeof place === "object" && place ? place.port : 0));
+    connect(typeof place === "object" && place ? place.port : 0, "127.0.0.1").on("error", reject).unref();
   });
 });
 
@@ -121,7 +129,7 @@ export async function rehearsal(tamga, tamgaNode) {
   await run(tamgaNode, "init", "--rehearsal");
   /** @type {Map<string, string>} */
   const ports = new Map();
-  for (const kind of ["7", "8", "9"]) for (const node of ["1", "2", "3"]) ports.set(`${kind}00${node}`, String(await freePort()));
+  for (const kind of ["7", "8", "9"]) for (const node of ["1", "2", "3"]) ports.set(`${kind}00${node}`, String(await reservedPort()));
   for (const name of NODES) {
     const file = join(folder, name, "node.toml");
     writeFileSync(file, readFileSync(file, "utf8").replace(/(?<=127\.0\.0\.1:)\d+/g, (port) => ports.get(port) ?? port));

@@ -23,6 +23,7 @@ use std::process::Stdio;
 use std::time::Duration;
 use tamga_node::config::Config;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
+use tamga_platform::port::ReservedPort;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep, timeout};
@@ -127,6 +128,7 @@ pub struct Reader {
     folder: TempDir,
     values: Vec<(String, String)>,
     nodes: Vec<Node>,
+    ports: Vec<ReservedPort>,
 }
 
 #[derive(Debug)]
@@ -151,7 +153,7 @@ impl Reader {
         std::fs::create_dir(&desk).unwrap();
         std::fs::create_dir(&programs).unwrap();
         let path = std::env::var("PATH").unwrap_or_default();
-        let reader = Self { folder, values: Vec::new(), nodes: Vec::new() };
+        let reader = Self { folder, values: Vec::new(), nodes: Vec::new(), ports: Vec::new() };
         reader.has_program(&tamga());
         reader.set("PATH", &format!("{}:{path}", programs.display()));
         reader
@@ -223,10 +225,10 @@ impl Reader {
     /// # Panics
     /// If there are none.
     pub fn has_free_ports(&mut self, before: &str, ports: &[&str]) {
-        // All are held until each has its own.
-        let free: Vec<_> = ports.iter().map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-        for (port, free) in ports.iter().zip(&free) {
-            self.writes(&format!("{before}{port}"), &format!("{before}{}", free.local_addr().unwrap().port()));
+        for port in ports {
+            let free = ReservedPort::new().unwrap();
+            self.writes(&format!("{before}{port}"), &format!("{before}{}", free.address().port()));
+            self.ports.push(free);
         }
     }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use tamga_ledger::kinds::Body as _;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
+use tamga_platform::port::ReservedPort;
 use tamga_tests::faults::needs::skipped;
 use tamga_tests::page::{Reader, Step};
 use tamga_tests::program::{Ran, run, run_with, tamga, tamga_node};
@@ -47,7 +48,7 @@ struct Organisation {
     desk: PathBuf,
     passphrase: String,
     /// Where its node will be reached.
-    address: String,
+    port: ReservedPort,
 }
 
 impl Organisation {
@@ -59,10 +60,8 @@ impl Organisation {
         let passphrase = secret.join("passphrase");
         std::fs::write(&passphrase, format!("the own passphrase of organisation {id}\n")).unwrap();
         std::fs::set_permissions(&passphrase, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
-        let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = free.local_addr().unwrap().to_string();
         let passphrase = passphrase.to_str().unwrap().to_owned();
-        Self { name: format!("org-{id}"), id, secret, desk, passphrase, address }
+        Self { name: format!("org-{id}"), id, secret, desk, passphrase, port: ReservedPort::new().unwrap() }
     }
 
     fn secret(&self, name: &str) -> String {
@@ -82,7 +81,8 @@ impl Organisation {
         let folder = self.secret("node");
         let asked = run(tamga_node(), &["init", &folder, "--node", &id]).await.ended_with(2);
         assert!(asked.err.contains("--organisation, --address must be stated"), "{asked:?}");
-        let place = ["--address", &self.address, "--public", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
+        let address = self.port.address().to_string();
+        let place = ["--address", &address, "--public", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
         let made = [&["init", &folder, "--node", &id, "--organisation", &self.name][..], &place].concat();
         self.node(&made).await.ended_with(0);
         let again = self.node(&made).await.ended_with(2);
@@ -278,11 +278,12 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
         running.push((command.spawn().unwrap(), PathBuf::from(one.secret("node/data")).join(ADDRESSES_FILE)));
     }
     // All of them serve a checkpoint that a quorum has published and that verifies against the id read aloud.
-    for (child, file) in &mut running {
+    for (one, (child, file)) in all.iter().zip(&mut running) {
+        let logged = || std::fs::read_to_string(one.secret("node/log")).unwrap();
         let began = Instant::now();
         loop {
-            assert!(child.try_wait().unwrap().is_none(), "a node ended by itself");
-            assert!(began.elapsed() < GENEROUS, "no checkpoint is published");
+            assert!(child.try_wait().unwrap().is_none(), "node {} ended by itself:\n{}", one.id, logged());
+            assert!(began.elapsed() < GENEROUS, "node {} shows no checkpoint:\n{}", one.id, logged());
             if let Ok(text) = std::fs::read(&*file)
                 && let Ok(addresses) = serde_json::from_slice::<Addresses>(&text)
                 && http::get(addresses.public, "/api/v1/checkpoint").await.is_ok_and(|answer| answer.status == 200)

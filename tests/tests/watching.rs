@@ -6,6 +6,7 @@ use serde_json::json;
 use std::net::SocketAddr;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
+use tamga_platform::port::ReservedPort;
 use tamga_tests::program::{run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
@@ -40,11 +41,6 @@ async fn webhook() -> (SocketAddr, Posted) {
     (address, posted)
 }
 
-/// A port at which nobody listens any more.
-async fn nobody() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
-}
-
 fn urls(rehearsal: &Rehearsal) -> Vec<String> {
     rehearsal.ids().map(|node| format!("http://{}", rehearsal.public(node))).collect()
 }
@@ -73,7 +69,9 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
         "--command",
         &command,
     ];
-    let dead = format!("http://{}", nobody().await);
+    // No server listens at these, and no other test is given them.
+    let closed = ReservedPort::several(2).unwrap();
+    let dead = format!("http://{}", closed[0].address());
     let mut arguments = options.to_vec();
     let nodes = urls(&rehearsal);
     arguments.extend(nodes.iter().map(String::as_str));
@@ -88,7 +86,7 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
     assert_eq!(written, posted[0]);
 
     // A webhook that cannot be told does not keep the command from it, nor the watcher from watching.
-    let gone = format!("http://{}", nobody().await);
+    let gone = format!("http://{}", closed[1].address());
     let arguments: Vec<&str> = arguments.iter().map(|word| if *word == url { gone.as_str() } else { word }).collect();
     std::fs::remove_file(&told).unwrap();
     let ran = run(tamga(), &arguments).await.ended_with(2);

@@ -11,6 +11,7 @@
 //! | [`blocking`] | [`blocking::Blocking`] | `ThreadPool` (feature `tokio`) | [`blocking::Inline`] |
 //!
 //! [`calendar`] writes and reads instants for people. [`open_files`] is for programs that serve many connections.
+//! [`port`] keeps a port for a server that a rehearsal or a test starts later.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
@@ -22,6 +23,7 @@ pub mod disk;
 pub mod entropy;
 pub mod open_files;
 pub mod planted;
+pub mod port;
 #[cfg(any(test, feature = "testing"))]
 pub mod sim_disk;
 #[cfg(any(test, feature = "testing"))]

@@ -1,6 +1,5 @@
 //! A rehearsal election of a few organisations with one node each, provisioned on disk.
 
-use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use tamga_ledger::ids::Digest;
@@ -13,20 +12,18 @@ use tamga_node::provision::{
 };
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::SeededEntropy;
+use tamga_platform::port::ReservedPort;
 
 /// An election of `n` organisations with one node each, on disk.
 pub(crate) struct Cluster {
     pub(crate) folder: tempfile::TempDir,
     pub(crate) trust: Trust,
     pub(crate) n: u32,
+    peer_ports: Vec<ReservedPort>,
 }
 
 fn title(en: &str) -> Title {
     Title { ky: en.to_owned(), ru: en.to_owned(), en: en.to_owned() }
-}
-
-fn free_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap()
 }
 
 impl Cluster {
@@ -53,13 +50,15 @@ impl Cluster {
         let path = folder.path().join("genesis.cbor");
         write_genesis(&OsDisk, &path, &genesis).unwrap();
         let trust = Trust::from_submission(read_genesis(&OsDisk, &path).unwrap(), None).unwrap();
-        let cluster = Self { folder, trust, n };
+        let peer_ports = (1..=n).map(|_| ReservedPort::new().unwrap()).collect();
+        let cluster = Self { folder, trust, n, peer_ports };
         cluster.configure();
         cluster
     }
 
     fn configure(&self) {
-        let peers: Vec<Peer> = (1..=self.n).map(|id| Peer { id, address: free_address().to_string() }).collect();
+        let ports = (1..=self.n).zip(&self.peer_ports);
+        let peers: Vec<Peer> = ports.map(|(id, port)| Peer { id, address: port.address().to_string() }).collect();
         for peer in &peers {
             let own = peer.address.parse().unwrap();
             let mut config = loopback_config(peer.id, Path::new("../genesis.cbor"), own, peers.clone());

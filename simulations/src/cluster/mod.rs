@@ -19,7 +19,6 @@ pub use founding::{Founded, FoundingError, found};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
 
-use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,12 +26,11 @@ use tamga_client::device::{NodeEndpoint, Transport};
 use tamga_node::config::{ConfigError, Peer};
 use tamga_node::provision::{self, GeneratedNode, ProvisionError};
 use tamga_platform::disk::{Disk, OsDisk};
+use tamga_platform::port::ReservedPort;
 use tokio::time::{Instant, sleep};
 
 /// How long the nodes may take to find a leader.
 const READY_WITHIN: Duration = Duration::from_secs(60);
-/// How often ports are chosen anew when somebody else took one in between.
-const PORT_ATTEMPTS: u32 = 5;
 
 /// Why the cluster does not run.
 #[derive(Debug, thiserror::Error)]
@@ -117,34 +115,17 @@ impl Cluster {
         for node in &founded.nodes {
             node.write(&OsDisk, &node_folder(folder, node.public.id).join("keys"))?;
         }
-        let mut attempt = 1;
-        loop {
-            match Self::launch(&ground, founded, folder, &genesis, binary).await {
-                // Somebody took a port between our looking and the node's binding. Nothing has been recorded yet.
-                Err(ClusterError::Ended { tail, .. }) if attempt < PORT_ATTEMPTS && port_taken(&tail) => attempt += 1,
-                other => return other,
-            }
-        }
-    }
-
-    async fn launch(
-        ground: &Arc<dyn Ground>,
-        founded: &Founded,
-        folder: &Path,
-        genesis: &Path,
-        binary: &Path,
-    ) -> Result<Self, ClusterError> {
         let ids: Vec<u32> = founded.nodes.iter().map(|node| node.public.id).collect();
-        let ports = free_ports(ids.len()).map_err(io_error("look for free ports"))?;
+        let ports = ReservedPort::several(ids.len()).map_err(io_error("look for free ports"))?;
         let peers: Vec<Peer> =
-            ids.iter().zip(&ports).map(|(id, address)| Peer { id: *id, address: address.to_string() }).collect();
+            ids.iter().zip(&ports).map(|(id, port)| Peer { id: *id, address: port.address().to_string() }).collect();
         let mut cluster = Self { nodes: Vec::with_capacity(ids.len()) };
-        for (id, address) in ids.into_iter().zip(ports) {
+        for (id, port) in ids.into_iter().zip(ports) {
             let folder = node_folder(folder, id);
             let data = folder.join("data");
             let _ = std::fs::remove_dir_all(&data);
             OsDisk.create_dir_all(&data).map_err(io_error(format!("create {}", data.display())))?;
-            let mut config = provision::loopback_config(id, genesis, address, peers.clone());
+            let mut config = provision::loopback_config(id, &genesis, port.address(), peers.clone());
             // The whole country comes through a handful of connections here.
             config.limits.stream_submissions_max = 1_024;
             // And everybody who reads has the same address.
@@ -152,7 +133,7 @@ impl Cluster {
             ground.prepare(id, &data, &mut config).map_err(io_error(format!("prepare the ground of node {id}")))?;
             let file = folder.join("node.toml");
             provision::write_config(&OsDisk, &file, &config)?;
-            cluster.nodes.push(NodeProcess::start(id, Arc::clone(ground), binary, &file, &folder)?);
+            cluster.nodes.push(NodeProcess::start(id, Arc::clone(&ground), binary, &file, &folder, port)?);
         }
         cluster.wait_ready().await?;
         Ok(cluster)
@@ -173,13 +154,12 @@ impl Cluster {
         let (id, genesis) = (node.public.id, folder.join("genesis.cbor"));
         let folder = node_folder(folder, id);
         node.write(&OsDisk, &folder.join("keys"))?;
-        let own = free_ports(1).map_err(io_error("look for a free port"))?;
-        let own = own.into_iter().next().unwrap_or_else(|| SocketAddr::from(([127, 0, 0, 1], 0)));
+        let own = ReservedPort::new().map_err(io_error("look for a free port"))?;
         let data = folder.join("data");
         OsDisk.create_dir_all(&data).map_err(io_error(format!("create {}", data.display())))?;
         let file = folder.join("node.toml");
-        provision::write_config(&OsDisk, &file, &provision::loopback_config(id, &genesis, own, peers))?;
-        self.nodes.push(NodeProcess::start(id, Arc::new(Loopback), binary, &file, &folder)?);
+        provision::write_config(&OsDisk, &file, &provision::loopback_config(id, &genesis, own.address(), peers))?;
+        self.nodes.push(NodeProcess::start(id, Arc::new(Loopback), binary, &file, &folder, own)?);
         Ok(())
     }
 
@@ -241,14 +221,4 @@ impl Cluster {
 
 fn node_folder(folder: &Path, id: u32) -> PathBuf {
     folder.join(format!("node-{id}"))
-}
-
-fn port_taken(log_tail: &str) -> bool {
-    log_tail.to_lowercase().contains("address already in use") || log_tail.contains("AddrInUse")
-}
-
-/// Ports that were free a moment ago; all are bound before any is released, so they differ.
-pub(crate) fn free_ports(count: usize) -> std::io::Result<Vec<SocketAddr>> {
-    let listeners = (0..count).map(|_| TcpListener::bind(("127.0.0.1", 0))).collect::<std::io::Result<Vec<_>>>()?;
-    listeners.iter().map(TcpListener::local_addr).collect()
 }

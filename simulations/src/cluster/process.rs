@@ -13,6 +13,7 @@ use std::time::Duration;
 use tamga_node::config::Config;
 use tamga_node::provision;
 use tamga_platform::disk::{Disk, OsDisk};
+use tamga_platform::port::ReservedPort;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
@@ -43,6 +44,10 @@ pub struct NodeProcess {
     config: PathBuf,
     child: Child,
     addresses: Option<Addresses>,
+    /// Where the other nodes look for it, kept while it is down too.
+    _peer_port: ReservedPort,
+    /// Where its clients look for it, once it has been down with a fixed public port.
+    public_port: Option<ReservedPort>,
 }
 
 impl NodeProcess {
@@ -52,18 +57,41 @@ impl NodeProcess {
         binary: &Path,
         config: &Path,
         folder: &Path,
+        peer_port: ReservedPort,
     ) -> Result<Self, ClusterError> {
         let log = folder.join("node.log");
         let out = std::fs::File::create(&log).map_err(io_error(format!("create {}", log.display())))?;
         let child = spawn(id, &*ground, binary, config, out)?;
         let (binary, config) = (binary.to_owned(), config.to_owned());
-        Ok(Self { id, log, data: folder.join("data"), ground, binary, config, child, addresses: None })
+        let data = folder.join("data");
+        Ok(Self {
+            id,
+            log,
+            data,
+            ground,
+            binary,
+            config,
+            child,
+            addresses: None,
+            _peer_port: peer_port,
+            public_port: None,
+        })
     }
 
     /// Kills the process, as a power cut would, and waits until it is gone.
     pub async fn kill(&mut self) {
         // It may have ended by itself already.
         let _ = self.child.kill().await;
+        self.keep_public_port();
+    }
+
+    /// Keeps other programs off a public port that the configuration names, or the next start could fail.
+    fn keep_public_port(&mut self) {
+        let fixed = self.config().ok().map(|config| config.listen.public).filter(|address| address.port() != 0);
+        if fixed != self.public_port.as_ref().map(ReservedPort::address) {
+            // If it is taken already, the next start says so.
+            self.public_port = fixed.and_then(|address| ReservedPort::at(address).ok());
+        }
     }
 
     /// Starts the process again on the same files once it has ended. Its log goes on; its public and admin ports are new.
@@ -89,7 +117,9 @@ impl NodeProcess {
 
     /// Waits until the process has ended by itself; none if it has not by then.
     pub async fn ended_within(&mut self, limit: Duration) -> Option<std::process::ExitStatus> {
-        timeout(limit, self.child.wait()).await.ok()?.ok()
+        let status = timeout(limit, self.child.wait()).await.ok()?.ok();
+        self.keep_public_port();
+        status
     }
 
     /// Whether it serves; else what stands in the way.
@@ -198,6 +228,7 @@ impl NodeProcess {
         if timeout(END_WITHIN, self.child.wait()).await.is_err() {
             let _ = self.child.kill().await;
         }
+        self.keep_public_port();
     }
 }
 

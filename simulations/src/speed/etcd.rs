@@ -1,11 +1,11 @@
 //! Three members of etcd on loopback, as its own manual starts them, without TLS. Written to through its gRPC interface.
 
 use super::load::Writes;
-use crate::cluster::free_ports;
 use crate::recovery::{RecoveryError, io_error};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
+use tamga_platform::port::ReservedPort;
 use tokio::process::{Child, Command};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, interval, sleep, timeout};
@@ -72,14 +72,16 @@ pub(super) struct Members {
     folder: PathBuf,
     members: Vec<Child>,
     channels: Vec<Channel>,
+    _ports: Vec<ReservedPort>,
 }
 
 impl Members {
     /// Starts a new cluster in a folder; returns once it takes writes.
     pub(super) async fn start(program: &Path, folder: &Path) -> Result<Self, RecoveryError> {
         std::fs::create_dir(folder).map_err(io_error(format!("create {}", folder.display())))?;
-        let ports = free_ports(MEMBERS * 2).map_err(io_error("look for free ports"))?;
-        let (peers, clients) = ports.split_at(MEMBERS);
+        let ports = ReservedPort::several(MEMBERS * 2).map_err(io_error("look for free ports"))?;
+        let addresses: Vec<_> = ports.iter().map(ReservedPort::address).collect();
+        let (peers, clients) = addresses.split_at(MEMBERS);
         let all: Vec<String> = peers.iter().enumerate().map(|(id, at)| format!("member{id}=http://{at}")).collect();
         let (mut members, mut channels) = (Vec::new(), Vec::new());
         for (id, (peer, client)) in peers.iter().zip(clients).enumerate() {
@@ -96,7 +98,7 @@ impl Members {
             let endpoint = Endpoint::from_shared(client).map_err(|error| RecoveryError::Wrong(error.to_string()))?;
             channels.push(endpoint.tcp_nodelay(true).connect_lazy());
         }
-        let this = Self { folder: folder.to_owned(), members, channels };
+        let this = Self { folder: folder.to_owned(), members, channels, _ports: ports };
         this.ready().await?;
         Ok(this)
     }

@@ -14,6 +14,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_node::config::{Config, CoreTuning, Peer};
+use tamga_platform::port::ReservedPort;
 use tamga_simulations::cluster::Ground;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::{Child, Command};
@@ -30,7 +31,7 @@ enum Wires {
     /// A namespace for each node, and our switch between them.
     Switched { namespaces: BTreeMap<u32, Arc<Namespace>>, _switch: Switch },
     /// Loopback, and a proxy before each node.
-    Proxied { listens: BTreeMap<u32, SocketAddr>, proxies: Proxies },
+    Proxied { listens: BTreeMap<u32, ReservedPort>, proxies: Proxies },
 }
 
 /// See the module.
@@ -91,13 +92,11 @@ impl FaultyGround {
     /// # Errors
     /// If ports cannot be bound.
     pub async fn proxied(nodes: u32, links: &Links) -> io::Result<Self> {
-        let bound = (1..=nodes).map(|node| Ok((node, std::net::TcpListener::bind(("127.0.0.1", 0))?)));
-        let bound = bound.collect::<io::Result<BTreeMap<_, _>>>()?;
-        let listens = bound.iter().map(|(node, listener)| Ok((*node, listener.local_addr()?)));
+        let listens = (1..=nodes).map(|node| Ok((node, ReservedPort::new()?)));
         let listens = listens.collect::<io::Result<BTreeMap<_, _>>>()?;
-        drop(bound);
+        let addresses = listens.iter().map(|(node, port)| (*node, port.address())).collect();
         let pids = Pids::default();
-        let proxies = Proxies::begin(&listens, links, &pids).await?;
+        let proxies = Proxies::begin(&addresses, links, &pids).await?;
         Ok(Self { pids, ..Self::of(Wires::Proxied { listens, proxies }) })
     }
 
@@ -188,14 +187,11 @@ impl Ground for FaultyGround {
                 config.listen.peer = SocketAddr::new(IpAddr::V4(address_of(node)), PEER_PORT);
             }
             Wires::Proxied { listens, .. } => {
-                config.listen.peer = *listens.get(&node).ok_or_else(|| io::Error::other("no such node"))?;
+                config.listen.peer = listens.get(&node).ok_or_else(|| io::Error::other("no such node"))?.address();
             }
         }
         if let Some(mib) = self.disk_mib {
-            let mut disks = locked(&self.disks);
-            // From an attempt at starting that found its ports taken.
-            disks.remove(&node);
-            disks.insert(node, SmallDisk::mount(data, mib)?);
+            locked(&self.disks).insert(node, SmallDisk::mount(data, mib)?);
         }
         Ok(())
     }
