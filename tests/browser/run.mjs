@@ -502,7 +502,15 @@ await open({ acceptDownloads: true, locale: "ru" }, async (page, context) => {
 
 // A page that is left open: a protocol comes in, the page says so in its language and shows it, without being loaded again.
 await open({ locale: "ky", viewport: PHONE }, async (page) => {
-  await page.goto(`${plan.nodes[0]}/ky/stations/1`);
+  const address = `${plan.nodes[0]}/ky/stations/1`;
+  const old = await (await page.goto(address)).text();
+  // A cache in front goes on answering with the old page, twice more after the last news.
+  let stale = 2;
+  await page.route(address, async (route) => {
+    if (stale === 0) return route.continue();
+    if ((await page.innerText("#news")) !== "") stale -= 1;
+    return route.fulfill({ contentType: "text/html; charset=utf-8", body: old });
+  });
   const before = Number(await page.getAttribute("#checkpoint", "data-size"));
   await page.evaluate(() => { window.untouched = true; });
   expect((await page.innerText("#news")) === "", "nothing is new yet");

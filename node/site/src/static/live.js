@@ -6,6 +6,8 @@
   const PAUSE_MS = 15000;
   /** Checkpoints come every second; readers need not. */
   const SOON_MS = 2000;
+  /** So long a cache, the browser's own too, may answer with a page from before some news: `max-age`, and a second. */
+  const CACHED_MS = 3000;
   /** Screen readers are told at most so often. */
   const SPOKEN_MS = 60000;
   /** What scripts and readers change by themselves. */
@@ -14,6 +16,8 @@
   const sizeOf = (root) => root.querySelector("#checkpoint")?.dataset.size;
   let size;
   let tag;
+  /** The size of the latest checkpoint that the stream has told of. */
+  let due = 0;
 
   const same = (one, other) => one.nodeType === other.nodeType && one.nodeName === other.nodeName && (one.id ?? "") === (other.id ?? "");
 
@@ -74,8 +78,24 @@
   function soon() {
     waiting ??= setTimeout(() => {
       waiting = undefined;
-      refresh().then(() => lost(false), () => lost(true));
+      refresh().then(() => lost(false), () => lost(true)).then(() => {
+        if (Number(size) < due && !document.hidden) later();
+      });
     }, SOON_MS * (0.5 + Math.random()));
+  }
+
+  let last;
+  /** Asks once more when caches have let go. Without it the last news before a quiet hour might never be shown. */
+  function later() {
+    clearTimeout(last);
+    last = setTimeout(soon, CACHED_MS);
+  }
+
+  /** The ledger has something that the page may lack, and at least so many entries. */
+  function heard(entries) {
+    due = Math.max(due, entries);
+    soon();
+    later();
   }
 
   /** Says that figures may be old, until they are not. */
@@ -120,8 +140,17 @@
         // A hidden page needs no place at the server.
         if (document.hidden) return;
         source = new EventSource(document.body.dataset.events);
-        source.addEventListener("checkpoint", soon);
-        source.addEventListener("protocol", (message) => { announce(JSON.parse(message.data)); soon(); });
+        source.addEventListener("checkpoint", (message) => {
+          const entries = JSON.parse(message.data).checkpoint.size;
+          // A stream begins with the checkpoint that there is, which is no news as a rule.
+          if (entries > Number(size)) heard(entries);
+          else soon();
+        });
+        source.addEventListener("protocol", (message) => {
+          const line = JSON.parse(message.data);
+          announce(line);
+          heard(line.leaf + 1);
+        });
         source.addEventListener("error", () => {
           // Refused: browsers do not try again by themselves.
           if (source.readyState === EventSource.CLOSED) again = setTimeout(listen, PAUSE_MS);
