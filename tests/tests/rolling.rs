@@ -183,6 +183,17 @@ async fn software(rehearsal: &Rehearsal, told_by: u32) -> Vec<Option<String>> {
     others.collect()
 }
 
+/// Waits until a node has written a file of its shelf that is not there now.
+async fn has_shelved_anew(rehearsal: &Rehearsal, id: u32) {
+    let shelf = || -> BTreeSet<String> {
+        let files = std::fs::read_dir(rehearsal.node(id).data.join("state")).into_iter().flatten().flatten();
+        let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
+        names.filter(|name| name.starts_with("shelf-")).collect()
+    };
+    let before = shelf();
+    until("a new shelf", async || if shelf().is_subset(&before) { Err(format!("{before:?}")) } else { Ok(()) }).await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_upgrade_fails_no_request_and_every_node_sees_who_runs_what() {
     let after = program::tamga_node();
@@ -197,7 +208,12 @@ async fn a_rolling_upgrade_fails_no_request_and_every_node_sees_who_runs_what() 
         let node = rehearsal.node_mut(id);
         node.upgrade(if new { &after } else { &before });
         node.configure(|config| config.tuning.announced_software = new.then(|| "99.0.0".to_owned())).unwrap();
+        // So often that the later program has a shelf when the earlier one, which knows of none, comes back.
+        node.configure(|config| config.tuning.save_entries = Some(4)).unwrap();
         restarted(&mut rehearsal, &stations, id).await;
+        if new {
+            has_shelved_anew(&rehearsal, id).await;
+        }
         // Half way: both versions serve, and every node sees which one the others run.
         expected[id as usize - 1] = new;
         until("versions as they are", async || {
