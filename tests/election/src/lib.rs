@@ -13,6 +13,7 @@ pub mod bodies;
 pub mod copy;
 pub mod counted;
 pub mod founding;
+#[cfg(feature = "shelved")]
 pub mod shelved;
 pub mod version_2;
 
@@ -219,8 +220,10 @@ impl World {
             Err(rejection) => return Outcome::Rejected(rejection),
         };
         self.state.advance_time(self.time_ms);
+        #[cfg(feature = "shelved")]
         let twin = shelved::twin(&self.state).map(|mut twin| (twin.integrate(self.time_ms, authentic.clone()), twin));
         let integrated = self.state.integrate(self.time_ms, authentic);
+        #[cfg(feature = "shelved")]
         if let Some((from_shelf, twin)) = twin {
             assert_eq!((&from_shelf, shelved::told(&twin)), (&integrated, shelved::told(&self.state)));
         }
