@@ -45,6 +45,11 @@ impl Outcome {
         self.judged().map(|judged| &judged.verdict)
     }
 
+    /// Whether this is a promise without a verdict.
+    pub(super) const fn is_pending(&self) -> bool {
+        matches!(self, Self::Promised { promise, .. } if promise.judged.is_none())
+    }
+
     /// Whether the record is in the ledger and in force.
     #[must_use]
     pub fn is_accepted(&self) -> bool {

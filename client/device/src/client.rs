@@ -1,14 +1,15 @@
 //! The device client: one submission at a time, any node, the same bytes until somebody answers.
 
-use super::answer::{Answered, Outcome, Outgoing, Reading, read, shortened};
+use super::answer::{Answered, Outcome, Outgoing, shortened};
 use super::channel::{NodeChannel, NodeEndpoint};
 use super::dial::Dial;
 use super::error::{Attempt, DeviceError};
+use super::failover::NO_ANSWER;
 use super::promises::PromiseBook;
-use crate::proto::submit_reply::Answer;
-use crate::proto::{GetCheckpointRequest, GetDocumentRequest, GetPolicyHistoryRequest, SubmitRequest};
+use super::submit::{Accept, Progress};
+use crate::proto::{GetCheckpointRequest, GetDocumentRequest, GetPolicyHistoryRequest};
 use bytes::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
@@ -18,7 +19,7 @@ use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::trust::Trust;
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// How patient a device is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,9 +28,10 @@ pub struct DeviceOptions {
     pub deadline: Duration,
     /// How long one node may take for one answer, on top of `wait`.
     pub attempt: Duration,
-    /// How long a node may wait for the verdict before it answers with a pending promise.
+    /// How long a node may wait for the verdict before it answers with a pending promise. The device then asks
+    /// the next node.
     pub wait: Duration,
-    /// The first pause after all nodes have failed; doubled each round, with jitter.
+    /// The pause before a node that has failed is asked again. It doubles with each failure, and has jitter.
     pub backoff_min: Duration,
     /// The longest pause.
     pub backoff_max: Duration,
@@ -65,8 +67,11 @@ pub(super) struct Inner {
     pub(super) nodes: Vec<NodeChannel>,
     pub(super) options: DeviceOptions,
     pub(super) entropy: Arc<dyn Entropy>,
-    /// Where the last answer came from.
+    /// The place of the node that returned the last verdict. Submissions start there.
     preferred: AtomicUsize,
+    /// The place of the node that last returned a verdict or answered a read. Reads start there. It is kept apart from
+    /// `preferred` because a node that is cut off from its peers still answers reads.
+    reader: AtomicUsize,
     /// Where promises are kept, if they are.
     book: OnceLock<Arc<PromiseBook>>,
 }
@@ -107,9 +112,10 @@ impl DeviceClient {
         let channel = |endpoint| NodeChannel::new(endpoint, nodes, &dial, options.attempt);
         let nodes = endpoints.iter().map(channel).collect::<Result<Vec<_>, _>>()?;
         let preferred = AtomicUsize::new(0);
+        let reader = AtomicUsize::new(0);
         let learned = RwLock::new((Arc::clone(&trust), Arc::default()));
         let book = OnceLock::new();
-        Ok(Self { inner: Arc::new(Inner { learned, trust, nodes, options, entropy, preferred, book }) })
+        Ok(Self { inner: Arc::new(Inner { learned, trust, nodes, options, entropy, preferred, reader, book }) })
     }
 
     /// A client for another device in this process: it shares the connections, and keeps its own promises.
@@ -124,6 +130,7 @@ impl DeviceClient {
                 options: *options,
                 entropy: Arc::clone(entropy),
                 preferred: AtomicUsize::new(self.inner.first_node()),
+                reader: AtomicUsize::new(self.inner.first_reader()),
                 book: OnceLock::new(),
             }),
         }
@@ -149,35 +156,31 @@ impl DeviceClient {
         &self.inner.trust
     }
 
-    /// Submits a record and returns the first answer that can be relied on. On failure the same bytes go to the next node;
-    /// the ledger takes a record once however often it comes.
+    /// Submits a record and returns a verified answer. On failure the same bytes go to the next node; the ledger takes
+    /// a record once however often it comes.
+    ///
+    /// After a pending promise the other nodes are asked for the verdict. The promise is returned if none has it within
+    /// five times [`DeviceOptions::wait`], and at once if there is no other node.
     ///
     /// # Errors
     /// [`DeviceError::Deadline`], [`DeviceError::TooLong`].
     pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeviceError> {
-        self.inner.submit(&outgoing(submission)?, Instant::now() + self.inner.options.deadline).await
+        self.submit_accepting(submission, Accept::Promise).await
     }
 
-    /// As [`submit`](Self::submit), and asks on until the verdict is known: for permissions, where the voter waits.
+    /// Like [`submit`](Self::submit), but never returns a pending promise. Use it when a voter waits for permission.
+    ///
+    /// With the default options, the verdict arrives within 10 s if the device can reach one node of a healthy majority.
     ///
     /// # Errors
     /// [`DeviceError::Deadline`], also when the record is promised but not judged in time.
     pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<Answered, DeviceError> {
-        let (outgoing, deadline) = (outgoing(submission)?, Instant::now() + self.inner.options.deadline);
-        let mut pause = self.inner.options.backoff_min;
-        loop {
-            let answered = self.inner.submit(&outgoing, deadline).await?;
-            let pending = matches!(&answered.outcome, Outcome::Promised { promise, .. } if promise.judged.is_none());
-            if !pending {
-                return Ok(answered);
-            }
-            if Instant::now() + pause >= deadline {
-                let what = "a promise, but no verdict in time".to_owned();
-                return Err(self.inner.too_late(BTreeMap::from([(answered.node, what)])));
-            }
-            sleep(pause).await;
-            pause = (pause * 2).min(self.inner.options.backoff_max);
-        }
+        self.submit_accepting(submission, Accept::Verdict).await
+    }
+
+    async fn submit_accepting(&self, submission: &Submission, accept: Accept) -> Result<Answered, DeviceError> {
+        let progress = Progress::new(outgoing(submission)?, Instant::now() + self.inner.options.deadline);
+        self.inner.submit(progress, self.inner.first_node(), accept).await
     }
 
     /// A document of the nodes' HTTP side by its address, for example `/api/v1/turnout`: the word of the first node that answers,
@@ -186,19 +189,7 @@ impl DeviceClient {
     /// # Errors
     /// [`DeviceError::Deadline`] when none does.
     pub async fn document(&self, address: &str) -> Result<Vec<u8>, DeviceError> {
-        let (first, mut attempts) = (self.inner.first_node(), BTreeMap::new());
-        for turn in 0..self.inner.nodes.len() {
-            let Some(node) = self.inner.nodes.get((first + turn) % self.inner.nodes.len()) else { continue };
-            let mut reading = node.reading.clone();
-            let asked = reading.get_document(GetDocumentRequest { address: address.to_owned() });
-            let what = match timeout(self.inner.options.attempt, asked).await {
-                Err(_) => "no answer in time".to_owned(),
-                Ok(Err(status)) => status_text(&status),
-                Ok(Ok(reply)) => return Ok(reply.into_inner().body.to_vec()),
-            };
-            attempts.insert(node.node, what);
-        }
-        Err(self.inner.too_late(attempts))
+        self.inner.read_from_any(Duration::ZERO, |node| self.inner.document_from(node, address)).await
     }
 
     /// The latest published checkpoint of the first node that answers.
@@ -206,28 +197,7 @@ impl DeviceClient {
     /// # Errors
     /// [`DeviceError::Deadline`] when no node gives one that verifies.
     pub async fn checkpoint(&self) -> Result<VerifiedCheckpoint, DeviceError> {
-        let mut attempts = BTreeMap::new();
-        for node in &self.inner.nodes {
-            let mut reading = node.reading.clone();
-            let what = match timeout(self.inner.options.attempt, reading.get_checkpoint(GetCheckpointRequest {})).await
-            {
-                Err(_) => "no answer in time".to_owned(),
-                Ok(Err(status)) => status_text(&status),
-                Ok(Ok(reply)) => {
-                    let note = reply.get_ref().note.as_bytes();
-                    let mut verified = self.inner.learned().0.verify_checkpoint(note);
-                    if verified.is_err() && self.inner.learn(node).await {
-                        verified = self.inner.learned().0.verify_checkpoint(note);
-                    }
-                    match verified {
-                        Ok(checkpoint) => return Ok(checkpoint),
-                        Err(error) => error.to_string(),
-                    }
-                }
-            };
-            attempts.insert(node.node, what);
-        }
-        Err(self.inner.too_late(attempts))
+        self.inner.read_from_any(Duration::ZERO, |node| self.inner.checkpoint_from(node)).await
     }
 }
 
@@ -251,63 +221,33 @@ impl Inner {
         self.preferred.load(Ordering::Relaxed)
     }
 
+    pub(super) fn first_reader(&self) -> usize {
+        self.reader.load(Ordering::Relaxed)
+    }
+
     pub(super) fn prefer(&self, place: usize) {
         self.preferred.store(place % self.nodes.len().max(1), Ordering::Relaxed);
+        self.prefer_reader(place);
     }
 
-    pub(super) fn request(&self, outgoing: &Outgoing, correlation: u64) -> SubmitRequest {
-        let wait_ms = u32::try_from(self.options.wait.as_millis()).unwrap_or(u32::MAX);
-        SubmitRequest { correlation, submission: outgoing.bytes.clone(), wait_ms }
+    pub(super) fn prefer_reader(&self, place: usize) {
+        self.reader.store(place % self.nodes.len().max(1), Ordering::Relaxed);
     }
 
-    /// Reads an answer; one whose signature does not verify once more, if the node proves that it got another key.
-    pub(super) async fn read(&self, answer: Option<Answer>, outgoing: &Outgoing, node: &NodeChannel) -> Reading {
-        let reading = read(answer.clone(), outgoing, &node.answering, &self.learned().0);
-        match reading {
-            Reading::Unsigned { .. } if self.learn(node).await => {
-                read(answer, outgoing, &node.answering, &self.learned().0)
-            }
-            reading => reading,
-        }
+    async fn document_from(&self, node: &NodeChannel, address: &str) -> Result<Vec<u8>, String> {
+        let mut reading = node.reading.clone();
+        let request = reading.get_document(GetDocumentRequest { address: address.to_owned() });
+        Ok(reply_within(self.options.attempt, request).await?.body.to_vec())
     }
 
-    pub(super) async fn submit(&self, outgoing: &Outgoing, deadline: Instant) -> Result<Answered, DeviceError> {
-        let mut round = Round::new(self.first_node(), self.nodes.len(), deadline);
-        // A node that does not know a signing key may lag; it is believed when all say so.
-        let mut lagging: BTreeMap<u32, Outcome> = BTreeMap::new();
-        let mut sent = 0;
-        while let Some(place) = round.next(self).await {
-            let Some(node) = self.nodes.get(place) else { continue };
-            let (mut client, limit) = (node.submission.clone(), self.options.wait + self.options.attempt);
-            let answer = timeout(round.at_most(limit), client.submit(self.request(outgoing, 0))).await;
-            sent += 1;
-            let reading = match answer {
-                Err(_) => Reading::Retry { what: "no answer in time".to_owned(), after: Duration::ZERO },
-                Ok(Err(status)) => Reading::Retry { what: status_text(&status), after: Duration::ZERO },
-                Ok(Ok(reply)) => self.read(reply.into_inner().answer, outgoing, node).await,
-            };
-            match reading {
-                Reading::Final(outcome) => {
-                    self.keep(&outcome);
-                    self.prefer(place);
-                    return Ok(Answered { outcome, node: node.node, sent });
-                }
-                Reading::Lagging(outcome) => {
-                    lagging.insert(node.node, outcome);
-                    let nodes: BTreeSet<u32> = self.nodes.iter().map(|node| node.node).collect();
-                    if lagging.keys().copied().collect::<BTreeSet<_>>() == nodes {
-                        break;
-                    }
-                }
-                Reading::Unsigned { what } => round.failed(node.node, what, Duration::ZERO),
-                Reading::Retry { what, after } => round.failed(node.node, what, after),
-                Reading::Elsewhere { what } => round.failed(node.node, what, Duration::ZERO),
-            }
+    async fn checkpoint_from(&self, node: &NodeChannel) -> Result<VerifiedCheckpoint, String> {
+        let mut reading = node.reading.clone();
+        let reply = reply_within(self.options.attempt, reading.get_checkpoint(GetCheckpointRequest {})).await?;
+        let mut verified = self.learned().0.verify_checkpoint(reply.note.as_bytes());
+        if verified.is_err() && self.learn(node).await {
+            verified = self.learned().0.verify_checkpoint(reply.note.as_bytes());
         }
-        match lagging.pop_first() {
-            Some((node, outcome)) => Ok(Answered { outcome, node, sent }),
-            None => Err(self.too_late(round.attempts)),
-        }
+        verified.map_err(|error| error.to_string())
     }
 
     /// Who must cosign, as far as this client has learned, and the way there.
@@ -332,65 +272,31 @@ impl Inner {
         newer
     }
 
-    pub(super) fn too_late(&self, attempts: BTreeMap<u32, String>) -> DeviceError {
-        let attempts = attempts.into_iter().map(|(node, what)| Attempt { node, what }).collect();
-        DeviceError::Deadline {
-            waited_ms: u64::try_from(self.options.deadline.as_millis()).unwrap_or(u64::MAX),
-            attempts,
-        }
-    }
-
-    /// Half to all of a pause, so that devices cut off together do not come back together.
-    pub(super) fn jittered(&self, pause: Duration) -> Duration {
+    /// Returns the pause that follows a failure, given the number of earlier ones. It is cut by up to half at random, so
+    /// that devices that lost their connection together do not come back together.
+    pub(super) fn backoff(&self, earlier_failures: u32) -> Duration {
+        let pause =
+            self.options.backoff_min.saturating_mul(1 << earlier_failures.min(10)).min(self.options.backoff_max);
         let [random] = random_bytes::<1>(&*self.entropy);
         pause / 2 + pause * u32::from(random) / 510
     }
+}
+
+/// Builds the error for a call that got no usable answer, from the last failure of each node.
+pub(super) fn too_late(waited: Duration, failures: BTreeMap<u32, String>) -> DeviceError {
+    let attempts = failures.into_iter().map(|(node, what)| Attempt { node, what }).collect();
+    DeviceError::Deadline { waited_ms: u64::try_from(waited.as_millis()).unwrap_or(u64::MAX), attempts }
 }
 
 pub(super) fn status_text(status: &tonic::Status) -> String {
     shortened(&format!("{:?}: {}", status.code(), status.message()))
 }
 
-/// Goes round the nodes until the deadline, and pauses after each full round.
-pub(super) struct Round {
-    place: usize,
-    nodes: usize,
-    tried: usize,
-    rounds: u32,
-    pause_least: Duration,
-    deadline: Instant,
-    pub(super) attempts: BTreeMap<u32, String>,
-}
-
-impl Round {
-    pub(super) const fn new(first: usize, nodes: usize, deadline: Instant) -> Self {
-        let (tried, rounds, pause_least) = (0, 0, Duration::ZERO);
-        Self { place: first, nodes, tried, rounds, pause_least, deadline, attempts: BTreeMap::new() }
-    }
-
-    pub(super) async fn next(&mut self, inner: &Inner) -> Option<usize> {
-        if self.tried == self.nodes {
-            let options = &inner.options;
-            let pause = options.backoff_min * 2_u32.pow(self.rounds.min(10));
-            sleep(self.at_most(inner.jittered(pause.min(options.backoff_max)).max(self.pause_least))).await;
-            (self.tried, self.rounds, self.pause_least) = (0, self.rounds + 1, Duration::ZERO);
-        }
-        if Instant::now() >= self.deadline {
-            return None;
-        }
-        let place = self.place % self.nodes;
-        self.place = place + 1;
-        self.tried += 1;
-        Some(place)
-    }
-
-    pub(super) fn at_most(&self, limit: Duration) -> Duration {
-        limit.min(self.deadline.saturating_duration_since(Instant::now()))
-    }
-
-    pub(super) fn failed(&mut self, node: u32, what: String, after: Duration) {
-        // The node that can be asked again soonest decides.
-        self.pause_least = if self.pause_least.is_zero() { after } else { self.pause_least.min(after) };
-        self.attempts.insert(node, what);
-    }
+/// Waits for a node's reply, and describes a failure for [`Attempt::what`].
+pub(super) async fn reply_within<T>(
+    limit: Duration,
+    request: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
+) -> Result<T, String> {
+    let reply = timeout(limit, request).await.map_err(|_| NO_ANSWER.to_owned())?;
+    reply.map(tonic::Response::into_inner).map_err(|status| status_text(&status))
 }

@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! record ─► spool (fsync) ─► submit ─► promise or refusal, signature verified ─► receipt, verified ─► spool forgets
-//!                             │ no answer, bad answer, unavailable: the same bytes to the next node
+//!                             │ no answer, bad answer, unavailable, no verdict: the same bytes to the next node
 //! ```
 //!
 //! | file | what |
@@ -12,7 +12,9 @@
 //! | `device` | [`Device`]: client, spool and promises together |
 //! | `dial` | how a connection is made: TCP, or whatever a simulation brings |
 //! | `channel` | one node's channel: TLS pinned to its key in the genesis record, or plaintext |
-//! | `client` | [`DeviceClient`]: unary submission with failover |
+//! | `client` | [`DeviceClient`]: the nodes, the preferred one, and the trust policy |
+//! | `failover` | which node is asked next, and when |
+//! | `submit` | one submission, until a node returns its verdict |
 //! | `receipts` | one receipt, or many at once |
 //! | `stream` | [`SubmitStream`]: many submissions in flight on one stream, failover included |
 //! | `inquire` | has this voter been admitted? a signed question to any node |
@@ -31,6 +33,7 @@ mod client;
 mod device;
 mod dial;
 mod error;
+mod failover;
 mod inquire;
 mod missing;
 pub mod pin;
@@ -38,6 +41,7 @@ mod promises;
 mod receipts;
 mod spool;
 mod stream;
+mod submit;
 
 pub use answer::{Answered, Outcome};
 pub use channel::{NodeEndpoint, Transport};

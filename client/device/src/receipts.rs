@@ -1,11 +1,13 @@
 //! Receipts, one or many at once: fetched from any node, believed only when they verify.
 
-use super::client::{DeviceClient, Inner, Round, status_text};
+use super::channel::NodeChannel;
+use super::client::{DeviceClient, Inner, reply_within, status_text};
 use super::error::DeviceError;
+use super::failover::{Failover, NO_ANSWER, Schedule};
 use crate::proto::get_receipt_request::What;
 use crate::proto::{GetReceiptRequest, GetReceiptsRequest};
 use bytes::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
@@ -62,7 +64,8 @@ impl DeviceClient {
             return Ok(Vec::new());
         }
         let asked = records.get(..RECEIPTS_MAX).unwrap_or(records);
-        self.inner.receipts(asked, Instant::now() + wait).await
+        let deadline = Instant::now() + wait;
+        self.inner.read_from_any(wait.min(WAIT_MAX), |node| self.inner.receipts_from(node, asked, deadline)).await
     }
 
     /// The receipt of the record at a leaf, verified.
@@ -83,51 +86,80 @@ enum Wanted<'a> {
     Leaf(LeafIndex),
 }
 
+/// Why a node returned no receipt.
+struct NoReceipt {
+    what: String,
+    /// The node says that it has no such record.
+    is_unknown: bool,
+}
+
+impl From<String> for NoReceipt {
+    fn from(what: String) -> Self {
+        Self { what, is_unknown: false }
+    }
+}
+
+/// Returns how long a node may wait for a checkpoint, and the same in milliseconds.
+fn wait_before(deadline: Instant) -> (Duration, u32) {
+    let wait = deadline.saturating_duration_since(Instant::now()).min(WAIT_MAX);
+    (wait, u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))
+}
+
 impl Inner {
     async fn receipt(&self, wanted: Wanted<'_>, deadline: Instant) -> Result<VerifiedBytes, DeviceError> {
-        let mut round = Round::new(self.first_node(), self.nodes.len(), deadline);
+        let began = Instant::now();
+        let schedule = Schedule::until(began, deadline, WAIT_MAX);
+        let mut failover = Failover::new(self, self.first_reader(), schedule);
         let mut unknown = BTreeSet::new();
-        while let Some(place) = round.next(self).await {
-            let Some(node) = self.nodes.get(place) else { continue };
-            let wait = round.at_most(WAIT_MAX);
-            let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-            let what = Some(match wanted {
-                Wanted::Record(record, _) => What::RecordId(Bytes::copy_from_slice(record.as_ref())),
-                Wanted::Leaf(leaf) => What::Leaf(leaf.get()),
-            });
-            let mut client = node.reading.clone();
-            let request = client.get_receipt(GetReceiptRequest { what, wait_ms });
-            unknown.remove(&node.node);
-            let what = match timeout(wait + self.options.attempt, request).await {
-                Err(_) => "no answer in time".to_owned(),
-                Ok(Err(status)) => {
-                    if status.code() == tonic::Code::NotFound {
-                        unknown.insert(node.node);
-                    }
-                    status_text(&status)
+        while let Some((place, result)) = failover.next(|node| self.receipt_from(node, wanted, deadline)).await {
+            match result {
+                Ok(receipt) => {
+                    self.prefer_reader(place);
+                    return Ok(receipt);
                 }
-                Ok(Ok(reply)) => {
-                    let mut checked = self.check_receipt(&reply.get_ref().receipt, wanted);
-                    if checked.is_err() && self.learn(node).await {
-                        checked = self.check_receipt(&reply.get_ref().receipt, wanted);
+                Err(NoReceipt { what, is_unknown }) => {
+                    if is_unknown {
+                        unknown.insert(place);
+                    } else {
+                        unknown.remove(&place);
                     }
-                    match checked {
-                        Ok((receipt, history)) => {
-                            self.prefer(place);
-                            return Ok(VerifiedBytes { receipt, bytes: reply.into_inner().receipt.to_vec(), history });
-                        }
-                        Err(what) => what,
-                    }
+                    failover.retry(place, what, Duration::ZERO);
                 }
-            };
-            round.failed(node.node, what, Duration::ZERO);
+            }
         }
         if let Wanted::Record(record, _) = wanted
             && unknown.len() == self.nodes.len()
         {
             return Err(DeviceError::UnknownRecord(*record));
         }
-        Err(self.too_late(round.attempts))
+        Err(failover.into_error(began.elapsed()))
+    }
+
+    async fn receipt_from(
+        &self,
+        node: &NodeChannel,
+        wanted: Wanted<'_>,
+        deadline: Instant,
+    ) -> Result<VerifiedBytes, NoReceipt> {
+        let (wait, wait_ms) = wait_before(deadline);
+        let what = Some(match wanted {
+            Wanted::Record(record, _) => What::RecordId(Bytes::copy_from_slice(record.as_ref())),
+            Wanted::Leaf(leaf) => What::Leaf(leaf.get()),
+        });
+        let mut client = node.reading.clone();
+        let request = client.get_receipt(GetReceiptRequest { what, wait_ms });
+        let reply = timeout(wait + self.options.attempt, request).await.map_err(|_| NO_ANSWER.to_owned())?;
+        let reply = reply.map_err(|status| NoReceipt {
+            what: status_text(&status),
+            is_unknown: status.code() == tonic::Code::NotFound,
+        })?;
+        let bytes = reply.into_inner().receipt.to_vec();
+        let mut checked = self.check_receipt(&bytes, wanted);
+        if checked.is_err() && self.learn(node).await {
+            checked = self.check_receipt(&bytes, wanted);
+        }
+        let (receipt, history) = checked?;
+        Ok(VerifiedBytes { receipt, bytes, history })
     }
 
     fn check_receipt(&self, bytes: &[u8], wanted: Wanted<'_>) -> Result<(VerifiedReceipt, History), String> {
@@ -147,37 +179,23 @@ impl Inner {
         Ok((receipt, History::clone(&history)))
     }
 
-    async fn receipts(&self, records: &[RecordId], deadline: Instant) -> Result<Vec<VerifiedBytes>, DeviceError> {
-        let record_ids: Vec<_> = records.iter().map(|record| Bytes::copy_from_slice(record.as_ref())).collect();
-        let mut attempts = BTreeMap::new();
-        for place in (self.first_node()..).take(self.nodes.len()).map(|place| place % self.nodes.len()) {
-            let Some(node) = self.nodes.get(place) else { continue };
-            let wait = deadline.saturating_duration_since(Instant::now()).min(WAIT_MAX);
-            let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-            let mut client = node.receipts.clone();
-            let request = client.get_receipts(GetReceiptsRequest { record_ids: record_ids.clone(), wait_ms });
-            let what = match timeout(wait + self.options.attempt, request).await {
-                Err(_) => "no answer in time".to_owned(),
-                Ok(Err(status)) => status_text(&status),
-                Ok(Ok(reply)) => {
-                    let receipts = &reply.get_ref().receipts;
-                    let mut checked = self.check_receipts(receipts, records);
-                    if checked.is_err() && self.learn(node).await {
-                        checked = self.check_receipts(receipts, records);
-                    }
-                    match checked {
-                        Ok(found) if found.is_empty() => "none of these records yet".to_owned(),
-                        Ok(found) => {
-                            self.prefer(place);
-                            return Ok(found);
-                        }
-                        Err(what) => what,
-                    }
-                }
-            };
-            attempts.insert(node.node, what);
+    async fn receipts_from(
+        &self,
+        node: &NodeChannel,
+        records: &[RecordId],
+        deadline: Instant,
+    ) -> Result<Vec<VerifiedBytes>, String> {
+        let record_ids = records.iter().map(|record| Bytes::copy_from_slice(record.as_ref())).collect();
+        let (wait, wait_ms) = wait_before(deadline);
+        let mut client = node.receipts.clone();
+        let request = client.get_receipts(GetReceiptsRequest { record_ids, wait_ms });
+        let receipts = reply_within(wait + self.options.attempt, request).await?.receipts;
+        let mut checked = self.check_receipts(&receipts, records);
+        if checked.is_err() && self.learn(node).await {
+            checked = self.check_receipts(&receipts, records);
         }
-        Err(self.too_late(attempts))
+        let found = checked?;
+        if found.is_empty() { Err("none of these records yet".to_owned()) } else { Ok(found) }
     }
 
     fn check_receipts(&self, receipts: &[Bytes], wanted: &[RecordId]) -> Result<Vec<VerifiedBytes>, String> {

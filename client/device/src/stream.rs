@@ -1,9 +1,14 @@
 //! Many submissions in flight on one stream. When the stream fails, what is unanswered goes to the next node, the same
 //! bytes again.
+//!
+//! A stream talks to one node at a time, which is too slow a way to search among several sick ones. So a record that gets
+//! a pending promise, or no answer at all, leaves the stream and continues as a single submission.
 
-use super::answer::{Answered, Answering, Outgoing, Reading, read};
-use super::client::{DeviceClient, Inner, outgoing, status_text};
+use super::answer::{Answered, Answering, Reading, read};
+use super::client::{DeviceClient, Inner, outgoing, status_text, too_late};
 use super::error::DeviceError;
+use super::failover::NO_ANSWER;
+use super::submit::{Accept, Progress, request};
 use crate::proto::{SubmitReply, SubmitRequest};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,10 +36,8 @@ type Reply = Result<Answered, DeviceError>;
 
 #[derive(Debug)]
 struct Job {
-    outgoing: Outgoing,
-    deadline: Instant,
+    progress: Progress,
     reply: oneshot::Sender<Reply>,
-    sent: u32,
     /// When to send it again after "try again".
     again_at: Option<Instant>,
 }
@@ -52,6 +55,7 @@ impl DeviceClient {
             next: 0,
             place: first % self.inner.nodes.len().max(1),
             failures: BTreeMap::new(),
+            is_draining: false,
         };
         tokio::spawn(driver.run());
         SubmitStream { queue, window: Arc::new(Semaphore::new(options.window.max(1))), deadline: options.deadline }
@@ -68,7 +72,7 @@ impl SubmitStream {
         let deadline = Instant::now() + self.deadline;
         let _place = self.window.acquire().await.map_err(|_| DeviceError::Closed)?;
         let (reply, answer) = oneshot::channel();
-        let job = Job { outgoing, deadline, reply, sent: 0, again_at: None };
+        let job = Job { progress: Progress::new(outgoing, deadline), reply, again_at: None };
         self.queue.send(job).map_err(|_| DeviceError::Closed)?;
         answer.await.map_err(|_| DeviceError::Closed)?
     }
@@ -84,6 +88,9 @@ struct Driver {
     next: u64,
     place: usize,
     failures: BTreeMap<u32, String>,
+    /// The node has answered with a pending promise, and with no verdict since. It gets no new records, and the stream
+    /// moves to the next node once the open ones are answered.
+    is_draining: bool,
 }
 
 /// Why a stream is left.
@@ -92,6 +99,10 @@ enum Left {
     Done,
     /// The node failed.
     Failed(String),
+    /// The node did not answer in time.
+    Silent,
+    /// The node returns no verdicts, and has answered everything that it was sent.
+    Drained,
 }
 
 impl Driver {
@@ -107,13 +118,18 @@ impl Driver {
             let began = Instant::now();
             match self.serve().await {
                 Left::Done => return,
+                Left::Drained => self.fail_over("a promise, but no verdict in time".to_owned()),
+                Left::Silent => {
+                    for job in std::mem::take(&mut self.pending).into_values() {
+                        self.submit_singly(job);
+                    }
+                    self.fail_over(NO_ANSWER.to_owned());
+                }
                 Left::Failed(what) => {
                     self.fail_over(what);
                     failed = if began.elapsed() > Duration::from_secs(5) { 1 } else { failed + 1 };
                     if (failed as usize).is_multiple_of(self.inner.nodes.len().max(1)) {
-                        let options = &self.inner.options;
-                        let pause = (options.backoff_min * 2_u32.pow(failed.min(10))).min(options.backoff_max);
-                        sleep(self.inner.jittered(pause)).await;
+                        sleep(self.inner.backoff(failed)).await;
                     }
                     self.expire();
                 }
@@ -126,7 +142,24 @@ impl Driver {
         self.pending.insert(self.next, job);
     }
 
+    /// Takes a job off the stream and submits it like a single record, starting with another node.
+    fn submit_singly(&self, job: Job) {
+        let inner = Arc::clone(&self.inner);
+        let preferred = inner.first_node();
+        let first = if preferred == self.place { preferred + 1 } else { preferred };
+        tokio::spawn(async move {
+            let _ = job.reply.send(inner.submit(job.progress, first, Accept::Promise).await);
+        });
+    }
+
+    /// How long the node may stay silent before it is left.
+    fn silence_max(&self) -> Duration {
+        let options = &self.inner.options;
+        if self.inner.nodes.len() > 1 { options.step() } else { options.wait + options.attempt }
+    }
+
     fn fail_over(&mut self, what: String) {
+        self.is_draining = false;
         if let Some(node) = self.inner.nodes.get(self.place) {
             self.failures.insert(node.node, what);
         }
@@ -141,10 +174,10 @@ impl Driver {
             self.send(correlation, &send);
         }
         let mut client = node.submission;
-        let limit = self.inner.options.attempt;
+        let limit = self.silence_max();
         let opened = timeout(limit, client.submit_stream(UnboundedReceiverStream::new(receive))).await;
         let mut answers = match opened {
-            Err(_) => return Left::Failed("no answer in time".to_owned()),
+            Err(_) => return Left::Silent,
             Ok(Err(status)) => return Left::Failed(status_text(&status)),
             Ok(Ok(response)) => response.into_inner(),
         };
@@ -157,13 +190,17 @@ impl Driver {
         send: &mpsc::UnboundedSender<SubmitRequest>,
         answers: &mut Streaming<SubmitReply>,
     ) -> Left {
-        let silence_max = self.inner.options.wait + self.inner.options.attempt;
+        let silence_max = self.silence_max();
         let (mut heard, mut busy) = (Instant::now(), 0);
         let mut tick = interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
+            if self.is_draining && self.pending.is_empty() {
+                return Left::Drained;
+            }
             tokio::select! {
                 job = self.jobs.recv() => match job {
+                    Some(job) if self.is_draining => self.submit_singly(job),
                     Some(job) => {
                         if self.pending.is_empty() {
                             heard = Instant::now();
@@ -190,7 +227,7 @@ impl Driver {
                     self.expire();
                     self.repeat(send);
                     if !self.pending.is_empty() && heard.elapsed() > silence_max {
-                        return Left::Failed("no answer in time".to_owned());
+                        return Left::Silent;
                     }
                 }
             }
@@ -199,10 +236,10 @@ impl Driver {
 
     fn send(&mut self, correlation: u64, send: &mpsc::UnboundedSender<SubmitRequest>) {
         if let Some(job) = self.pending.get_mut(&correlation) {
-            job.sent += 1;
+            job.progress.sent += 1;
             job.again_at = None;
             // A closed channel means that the stream has failed, which the answers' side reports.
-            let _ = send.send(self.inner.request(&job.outgoing, correlation));
+            let _ = send.send(request(&job.progress.outgoing, correlation, self.inner.options.wait));
         }
     }
 
@@ -211,22 +248,29 @@ impl Driver {
         let (correlation, node) = (reply.correlation, asked.node);
         // An answer to something that expired, or was answered before.
         let Some(job) = self.pending.get_mut(&correlation) else { return busy };
-        match read(reply.answer, &job.outgoing, asked, &self.inner.learned().0) {
+        match read(reply.answer, &job.progress.outgoing, asked, &self.inner.learned().0) {
+            Reading::Final(outcome) if outcome.is_pending() && !self.inner.verdict_patience().is_zero() => {
+                self.inner.keep(&outcome);
+                self.is_draining = true;
+                if let Some(mut job) = self.pending.remove(&correlation) {
+                    job.progress.promised = Some((node, outcome));
+                    self.submit_singly(job);
+                }
+                0
+            }
             Reading::Final(outcome) => {
                 self.inner.keep(&outcome);
+                self.is_draining &= outcome.judged().is_none();
                 if let Some(job) = self.pending.remove(&correlation) {
                     // The caller may have gone; the record is in all the same.
-                    let _ = job.reply.send(Ok(Answered { outcome, node, sent: job.sent }));
+                    let _ = job.reply.send(Ok(Answered { outcome, node, sent: job.progress.sent }));
                 }
                 0
             }
             Reading::Lagging(_) | Reading::Unsigned { .. } => {
                 // Rare: keys have just been registered, or a node's own replaced. The unary path asks all nodes, and learns.
                 if let Some(job) = self.pending.remove(&correlation) {
-                    let inner = Arc::clone(&self.inner);
-                    tokio::spawn(async move {
-                        let _ = job.reply.send(inner.submit(&job.outgoing, job.deadline).await);
-                    });
+                    self.submit_singly(job);
                 }
                 0
             }
@@ -250,13 +294,22 @@ impl Driver {
         due.into_iter().for_each(|correlation| self.send(correlation, send));
     }
 
+    /// Fails the jobs whose deadline has passed, and takes those off the stream that have used up half of their time to
+    /// find a healthy node.
     fn expire(&mut self) {
         let now = Instant::now();
-        let late: Vec<u64> =
-            self.pending.iter().filter(|(_, job)| job.deadline <= now).map(|(number, _)| *number).collect();
-        for correlation in late {
-            if let Some(job) = self.pending.remove(&correlation) {
-                let _ = job.reply.send(Err(self.inner.too_late(self.failures.clone())));
+        let options = self.inner.options;
+        let has_other_nodes = self.inner.nodes.len() > 1;
+        let is_overdue = |Progress { began, deadline, .. }: &Progress| {
+            *deadline <= now || (has_other_nodes && *began + options.budget() / 2 <= now)
+        };
+        let overdue: Vec<u64> =
+            self.pending.iter().filter(|(_, job)| is_overdue(&job.progress)).map(|(number, _)| *number).collect();
+        for correlation in overdue {
+            match self.pending.remove(&correlation) {
+                Some(job) if job.progress.deadline > now => self.submit_singly(job),
+                Some(job) => drop(job.reply.send(Err(too_late(options.deadline, self.failures.clone())))),
+                None => {}
             }
         }
     }

@@ -5,6 +5,8 @@
 #[path = "../../tests/common/mod.rs"]
 mod common;
 use common::mirror;
+#[path = "client/failover.rs"]
+mod failover;
 mod node;
 
 use common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};

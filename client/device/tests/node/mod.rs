@@ -19,9 +19,11 @@ use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
 use tamga_ledger::submission::{Submission, submission_digest};
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Verdict;
+use tokio::io::DuplexStream;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
 use tokio_stream::wrappers::{TcpListenerStream, UnboundedReceiverStream};
 use tokio_stream::{Stream, StreamExt as _};
 use tonic::{Request, Response, Status, Streaming};
@@ -43,6 +45,7 @@ pub enum Manner {
     RefusesOtherBytes,
     Busy,
     Hangs,
+    HangsOnReadsToo,
     Fails,
     /// Closes each stream after that many answers.
     Drops(u64),
@@ -52,6 +55,9 @@ pub enum Manner {
     Judges,
     /// The same, and the answers are lost on their way.
     JudgesUnheard,
+    /// Belongs to a cluster that decides nothing before this time. Like a real node, it waits as long as the request
+    /// allows, and then answers with a pending promise or an error.
+    DecidesAt(Instant),
 }
 
 struct Inner {
@@ -100,6 +106,20 @@ impl PlayedNode {
         let server = server(&inner).serve_with_incoming(TcpListenerStream::new(listener));
         let task = Arc::new(tokio::spawn(async move { server.await.unwrap() }));
         Self { inner, address, task }
+    }
+
+    /// Starts a node that serves the connections sent to it, for tests in simulated time.
+    pub fn start_in_memory(
+        node: u32,
+        election: ElectionId,
+        manner: Manner,
+    ) -> (Self, mpsc::UnboundedSender<DuplexStream>) {
+        let inner = Self::inner(node, election, manner);
+        let (connect, connections) = mpsc::unbounded_channel();
+        let incoming = UnboundedReceiverStream::new(connections).map(Ok::<_, std::io::Error>);
+        let server = server(&inner).serve_with_incoming(incoming);
+        let task = Arc::new(tokio::spawn(async move { server.await.unwrap() }));
+        (Self { inner, address: SocketAddr::from(([127, 0, 0, 1], 0)), task }, connect)
     }
 
     /// The same behind TLS with this certificate.
@@ -205,7 +225,18 @@ impl Service {
         self.0.manner.lock().unwrap().clone()
     }
 
-    async fn answer(&self, bytes: &Bytes) -> Result<Answer, Status> {
+    /// Waits for the cluster to decide, for at most `wait_ms`, and returns whether it has.
+    async fn wait_for_cluster(&self, wait_ms: u32) -> bool {
+        let at = match self.manner() {
+            Manner::DecidesAt(at) => at,
+            Manner::HangsOnReadsToo => std::future::pending().await,
+            _ => return true,
+        };
+        sleep_until(at.min(Instant::now() + Duration::from_millis(wait_ms.into()))).await;
+        at <= Instant::now()
+    }
+
+    async fn answer(&self, bytes: &Bytes, wait_ms: u32) -> Result<Answer, Status> {
         let submission = Submission::from_bytes(bytes).unwrap();
         let id = submission.signed.id();
         let seen = {
@@ -229,6 +260,7 @@ impl Service {
         Ok(match self.manner() {
             Manner::Honest | Manner::Drops(_) => self.promise(id, true, self.0.node, self.0.node),
             Manner::Pending => self.promise(id, seen > 2, self.0.node, self.0.node),
+            Manner::DecidesAt(_) => self.promise(id, self.wait_for_cluster(wait_ms).await, self.0.node, self.0.node),
             Manner::Refuses(code) => self.refusal(bytes, code),
             Manner::SignsWithAnotherKey => self.promise(id, true, self.0.node, self.0.node % 3 + 1),
             Manner::SpeaksForAnotherNode => {
@@ -240,7 +272,7 @@ impl Service {
             Manner::Busy => busy(),
             Manner::OftenBusy if seen == 1 && id.0[0].is_multiple_of(2) => busy(),
             Manner::OftenBusy => self.promise(id, true, self.0.node, self.0.node),
-            Manner::Hangs => std::future::pending().await,
+            Manner::Hangs | Manner::HangsOnReadsToo => std::future::pending().await,
             Manner::Judges | Manner::JudgesUnheard => unreachable!(),
             Manner::Fails => return Err(Status::internal("broken")),
         })
@@ -313,7 +345,7 @@ impl generated::submission_server::Submission for Service {
         request: Request<generated::SubmitRequest>,
     ) -> Result<Response<generated::SubmitReply>, Status> {
         let request = request.into_inner();
-        Ok(Response::new(reply(request.correlation, self.answer(&request.submission).await?)))
+        Ok(Response::new(reply(request.correlation, self.answer(&request.submission, request.wait_ms).await?)))
     }
 
     async fn inquire(
@@ -321,6 +353,9 @@ impl generated::submission_server::Submission for Service {
         request: Request<generated::InquireRequest>,
     ) -> Result<Response<generated::InquireReply>, Status> {
         let (sent, node) = (request.into_inner().inquiry, self.0.node);
+        if !self.wait_for_cluster(2_000).await {
+            return Err(Status::unavailable("no quorum"));
+        }
         let Some(world) = self.0.world.lock().unwrap().clone() else {
             return Err(Status::unimplemented("this node is played"));
         };
@@ -342,7 +377,7 @@ impl generated::submission_server::Submission for Service {
         tokio::spawn(async move {
             let mut answered = 0;
             while let Some(Ok(request)) = requests.next().await {
-                let answer = service.answer(&request.submission).await;
+                let answer = service.answer(&request.submission, request.wait_ms).await;
                 if send.send(answer.map(|answer| reply(request.correlation, answer))).is_err() {
                     return;
                 }
@@ -367,6 +402,9 @@ impl generated::receipts_server::Receipts for Service {
     ) -> Result<Response<generated::GetReceiptsReply>, Status> {
         if !self.0.many.load(Ordering::Relaxed) {
             return Err(Status::unimplemented("an older version"));
+        }
+        if !self.wait_for_cluster(request.get_ref().wait_ms).await {
+            return Ok(Response::new(generated::GetReceiptsReply::default()));
         }
         let ids = request.into_inner().record_ids;
         let receipts = ids.iter().filter_map(|id| self.receipt_of(id));
@@ -397,6 +435,9 @@ impl generated::reading_server::Reading for Service {
         request: Request<generated::GetReceiptRequest>,
     ) -> Result<Response<generated::GetReceiptReply>, Status> {
         use generated::get_receipt_request::What;
+        if !self.wait_for_cluster(request.get_ref().wait_ms).await {
+            return Err(Status::unavailable("not published yet"));
+        }
         let receipt = match request.into_inner().what {
             Some(What::RecordId(id)) => self.receipt_of(&id),
             Some(What::Leaf(leaf)) => self.receipt_at(leaf),

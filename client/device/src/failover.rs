@@ -1,0 +1,230 @@
+//! Decides which node is asked next, and when. Every request of a device except those on a stream goes through here.
+//!
+//! A device cannot tell a sick node from a slow cluster, so it never gives up one request in order to start another:
+//!
+//! - It asks one node. If that node fails, it asks the next one at once. If the node stays silent, it asks the next one
+//!   after one [`Schedule::step`], and still listens to the first.
+//! - At [`Schedule::ask_all_at`] it asks every node that has no open request, once. This bounds the time to reach a
+//!   healthy node, however many others are sick.
+//! - A node never has two open requests, and is left alone for a growing pause after each failure.
+//!
+//! A cluster that is merely slow therefore receives one request for each step, as if the device polled a single node.
+
+use super::channel::NodeChannel;
+use super::client::{DeviceOptions, Inner, too_late};
+use super::error::DeviceError;
+use std::collections::BTreeMap;
+use std::future::{pending, poll_fn};
+use std::pin::Pin;
+use std::task::Poll;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// The time within which a device gets its answer if it can reach one node of a healthy majority.
+const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+/// Time for a request and its answer to travel, on top of the time that the node was allowed to wait.
+const ROUND_TRIP: Duration = Duration::from_millis(300);
+/// The step for requests that a node answers without waiting for anything.
+const READ_STEP: Duration = Duration::from_secs(1);
+
+/// The failure of a node that stayed silent.
+pub(super) const NO_ANSWER: &str = "no answer in time";
+
+impl DeviceOptions {
+    /// How long a node may stay silent about a submission before the next node is asked as well.
+    pub(super) fn step(&self) -> Duration {
+        self.wait + self.attempt.min(ROUND_TRIP)
+    }
+
+    /// The time within which a healthy node must have been found and must have answered.
+    pub(super) fn budget(&self) -> Duration {
+        self.deadline.min(ANSWER_WITHIN)
+    }
+}
+
+/// When the nodes are asked.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Schedule {
+    /// How long the latest request may stay open before another node is asked as well.
+    step: Duration,
+    /// When all remaining nodes are asked.
+    ask_all_at: Instant,
+    /// No request starts after this time. Without it, each node is asked once.
+    retry_until: Option<Instant>,
+}
+
+impl Schedule {
+    /// Asks the nodes in turn until `deadline`, for a call that began at `began`.
+    pub(super) fn until(began: Instant, deadline: Instant, step: Duration) -> Self {
+        let budget = deadline.saturating_duration_since(began).min(ANSWER_WITHIN);
+        // The last quarter is left for a new connection and the answer.
+        Self { step, ask_all_at: began + budget * 3 / 4, retry_until: Some(deadline) }
+    }
+
+    /// Asks each node once, for something that the node may wait for as long as `wait`.
+    pub(super) fn once(wait: Duration) -> Self {
+        Self { step: wait + READ_STEP, ask_all_at: Instant::now() + ANSWER_WITHIN * 3 / 4, retry_until: None }
+    }
+}
+
+/// The state of one call at one node.
+struct Slot<'a, F> {
+    node: &'a NodeChannel,
+    request: Option<Pin<Box<F>>>,
+    asked_at: Option<Instant>,
+    /// The earliest time for another request. `None` if the node is not asked again.
+    free_at: Option<Instant>,
+    failures: u32,
+}
+
+/// The requests of one call to all nodes. Dropping it cancels those that are still open.
+pub(super) struct Failover<'a, F> {
+    client: &'a Inner,
+    schedule: Schedule,
+    slots: Vec<Slot<'a, F>>,
+    /// The place of the node whose turn is next.
+    turn: usize,
+    turn_at: Instant,
+    /// The place of the node that was asked last.
+    latest: Option<usize>,
+    /// The last failure of each node, by its id.
+    failures: BTreeMap<u32, String>,
+}
+
+impl<'a, F: Future> Failover<'a, F> {
+    /// Starts with the node at the place `first` among those configured.
+    pub(super) fn new(client: &'a Inner, first: usize, schedule: Schedule) -> Self {
+        let now = Instant::now();
+        let slot = |node| Slot { node, request: None, asked_at: None, free_at: Some(now), failures: 0 };
+        let slots = client.nodes.iter().map(slot).collect();
+        Self { client, schedule, slots, turn: first, turn_at: now, latest: None, failures: BTreeMap::new() }
+    }
+
+    /// Starts requests with `ask` as they become due, and returns the next result with its node's place. Returns
+    /// `None` when no request is open and none will start.
+    ///
+    /// Each request must have its own timeout. If a result is of no use, report that with [`retry`](Self::retry),
+    /// [`postpone`](Self::postpone) or [`give_up`](Self::give_up) before the next call. This method is cancel safe.
+    pub(super) async fn next(&mut self, mut ask: impl FnMut(&'a NodeChannel) -> F) -> Option<(usize, F::Output)> {
+        loop {
+            let due = self.next_due();
+            if due.is_none() && self.slots.iter().all(|slot| slot.request.is_none()) {
+                return None;
+            }
+            let place = tokio::select! {
+                biased;
+                finished = first_finished(&mut self.slots) => return Some(finished),
+                place = wait_for(due) => place,
+            };
+            let now = Instant::now();
+            let slot = self.slots.get_mut(place)?;
+            slot.request = Some(Box::pin(ask(slot.node)));
+            slot.asked_at = Some(now);
+            slot.free_at = None;
+            self.latest = Some(place);
+            self.turn = place + 1;
+            self.turn_at = now + self.schedule.step;
+        }
+    }
+
+    /// Returns when the next request starts, and the place of its node.
+    fn next_due(&self) -> Option<(Instant, usize)> {
+        let Schedule { ask_all_at, retry_until, .. } = self.schedule;
+        let now = Instant::now();
+        let due = |(place, slot): (usize, &Slot<'a, F>)| {
+            let is_included = slot.asked_at.is_none_or(|asked_at| asked_at < ask_all_at);
+            let turn_at = if is_included { self.turn_at.min(ask_all_at) } else { self.turn_at };
+            Some((slot.free_at?.max(turn_at).max(now), place))
+        };
+        let count = self.slots.len();
+        let in_turn = self.slots.iter().enumerate().cycle().skip(self.turn % count.max(1)).take(count);
+        let next = in_turn.filter_map(due).min_by_key(|(at, _)| *at);
+        next.filter(|(at, _)| retry_until.is_none_or(|until| *at < until))
+    }
+
+    /// Records a failure. The next node is asked at once, and this one again after a pause of at least `after`.
+    pub(super) fn retry(&mut self, place: usize, what: String, after: Duration) {
+        self.give_up(place, what);
+        self.back_off(place, after);
+    }
+
+    /// Records that a node works but has no result yet. The next node is asked after `pause`.
+    pub(super) fn postpone(&mut self, place: usize, what: String, pause: Duration) {
+        self.record_failure(place, what, pause);
+        self.back_off(place, Duration::ZERO);
+    }
+
+    /// Records a failure that asking again cannot cure. The next node is asked at once.
+    pub(super) fn give_up(&mut self, place: usize, what: String) {
+        self.record_failure(place, what, Duration::ZERO);
+    }
+
+    fn record_failure(&mut self, place: usize, what: String, pause: Duration) {
+        if let Some(slot) = self.slots.get(place) {
+            self.failures.insert(slot.node.node, what);
+        }
+        // An older request has been followed by another one already.
+        if self.latest == Some(place) {
+            self.turn_at = self.turn_at.min(Instant::now() + pause);
+        }
+    }
+
+    fn back_off(&mut self, place: usize, at_least: Duration) {
+        let Some(slot) = self.slots.get_mut(place).filter(|_| self.schedule.retry_until.is_some()) else { return };
+        slot.free_at = Some(Instant::now() + self.client.backoff(slot.failures).max(at_least));
+        slot.failures = slot.failures.saturating_add(1);
+    }
+
+    /// Returns the error for a call that got no usable result, with what each node did last.
+    pub(super) fn into_error(mut self, waited: Duration) -> DeviceError {
+        for slot in self.slots.iter().filter(|slot| slot.request.is_some()) {
+            self.failures.entry(slot.node.node).or_insert_with(|| NO_ANSWER.to_owned());
+        }
+        too_late(waited, self.failures)
+    }
+}
+
+/// Waits for any open request to finish, and frees its slot.
+async fn first_finished<F: Future>(slots: &mut [Slot<'_, F>]) -> (usize, F::Output) {
+    poll_fn(|context| {
+        for (place, slot) in slots.iter_mut().enumerate() {
+            if let Some(Poll::Ready(output)) = slot.request.as_mut().map(|request| request.as_mut().poll(context)) {
+                slot.request = None;
+                return Poll::Ready((place, output));
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
+async fn wait_for(due: Option<(Instant, usize)>) -> usize {
+    let Some((at, place)) = due else { return pending().await };
+    // A timer would round up to the next millisecond, which the first request of every call would pay.
+    if at > Instant::now() {
+        sleep_until(at).await;
+    }
+    place
+}
+
+impl Inner {
+    /// Asks each node once, until one returns a result. A node may wait for the result as long as `wait`.
+    pub(super) async fn read_from_any<'a, T, F: Future<Output = Result<T, String>>>(
+        &'a self,
+        wait: Duration,
+        mut ask: impl FnMut(&'a NodeChannel) -> F,
+    ) -> Result<T, DeviceError> {
+        let began = Instant::now();
+        let mut failover = Failover::new(self, self.first_reader(), Schedule::once(wait));
+        while let Some((place, result)) = failover.next(&mut ask).await {
+            match result {
+                Ok(value) => {
+                    self.prefer_reader(place);
+                    return Ok(value);
+                }
+                Err(what) => failover.give_up(place, what),
+            }
+        }
+        Err(failover.into_error(began.elapsed()))
+    }
+}

@@ -1,0 +1,231 @@
+//! A device among sick nodes, in simulated time and over in-memory connections.
+
+use super::common::{ORGANISATIONS, World, key};
+use super::mirror::StoreSource;
+use super::node::{Manner, PlayedNode};
+use super::records;
+use std::future::pending;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tamga_client::station::PATIENCE;
+use tamga_device::{
+    Connection, Device, DeviceClient, DeviceError, DeviceOptions, Dial, Dialing, NodeEndpoint, Outcome, Question,
+    Transport,
+};
+use tamga_ledger::ids::{ElectionId, RecordId, Tag};
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::{Disk as _, MemDisk};
+use tamga_platform::entropy::SeededEntropy;
+use tokio::io::{DuplexStream, duplex};
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::time::Instant;
+
+const WITHIN: Duration = Duration::from_secs(10);
+const LEADER_CHANGE: Duration = Duration::from_secs(5);
+const NEVER: Duration = Duration::from_secs(86_400);
+
+/// One letter for each node: Healthy, Cut off from its peers, Stuck, Failing, or Unreachable (packets are dropped).
+const CLUSTERS: [&str; 12] = [
+    "CHH", "SHH", "HCH", "HSU", "CCCHHHH", "SSSHHHH", "HCCCHHH", "HHSSSHH", "HUUUCCC", "UUUUUUH", "CCCUUUH", "FCSUUUH",
+];
+
+/// Connects to the node whose place is the port of the address. `None` stands for an unreachable node.
+#[derive(Debug)]
+struct MemoryDial(Vec<Option<UnboundedSender<DuplexStream>>>);
+
+impl Dial for MemoryDial {
+    fn dial(&self, address: String) -> Dialing {
+        let place: usize = address.rsplit(':').next().unwrap().parse().unwrap();
+        let Some(node) = &self.0[place] else { return Box::pin(pending()) };
+        let (near, far) = duplex(1 << 16);
+        node.send(far).unwrap();
+        Box::pin(async move { Ok(Box::new(near) as Box<dyn Connection>) })
+    }
+}
+
+struct Cluster {
+    nodes: Vec<PlayedNode>,
+    client: DeviceClient,
+    began: Instant,
+}
+
+impl Cluster {
+    /// Starts the nodes that `letters` describes. The healthy ones decide nothing for the duration `outage`.
+    fn start(trust: &Trust, letters: &str, outage: Duration, options: DeviceOptions) -> Self {
+        let began = Instant::now();
+        let election: ElectionId = *trust.election_id();
+        let mut nodes = Vec::new();
+        let mut connectors = Vec::new();
+        let mut endpoints = Vec::new();
+        for (place, letter) in letters.chars().enumerate() {
+            let manner = match letter {
+                'H' => Manner::DecidesAt(began + outage),
+                'C' => Manner::DecidesAt(began + NEVER),
+                'F' => Manner::Fails,
+                _ => Manner::HangsOnReadsToo,
+            };
+            // The test election has three nodes. The client treats each endpoint as a node of its own.
+            let id = place as u32 % 3 + 1;
+            let (node, connector) = PlayedNode::start_in_memory(id, election, manner);
+            nodes.push(node);
+            connectors.push((letter != 'U').then_some(connector));
+            endpoints.push(NodeEndpoint {
+                node: id,
+                address: format!("node:{place}"),
+                transport: Transport::Plaintext,
+            });
+        }
+        let dial = Arc::new(MemoryDial(connectors));
+        let entropy = Arc::new(SeededEntropy::new(3));
+        let client = DeviceClient::new(Arc::new(trust.clone()), &endpoints, options, dial, entropy).unwrap();
+        Self { nodes, client, began }
+    }
+
+    fn requests(&self, record: &RecordId) -> Vec<u64> {
+        self.nodes.iter().map(|node| node.seen(record)).collect()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_verdict_arrives_within_ten_seconds_whichever_nodes_are_sick() {
+    let world = World::prepared();
+    let [first, second] = records(&world, 2).try_into().unwrap();
+    for letters in CLUSTERS {
+        for (outage, options) in
+            [(Duration::ZERO, PATIENCE), (LEADER_CHANGE, PATIENCE), (LEADER_CHANGE, DeviceOptions::default())]
+        {
+            let cluster = Cluster::start(&world.trust, letters, outage, options);
+            let answered = cluster.client.submit_for_verdict(&first).await;
+            assert!(answered.as_ref().is_ok_and(|answered| answered.outcome.is_accepted()), "{letters}: {answered:?}");
+            assert!(cluster.began.elapsed() < WITHIN, "{letters}: {:?}", cluster.began.elapsed());
+            // The next voter starts at the node that had the verdict.
+            assert_eq!(cluster.client.submit_for_verdict(&second).await.unwrap().sent, 1, "{letters}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn plain_submissions_and_streams_find_the_verdict_too() {
+    let world = World::prepared();
+    let [first, second] = records(&world, 2).try_into().unwrap();
+    for letters in CLUSTERS {
+        let cluster = Cluster::start(&world.trust, letters, LEADER_CHANGE, DeviceOptions::default());
+        let stream = cluster.client.stream(0);
+        let (plain, streamed) = tokio::join!(cluster.client.submit(&first), stream.submit(&second));
+        assert!(plain.unwrap().outcome.is_accepted(), "{letters}");
+        assert!(streamed.unwrap().outcome.is_accepted(), "{letters}");
+        assert!(cluster.began.elapsed() < WITHIN, "{letters}: {:?}", cluster.began.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_leaves_nodes_that_return_no_verdicts() {
+    let world = World::prepared();
+    let cluster = Cluster::start(&world.trust, "CSH", Duration::ZERO, DeviceOptions::default());
+    let stream = cluster.client.stream(0);
+    let mut sent = Vec::new();
+    for record in records(&world, 4) {
+        sent.push(stream.submit(&record).await.unwrap().sent);
+    }
+    assert_eq!(sent, [3, 2, 1, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_cluster_is_not_flooded() {
+    let world = World::prepared();
+    let record = records(&world, 1).remove(0);
+    // Polling a single node would cost one request every two seconds.
+    for (seconds, requests_max) in [(1, 1), (3, 2), (5, 3), (7, 4), (9, 8), (29, 20)] {
+        let outage = Duration::from_secs(seconds);
+        let cluster = Cluster::start(&world.trust, "HHHHHHH", outage, DeviceOptions::default());
+        assert!(cluster.client.submit_for_verdict(&record).await.unwrap().outcome.is_accepted());
+        assert!(cluster.began.elapsed() < outage + Duration::from_millis(200), "the verdict waited for a poll");
+        let requests = cluster.requests(&record.signed.id());
+        assert!(requests.iter().sum::<u64>() <= requests_max, "{seconds} s: {requests:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_a_majority_the_promise_is_kept_and_no_node_becomes_preferred() {
+    let world = World::prepared();
+    let [first, second, third] = records(&world, 3).try_into().unwrap();
+    let cluster = Cluster::start(&world.trust, "FCC", Duration::ZERO, PATIENCE);
+    let disk = MemDisk::default();
+    let (device, _) = Device::open(Arc::new(disk.clone()), Path::new("/station"), cluster.client.clone()).unwrap();
+    let error = device.submit_for_verdict(&first).await.unwrap_err();
+    assert!(error.to_string().contains("node 2: a promise, but no verdict in time"), "{error}");
+    let promises = disk.list(Path::new("/station/promises")).unwrap();
+    assert!(promises.contains(&format!("{}-2.promise", first.signed.id())), "{promises:?}");
+
+    let answered = cluster.client.submit(&second).await.unwrap();
+    assert!(matches!(answered.outcome, Outcome::Promised { promise, .. } if promise.judged.is_none()));
+
+    cluster.nodes[0].behave(Manner::Honest);
+    let answered = cluster.client.submit_for_verdict(&third).await.unwrap();
+    assert_eq!((answered.node, answered.sent), (1, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refusal_does_not_override_another_nodes_promise() {
+    let world = World::prepared();
+    let record = records(&world, 1).remove(0);
+    for code in ["embargo", "unknown-key"] {
+        let cluster = Cluster::start(&world.trust, "CHH", Duration::ZERO, PATIENCE);
+        cluster.nodes[1..].iter().for_each(|node| node.behave(Manner::Refuses(code)));
+        let answered = cluster.client.submit_for_verdict(&record).await;
+        assert!(matches!(answered, Err(DeviceError::Deadline { .. })), "{answered:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_backlog_is_sent_in_order_within_the_same_ten_seconds() {
+    let world = World::prepared();
+    let backlog = records(&world, 6);
+    let cluster = Cluster::start(&world.trust, "CSUUUCH", LEADER_CHANGE, PATIENCE);
+    let (device, _) =
+        Device::open(Arc::new(MemDisk::default()), Path::new("/station"), cluster.client.clone()).unwrap();
+    let ids: Vec<RecordId> = backlog.iter().map(|record| device.keep(record).unwrap()).collect();
+    assert!(device.submit_for_verdict(&backlog[5]).await.unwrap().outcome.is_accepted());
+    assert!(cluster.began.elapsed() < WITHIN, "{:?}", cluster.began.elapsed());
+    assert_eq!(cluster.nodes[6].order(), ids);
+}
+
+#[tokio::test(start_paused = true)]
+async fn receipts_arrive_within_ten_seconds_whichever_nodes_are_sick() {
+    let world = World::prepared();
+    let id = world.ids[1];
+    let receipt = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)).receipt(1).to_bytes();
+    let wait = Duration::from_secs(30);
+    for letters in CLUSTERS {
+        let cluster = Cluster::start(&world.trust, letters, Duration::ZERO, PATIENCE);
+        let healthy = cluster.nodes.iter().zip(letters.chars()).filter(|(_, letter)| *letter == 'H');
+        healthy.for_each(|(node, _)| node.give_receipt(id, receipt.clone()));
+        let other = cluster.client.for_another_device();
+        let ids = [id];
+        let (one, many) = tokio::join!(cluster.client.receipt(&id, wait), other.receipts(&ids, wait));
+        assert_eq!(one.unwrap().bytes, receipt, "{letters}");
+        assert_eq!(many.unwrap().len(), 1, "{letters}");
+        assert!(cluster.began.elapsed() < WITHIN, "{letters}: {:?}", cluster.began.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_inquiry_outlasts_a_leader_change_whichever_nodes_are_sick() {
+    let world = World::prepared();
+    let trust = world.trust.clone();
+    let now_ms = world.time_ms;
+    let world = Arc::new(Mutex::new(world));
+    let question = Question { home_station: 1, tag: Tag([7; 32]), standing: None };
+    for letters in CLUSTERS {
+        let cluster = Cluster::start(&trust, letters, LEADER_CHANGE, PATIENCE);
+        let healthy = cluster.nodes.iter().zip(letters.chars()).filter(|(_, letter)| *letter == 'H');
+        for (node, _) in healthy {
+            node.judge_in(&world);
+            node.behave(Manner::DecidesAt(cluster.began + LEADER_CHANGE));
+        }
+        let answer = cluster.client.inquire(&question, &key("registry"), now_ms).await;
+        assert!(answer.is_ok(), "{letters}: {answer:?}");
+        assert!(cluster.began.elapsed() < WITHIN, "{letters}: {:?}", cluster.began.elapsed());
+    }
+}
