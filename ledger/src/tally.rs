@@ -8,7 +8,7 @@
 //! | `standing` | what the acts in force make of a constituency's result |
 //! | `difference` | machine against hand, ranked |
 //! | `places` | per station and unit |
-//! | `share` | [`share`], [`shares`]: percentages that add up to 100 and are never above |
+//! | `share` | [`share`], [`shares`]: percentages, rounded half up |
 //! | `succession` | [`successor`]: who takes a vacant seat |
 //! | `margin` | [`Contest`]: by how much, and what would change it |
 
@@ -26,7 +26,7 @@ pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
 pub use places::{Flip, UnitResult, UnitWithheld, flips, unit_results};
 pub use seats::{Elected, Seats, seats, seats_with_lots};
-pub use share::{Shares, WHOLE, Withheld, permille, share, shares};
+pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
 pub use standing::Standing;
 pub use succession::{Succession, successor};
 
@@ -116,6 +116,13 @@ impl ConstituencyResult {
     #[must_use]
     pub fn took_part(&self) -> u64 {
         self.hand.counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
+    }
+
+    /// Returns the counts of [`Self::valid`] as shares of the voters who [took part](Self::took_part). These are the
+    /// shares that decide a seat that needs a majority.
+    #[must_use]
+    pub fn shares_of_voters(&self) -> Shares {
+        shares_of(&self.valid(), self.took_part())
     }
 
     /// Ballot positions of the elected, ascending; none unless all seats are given, so none while candidates go on to a second round.

@@ -30,7 +30,27 @@ fn a_share_above_the_whole_is_withheld() {
     assert_eq!((share(19_999, 20_000), permille(19_999, 20_000)), (Ok(9_999), Ok(999)), "not all");
     assert_eq!(shares(&[0, 0]), Shares::Withheld { reason: Withheld::NothingCounted });
     assert_eq!(shares(&[u64::MAX, 1]), Shares::Withheld { reason: Withheld::TooLarge });
-    assert_eq!(shares(&[1, 1, 1]), Shares::Shown { hundredths: vec![3_334, 3_333, 3_333] });
+    assert_eq!(shares(&[1, 1, 1]), Shares::Shown { hundredths: vec![3_333; 3] });
+}
+
+#[test]
+fn equal_votes_have_equal_shares() {
+    // 8 of 84 is 9.5238 %.
+    assert_eq!(shares(&[8, 8, 8, 60]), Shares::Shown { hundredths: vec![952, 952, 952, 7_143] });
+    // 1 of 32 is exactly 3.125 %.
+    assert_eq!(shares(&[1, 1, 30]), Shares::Shown { hundredths: vec![313, 313, 9_375] });
+}
+
+/// Rounds by long division, as on paper: four digits, then up if the fifth is 5 or more.
+fn share_by_long_division(part: u64, whole: u64) -> u32 {
+    let whole = u128::from(whole);
+    let mut digits = u128::from(part) / whole;
+    let mut rest = u128::from(part) % whole;
+    for _ in 0..4 {
+        digits = digits * 10 + rest * 10 / whole;
+        rest = rest * 10 % whole;
+    }
+    u32::try_from(digits).unwrap() + u32::from(rest * 10 / whole >= 5)
 }
 
 fn next(position: u32, votes: u64) -> Succession {
@@ -216,16 +236,17 @@ proptest! {
 
 proptest! {
     #[test]
-    fn shares_add_up_and_are_less_than_one_hundredth_off(
+    fn shares_are_rounded_half_up(
         counts in prop::collection::vec(prop_oneof![0..50_u64, 0..10_000_000_u64], 1..70),
     ) {
         prop_assume!(counts.iter().any(|count| *count > 0));
         let whole: u64 = counts.iter().sum();
         let Shares::Shown { hundredths } = shares(&counts) else { panic!("withheld") };
-        prop_assert_eq!(hundredths.iter().sum::<u32>(), WHOLE);
+        prop_assert_eq!(hundredths.len(), counts.len());
         for (count, shown) in counts.iter().zip(hundredths) {
-            let (exact, shown) = (u128::from(*count) * u128::from(WHOLE), u128::from(shown) * u128::from(whole));
-            prop_assert!(exact.abs_diff(shown) < u128::from(whole));
+            // Only the whole is shown as 100.00 %.
+            let most = if *count == whole { WHOLE } else { WHOLE - 1 };
+            prop_assert_eq!(shown, share_by_long_division(*count, whole).min(most));
         }
     }
 

@@ -1,12 +1,8 @@
-//! Percentages that cannot mislead: each with what it is a share of, never above 100, withheld with the reason where inputs do not
-//! support one.
+//! Percentages. A share is never above 100 %, and is withheld with a reason if its inputs do not support one.
 //!
-//! Programs, pages, tables and the API have all their percentages from here, so that one figure is the same everywhere:
-//!
-//! | figure | function | rounded |
-//! |---|---|---|
-//! | a ratio by itself, such as turnout | [`share`] | half up |
-//! | shares that stand in one table | [`shares`] | so that they add up to 100.00 % |
+//! Programs, pages, tables and the API take all their percentages from here, so that a figure is the same everywhere.
+//! Each share is rounded half up by itself. Equal counts therefore have equal shares, and the shares of one table may
+//! add up to slightly more or less than 100.00 %.
 //!
 //! People read it as `tamga_words::Language::share` writes it.
 
@@ -19,7 +15,7 @@ pub const WHOLE: u32 = 10_000;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "shares")]
 pub enum Shares {
-    /// One a count, in their order. They add up to exactly 10,000.
+    /// One share for each count, in the same order. Each is rounded by itself, so the sum may differ from 10,000.
     Shown {
         /// In hundredths of a per cent.
         hundredths: Vec<u32>,
@@ -73,27 +69,23 @@ fn in_parts(part: u64, whole: u64, all: u32) -> Result<u32, Withheld> {
     }
 }
 
-/// The shares of counts in their own sum, by the method of the largest remainder: a table of them adds up to 100.00 %, not to
-/// 99.98 and never to more. Equal remainders are served in the order of the counts, so that all compute the same.
+/// Returns the [`share`] of each count in the sum of all counts.
 #[must_use]
 pub fn shares(counts: &[u64]) -> Shares {
-    let Some(whole) = counts.iter().try_fold(0_u64, |sum, count| sum.checked_add(*count)) else {
-        return Shares::Withheld { reason: Withheld::TooLarge };
-    };
+    match counts.iter().try_fold(0_u64, |sum, count| sum.checked_add(*count)) {
+        Some(whole) => shares_of(counts, whole),
+        None => Shares::Withheld { reason: Withheld::TooLarge },
+    }
+}
+
+/// Returns the [`share`] of each count in `whole`, which may include ballots that are in none of the counts.
+#[must_use]
+pub fn shares_of(counts: &[u64], whole: u64) -> Shares {
     if whole == 0 {
         return Shares::Withheld { reason: Withheld::NothingCounted };
     }
-    let scaled = |count: &u64| u128::from(*count) * u128::from(WHOLE);
-    let mut hundredths: Vec<u32> = counts.iter().map(|count| (scaled(count) / u128::from(whole)) as u32).collect();
-    let missing = WHOLE - hundredths.iter().sum::<u32>();
-    let mut places: Vec<usize> = (0..counts.len()).collect();
-    places.sort_by_key(|place| {
-        std::cmp::Reverse(counts.get(*place).map_or(0, |count| scaled(count) % u128::from(whole)))
-    });
-    for place in places.into_iter().take(missing as usize) {
-        if let Some(one) = hundredths.get_mut(place) {
-            *one += 1;
-        }
+    match counts.iter().map(|count| share(*count, whole)).collect() {
+        Ok(hundredths) => Shares::Shown { hundredths },
+        Err(reason) => Shares::Withheld { reason },
     }
-    Shares::Shown { hundredths }
 }
