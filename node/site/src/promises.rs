@@ -1,15 +1,24 @@
-//! What commit 0c3142f offered over HTTP, which has to go on.
+//! The HTTP interfaces of commits 0c3142f and 79e1e5b, which every later version must keep.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use serde_json::Value;
 
 use super::{OPENAPI, PAGES};
 
-/// Programs that were written for commit 0c3142f go on: whatever it described is described today, with the same fields and types.
-/// That running nodes answer as described is a story (`api`).
 #[test]
 fn what_programs_could_ask_of_0c3142f_is_still_there() {
-    let promised: Value = serde_json::from_str(include_str!("../../../tests/compat/http-0c3142f.json")).unwrap();
+    assert_still_documented(include_str!("../../../tests/compat/http-0c3142f.json"));
+}
+
+#[test]
+fn what_programs_could_ask_of_79e1e5b_is_still_there() {
+    assert_still_documented(include_str!("../../../tests/compat/http-79e1e5b.json"));
+}
+
+/// Asserts that today's OpenAPI document has every route, parameter and field of an earlier one, with the same types.
+/// The `api` story checks that running nodes answer as documented.
+fn assert_still_documented(promised: &str) {
+    let promised: Value = serde_json::from_str(promised).unwrap();
     let now: Value = serde_json::from_str(OPENAPI).unwrap();
     let mut gone = Vec::new();
     for (path, item) in promised["paths"].as_object().unwrap() {
@@ -55,7 +64,9 @@ fn compare(both: [(&Value, &Value); 2], place: &str, gone: &mut Vec<String>) {
     };
     let [before, now] = both.map(named);
     let [(old, _), (new, _)] = both;
-    if before["type"] != now["type"] || before["enum"] != now["enum"] {
+    // An enum of codes may gain variants.
+    let has_variant = |variant| now["enum"].as_array().is_some_and(|variants| variants.contains(variant));
+    if before["type"] != now["type"] || !before["enum"].as_array().into_iter().flatten().all(has_variant) {
         gone.push(format!("{place}: {before} is now {now}"));
     }
     for (name, schema) in before["properties"].as_object().into_iter().flatten() {

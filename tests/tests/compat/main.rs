@@ -1,7 +1,10 @@
-//! Folders of old versions open for ever (`tests/compat/README.md`).
+//! Folders that earlier versions wrote must open in every later version (`tests/compat/README.md`).
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod client;
+
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,13 +14,13 @@ use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use serde_json::{Value, json};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Phase;
+use tamga_ledger::kinds::{Phase, Stage};
 use tamga_ledger::note::{CosignerKey, KeyName};
 use tamga_ledger::promise::Promise;
 use tamga_ledger::store::{Confidential, fsck};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_node::core::NodeSecrets;
+use tamga_node::core::{NodeSecrets, Tuning};
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, alone_tuning, other_cosigners, secrets};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
@@ -45,14 +48,34 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 #[test]
 fn every_folder_of_an_old_version_opens_and_the_node_goes_on() {
     let mut versions = 0;
-    for folder in fs::read_dir(folders()).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
+    let all = fs::read_dir(folders()).unwrap().map(|entry| entry.unwrap().path());
+    for folder in all.filter(|path| path.join("expected.json").exists()) {
         let expected: Value = serde_json::from_slice(&fs::read(folder.join("expected.json")).unwrap()).unwrap();
         let unpacked = tempfile::tempdir().unwrap();
         unpack(&folder, unpacked.path());
         block_on(open_and_go_on(unpacked.path(), &expected));
         versions += 1;
     }
-    assert!(versions > 0);
+    assert!(versions >= 4, "{versions}");
+}
+
+/// The saved state and the on-disk index are caches, so a node that could not read them would silently rebuild them.
+#[test]
+fn the_saved_state_and_index_of_79e1e5b_are_used_without_a_rebuild() {
+    let folder = folders().join("0.2.0-79e1e5b");
+    let manifest = fs::read_to_string(folder.join("MANIFEST")).unwrap();
+    assert!(manifest.contains(" state/shelf-") && manifest.contains(" raft/snapshot"), "{manifest}");
+    let expected: Value = serde_json::from_slice(&fs::read(folder.join("expected.json")).unwrap()).unwrap();
+    let unpacked = tempfile::tempdir().unwrap();
+    unpack(&folder, unpacked.path());
+    block_on(async {
+        let clock = Arc::new(ManualClock::at(number(&expected, "clock_ms") + 60_000));
+        let alone = setup_of(&expected, unpacked.path(), &clock, 1).start().await.unwrap();
+        assert_eq!(alone.core.trust().election().rules_version, 3);
+        let replayed = alone.core.status().replayed_entries;
+        assert!(replayed < number(&expected, "size"), "all {replayed} entries were judged again");
+        alone.core.shutdown().await;
+    });
 }
 
 /// What commit 0c3142f reads, by the first bytes of each kind of file: magic, and the version where there is one. Where there
@@ -117,7 +140,9 @@ fn unpack(folder: &Path, to: &Path) {
         assert_eq!(blake3::hash(&bytes).to_hex().as_str(), digest, "{path} in {} was changed", folder.display());
         let path = to.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, bytes).unwrap();
+        fs::write(&path, bytes).unwrap();
+        // Git does not keep this mode, and keys that others can read are refused.
+        fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
     }
 }
 
@@ -243,7 +268,7 @@ const FOLLOWED: std::ops::Range<usize> = 256..268;
 /// program goes on with them.
 #[test]
 fn todays_program_writes_what_the_earlier_version_wrote() {
-    let (left, _) = life();
+    let (left, _) = life(1, alone_tuning());
     let mut files = 0;
     for line in fs::read_to_string(folders().join("0.1.0-0c3142f/MANIFEST")).unwrap().lines() {
         let [_, digest, path] = line.splitn(3, ' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
@@ -260,8 +285,8 @@ fn todays_program_writes_what_the_earlier_version_wrote() {
 }
 
 /// A node's life up to a promise that is durable in the outbox and nowhere else; then the power goes.
-fn life() -> (SimDisk, Value) {
-    let (disk, expected) = block_on(live());
+fn life(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
+    let (disk, expected) = block_on(live(rules, tuning));
     let journal = disk.journal();
     let in_outbox = |path: &Path| path.starts_with(Path::new(SIMULATED).join("outbox"));
     let promised = journal.operations().iter().rposition(|one| one.is_sync() && in_outbox(one.path())).unwrap();
@@ -275,9 +300,12 @@ fn life() -> (SimDisk, Value) {
 #[test]
 #[ignore = "writes the folder of this version; see tests/compat/README.md"]
 fn write_the_folder_of_this_version() {
-    let folder = folders().join(env!("CARGO_PKG_VERSION"));
+    let commit = env::var("TAMGA_COMMIT").expect("TAMGA_COMMIT names the commit that is checked out");
+    let folder = folders().join(format!("{}-{commit}", env!("CARGO_PKG_VERSION")));
     assert!(!folder.exists(), "{} is there; nobody edits it", folder.display());
-    let (left, mut expected) = life();
+    // Small intervals, so that the folder has a saved state, an on-disk index and a compacted log.
+    let tuning = Tuning { save_entries: 8, compact_entries: 50, log_entries_kept: 20, ..alone_tuning() };
+    let (left, mut expected) = life(tamga_client::author::NEW_ELECTIONS_RULES, tuning);
     expected["version"] = env!("CARGO_PKG_VERSION").into();
     pack(&left, &folder);
     let expected = serde_json::to_string_pretty(&expected).unwrap();
@@ -298,24 +326,36 @@ fn pack(disk: &SimDisk, folder: &Path) {
     fs::write(folder.join("MANIFEST"), manifest).unwrap();
 }
 
-async fn live() -> (SimDisk, Value) {
+async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
     let (disk, clock) = (SimDisk::new(1), Arc::new(ManualClock::at(START_MS)));
-    let election = TestElection::new(NODES, 1, VOTERS + 3, START_MS);
+    let election = TestElection::under_rules(rules, NODES, 1, VOTERS + 3, START_MS);
     let setup = |seed| {
         let entropy = Arc::new(SeededEntropy::new(seed));
         let seams = alone_seams(Arc::new(disk.clone()), Arc::clone(&clock) as _, entropy, Arc::new(Inline));
-        AloneSetup::of(&election, Path::new(SIMULATED), seams)
+        AloneSetup { tuning: tuning.clone(), ..AloneSetup::of(&election, Path::new(SIMULATED), seams) }
     };
     setup(1).begin().await.unwrap();
     let others = other_cosigners(&election);
     let mut alone = setup(2).start().await.unwrap();
     let mut due = election.preparation();
+    if rules > 1 {
+        // Since version 2 a station cannot open before the roll is sealed.
+        for submission in std::mem::take(&mut due) {
+            // Each record cuts a checkpoint, and a seal must name one.
+            clock.advance(2_000);
+            alone.submit(submission, VERDICT).await.unwrap();
+        }
+        let head = alone.publish(&others, clock_s(&clock)).await.unwrap().checkpoint.head();
+        due.push(election.seal(Stage::Roll, &head, None));
+    }
     due.push(election.phase(1, Phase::Open));
     due.extend((0..VOTERS).map(|voter| election.identification(1, 1, voter, START_MS)));
     let (mut promises, mut published) = (Vec::<Promise>::new(), Vec::new());
     for (submission, count) in due.into_iter().zip(1_u64..) {
         clock.advance(40);
-        promises.push(alone.submit(submission, VERDICT).await.unwrap());
+        let promise = alone.submit(submission, VERDICT).await.unwrap();
+        assert!(promise.judged.as_ref().unwrap().verdict.is_accepted(), "{promise:?}");
+        promises.push(promise);
         if count % 90 == 0 {
             clock.advance(2_000);
             let one = alone.publish(&others, clock_s(&clock)).await.unwrap();

@@ -1,0 +1,86 @@
+//! Files that the `tamga` program of commit 79e1e5b wrote: a station's folder, holders' files and a pinned election.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::Stdio;
+
+use serde_json::Value;
+use tamga_tests::http;
+use tamga_tests::program::tamga;
+use tempfile::TempDir;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::Command;
+
+use super::{folders, unpack};
+
+fn unpack_client_files() -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    unpack(&folders().join("client-79e1e5b"), folder.path());
+    folder
+}
+
+/// Builds a `tamga` command that runs in `folder` and uses the pinned elections stored there.
+fn command(folder: &Path, arguments: &str) -> Command {
+    let mut command = Command::new(tamga());
+    command.args(arguments.split_whitespace()).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
+    command.env("XDG_CONFIG_HOME", folder.join("config")).env("XDG_CACHE_HOME", folder.join("cache"));
+    command
+}
+
+async fn run(folder: &Path, arguments: &str) -> String {
+    let output = command(folder, arguments).output().await.unwrap();
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(output.status.success(), "tamga {arguments}: {printed}");
+    printed
+}
+
+#[tokio::test]
+async fn a_pin_and_a_downloaded_copy_of_79e1e5b_pass_an_audit() {
+    let folder = unpack_client_files();
+    let report: Value = serde_json::from_str(&run(folder.path(), "--json audit copy --genesis small").await).unwrap();
+    assert_eq!(report["outcome"], "verified", "{report:#}");
+    assert_eq!(report["checkpoint"]["size"], 18, "{report:#}");
+}
+
+#[tokio::test]
+async fn holders_open_a_part_that_79e1e5b_sealed() {
+    let temporary = unpack_client_files();
+    let folder = temporary.path();
+    run(folder, "holders check holders.json h1.answer.json h2.answer.json h3.answer.json").await;
+    run(folder, "holders unlock 1-1.sealed --key h1/record.key --passphrase-file h1.passphrase --out new.unlock").await;
+    // The first holder may have run either version.
+    for (contribution, parts) in [("h1.unlock", "old"), ("new.unlock", "new")] {
+        run(folder, &format!("holders open 1-1.sealed --with {contribution} --key h2/record.key --out {parts}")).await;
+        let opened = fs::read(folder.join(parts).join("1-1.part")).unwrap();
+        assert_eq!(opened, fs::read(folder.join("unit.part")).unwrap());
+    }
+}
+
+/// The station admitted three voters, lost its nodes while a fourth was being identified, and was killed.
+#[tokio::test]
+async fn a_station_folder_of_79e1e5b_keeps_its_voters_and_its_unsent_record() {
+    let temporary = unpack_client_files();
+    let folder = temporary.path();
+    // A node that accepts connections and never answers.
+    let node = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let arguments = format!(
+        "station run copy --genesis small --node 1={} --folder station --key device/record.key --station 1 --unit 1 \
+         --member chair=chair/record.key --member secretary=secretary/record.key --pack station.pack",
+        node.local_addr().unwrap()
+    );
+    let mut station = command(folder, &arguments).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(station.stdout.take().unwrap()).lines();
+    let address: SocketAddr = loop {
+        let line = lines.next_line().await.unwrap().expect("the station prints its address");
+        if let Some(url) = line.strip_prefix("http://") {
+            break url.split('/').next().unwrap().parse().unwrap();
+        }
+    };
+    let token = format!("Bearer {}", fs::read_to_string(folder.join("station/device.token")).unwrap());
+    let answer = http::ask(address, "GET", "/device/v1/state", &[("Authorization", &token)]).await.unwrap();
+    let state: Value = serde_json::from_slice(&answer.body).unwrap();
+    assert_eq!(state["open"], true, "{state}");
+    assert_eq!(state["admitted"], 3, "{state}");
+    assert_eq!(state["not_sent"], 1, "{state}");
+}

@@ -1,0 +1,58 @@
+use tamga_keys::CardError as _;
+use tamga_keys::DeviceKey as _;
+use tamga_keys::EncryptError as _;
+use tamga_keys::KEY_FILE_BYTES_MAX as _;
+use tamga_keys::Key as _;
+use tamga_keys::KeyFile as _;
+use tamga_keys::KeyFileError as _;
+use tamga_keys::NodeCard as _;
+use tamga_keys::OrganisationCard as _;
+use tamga_keys::PASSPHRASE_CHARACTERS_MIN as _;
+use tamga_keys::PASSPHRASE_VARIABLE as _;
+use tamga_keys::Passphrase as _;
+use tamga_keys::PassphraseError as _;
+use tamga_keys::Passphrases as _;
+use tamga_keys::Purpose as _;
+use tamga_keys::TokenUri as _;
+use tamga_keys::UriError as _;
+use tamga_keys::check_mode as _;
+use tamga_keys::existing_device_key as _;
+use tamga_keys::grouped as _;
+use tamga_keys::is_encrypted as _;
+use tamga_keys::make_device_key as _;
+use tamga_keys::protect_pem as _;
+use tamga_keys::read_key as _;
+use tamga_keys::read_text as _;
+use tamga_keys::rewrite_key as _;
+use tamga_keys::unprotect_pem as _;
+use tamga_keys::write_key as _;
+use tamga_keys::write_new as _;
+
+#[test]
+fn every_method_is_still_there() {
+    let _ = tamga_keys::DeviceKey::open;
+    let _ = tamga_keys::Key::into_signer;
+    let _ = tamga_keys::Key::signer;
+    let _ = tamga_keys::KeyFile::is_clear;
+    let _ = tamga_keys::KeyFile::public_key;
+    let _ = tamga_keys::KeyFile::read;
+    let _ = tamga_keys::KeyFile::read_path;
+    let _ = tamga_keys::KeyFile::unlock;
+    let _ = tamga_keys::NodeCard::check;
+    let _ = tamga_keys::NodeCard::text;
+    let _ = tamga_keys::OrganisationCard::check;
+    let _ = tamga_keys::OrganisationCard::fingerprint;
+    let _ = tamga_keys::OrganisationCard::make;
+    let _ = tamga_keys::OrganisationCard::text;
+    let _ = tamga_keys::Passphrase::as_str;
+    let _ = tamga_keys::Passphrase::new;
+    let _ = tamga_keys::Passphrases::are_somewhere;
+    let _ = tamga_keys::Passphrases::choose;
+    let _ = tamga_keys::Passphrases::choose_new;
+    let _ = tamga_keys::Passphrases::fixed;
+    let _ = tamga_keys::Passphrases::get;
+    let _ = tamga_keys::Passphrases::get_new;
+    let _ = tamga_keys::Passphrases::nowhere;
+    let _ = tamga_keys::Purpose::file;
+    let _ = tamga_keys::Purpose::name;
+}
