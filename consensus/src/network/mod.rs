@@ -7,12 +7,14 @@
 mod contact;
 mod dialer;
 mod peer;
+mod pipeline;
 mod service;
-mod stale;
 mod wire;
 
 #[cfg(test)]
 mod refused;
+#[cfg(test)]
+mod stale_read;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

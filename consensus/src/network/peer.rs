@@ -19,21 +19,17 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
-use tokio::sync::Semaphore;
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 
 use super::contact::Contact;
 use super::dialer::Dialer;
+use super::pipeline::Pipeline;
 use super::proto::{self, raft_client::RaftClient};
-use super::stale::until_stale;
 use super::wire;
 use crate::error::Malformed;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId};
-
-/// Messages of one stream that may wait for their reply: bounds what a slow follower holds in memory.
-const IN_FLIGHT_MAX: usize = 16;
 
 /// All peers, as this replica reaches them: one HTTP/2 connection each, opened when needed and again when it broke.
 #[derive(Debug, Clone)]
@@ -230,25 +226,17 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     {
         Box::pin(async move {
             let patience = self.patience(&option);
-            let window = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
-            let (envelope, room) = (self.envelope(), Arc::clone(&window));
-            let mut messages = Box::pin(until_stale(input).then(move |request| {
-                let (message, room) = (wire::append_request(envelope.clone(), request), Arc::clone(&room));
-                async move {
-                    // The semaphore is never closed. The reply gives the permit back.
-                    if let Ok(permit) = room.acquire().await {
-                        permit.forget();
-                    }
-                    message
-                }
-            }));
-            // openraft's pause after a failure is in here. A refused connection takes nothing out of the stream: without
-            // this line it is tried again thousands of times a second.
-            let Some(first) = messages.next().await else { return Ok(stream::empty().boxed()) };
+            let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
+            // openraft's pause after a failure happens while its first request is taken. Without this line, a refused
+            // connection would be retried thousands of times a second.
+            pipeline.send_next().await;
+            if !pipeline.awaits_reply() {
+                return Ok(stream::empty().boxed());
+            }
             let mut client = self.client.clone();
-            let call = client.append_stream(stream::iter([first]).chain(messages));
-            let replies = self.call(RPCTypes::AppendEntries, patience, call).await?;
-            let state = Some(Waiting { replies, window, patience, answered: 0 });
+            let call = self.call(RPCTypes::AppendEntries, patience, client.append_stream(messages));
+            let replies = pipeline.send_until(call).await?;
+            let state = Some(AppendCall { pipeline, replies, patience });
             let this = &*self;
             Ok(stream::unfold(state, move |state| this.next_reply(state)).boxed())
         })
@@ -305,44 +293,41 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     }
 }
 
-/// The receiving half of a stream of appends.
-struct Waiting {
+/// An open stream of appends.
+struct AppendCall<S> {
+    pipeline: Pipeline<S>,
     replies: tonic::Streaming<proto::AppendStreamReply>,
-    window: Arc<Semaphore>,
     patience: Duration,
-    /// Replies so far.
-    answered: u64,
 }
 
-impl Waiting {
-    /// Messages without a reply.
-    fn unanswered(&self) -> usize {
-        IN_FLIGHT_MAX - self.window.available_permits().min(IN_FLIGHT_MAX)
-    }
-}
-
-type NextReply = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<Waiting>);
+type NextReply<S> = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
 
 impl Peer {
-    /// The next reply. Silence is no error while nothing is asked: a stream idles between proposals.
-    async fn next_reply(&self, waiting: Option<Waiting>) -> Option<NextReply> {
-        let mut waiting = waiting?;
+    /// Sends requests until there is a reply for openraft. Silence is only an error while a request is unanswered,
+    /// because a stream idles between proposals.
+    async fn next_reply<S>(&self, call: Option<AppendCall<S>>) -> Option<NextReply<S>>
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
+    {
+        let mut call = call?;
         loop {
-            let asked_before = waiting.unanswered() > 0;
-            match tokio::time::timeout(waiting.patience, waiting.replies.message()).await {
-                Ok(Ok(Some(reply))) => {
-                    waiting.window.add_permits(1);
-                    waiting.answered += 1;
-                    return Some(match wire::stream_reply_back(reply) {
-                        Ok(result) => (Ok(result), Some(waiting)),
-                        Err(error) => (Err(malformed(error)), None),
-                    });
-                }
+            let asked_before = call.pipeline.awaits_reply();
+            let reply = tokio::time::timeout(call.patience, call.replies.message());
+            match call.pipeline.send_until(reply).await {
+                Ok(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
+                    Ok(Ok(matching)) => {
+                        if call.pipeline.acknowledge(matching) {
+                            return Some((Ok(Ok(matching)), Some(call)));
+                        }
+                    }
+                    Ok(Err(refusal)) => return Some((Ok(Err(refusal)), None)),
+                    Err(error) => return Some((Err(malformed(error)), None)),
+                },
                 Ok(Ok(None)) => return None,
                 Ok(Err(status)) => return Some((Err(self.refused(&status)), None)),
                 Err(_) if asked_before => {
-                    tracing::debug!(target = %self.target, answered = waiting.answered, "no reply to an append");
-                    return Some((Err(self.timed_out(RPCTypes::AppendEntries, waiting.patience)), None));
+                    tracing::debug!(target = %self.target, "no reply to an append");
+                    return Some((Err(self.timed_out(RPCTypes::AppendEntries, call.patience)), None));
                 }
                 Err(_) => {}
             }

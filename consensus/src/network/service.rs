@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::pipeline::has_later_commit;
 use super::proto::{self, raft_server};
 use super::wire;
 use crate::application::Observer;
@@ -374,6 +375,9 @@ fn checked_append(
     gate.heeds(sender)?;
     let request = wire::append_request_back(message).map_err(malformed)?;
     own(sender, &request.vote)?;
+    if has_later_commit(&request) {
+        return Err(Status::invalid_argument("the commit belongs to a later leader than the vote"));
+    }
     gate.last_heard.hear(sender);
     if !request.entries.is_empty() {
         gate.room()?;

@@ -188,6 +188,22 @@ async fn a_leader_whose_proposal_is_refused_is_shunned_and_what_may_be_committed
     service.vote(vote(good(), 2, Some(PEER))).await.unwrap();
 }
 
+/// A sender with this bug makes a follower apply an entry that the later leader has replaced (openraft #2245).
+#[tokio::test(start_paused = true)]
+async fn an_append_with_the_commit_of_a_later_leader_is_refused_and_commits_nothing() {
+    // Within one term, a higher node is a later leader too.
+    for (term, leader) in [(4, 2), (4, 1), (3, 3)] {
+        let (consensus, service) = service(false).await;
+        service.append(append(3, b"never committed", false)).await.unwrap();
+        let mut request = append(3, b"never committed", false);
+        request.get_mut().committed = Some(proto::Position { term, leader, index: 1 });
+        let reply = service.append(request).await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(consensus.status().applied, None, "commit of node {leader} in term {term}");
+        assert_eq!(reply.unwrap_err().code(), Code::InvalidArgument);
+    }
+}
+
 #[tokio::test]
 async fn a_log_that_must_be_there_is_not_begun_anew() {
     let disk = Arc::new(MemDisk::default());

@@ -1,4 +1,5 @@
-//! A cluster for tests: connections stay in memory, time may be simulated. A replica's machine can be switched off.
+//! A cluster for tests: connections stay in memory, time may be simulated. A test can switch a replica's machine
+//! off, hang its disk, or delay what one replica sends to another.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -8,11 +9,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::stream;
-use tamga_platform::blocking::Inline;
+use tamga_platform::blocking::{Blocking, BoxFuture};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
-use tokio::io::DuplexStream;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream};
 use tokio::sync::{mpsc, watch};
 
 use super::{Dialer, Stream};
@@ -20,17 +21,57 @@ use crate::{
     Application, ClusterId, Committed, Config, Consensus, Fatal, LogPosition, Member, NodeId, ProposeError, Seams,
 };
 
-struct Idle;
+/// Makes a replica's disk access wait while the test says that its disk hangs.
+#[derive(Debug, Clone)]
+struct DiskGate {
+    node: NodeId,
+    hung: watch::Receiver<BTreeSet<NodeId>>,
+}
+
+impl DiskGate {
+    async fn pass(mut self) {
+        let _ = self.hung.wait_for(|hung| !hung.contains(&self.node)).await;
+    }
+}
+
+impl Blocking for DiskGate {
+    fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
+        let gate = self.clone();
+        Box::pin(async move {
+            gate.pass().await;
+            work();
+        })
+    }
+}
+
+/// An application whose only state is its position. It hangs together with the disk.
+struct PositionOnly {
+    applied: Option<LogPosition>,
+    disk: DiskGate,
+}
 
 #[async_trait]
-impl Application for Idle {
+impl Application for PositionOnly {
     fn applied(&self) -> Option<LogPosition> {
-        None
+        self.applied
     }
 
     async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+        self.disk.clone().pass().await;
+        self.applied = entries.last().map(|last| last.position).or(self.applied);
         Ok(entries.iter().filter(|entry| entry.kind == crate::EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
+
+    fn snapshot(&self) -> Option<(LogPosition, Bytes)> {
+        self.applied.map(|position| (position, Bytes::from_static(b"position only")))
+    }
+}
+
+/// One direction of the connections that `caller` opens to `callee`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Flow {
+    Requests { caller: NodeId, callee: NodeId },
+    Replies { caller: NodeId, callee: NodeId },
 }
 
 /// Connects the replicas that listen; the others refuse, and that is counted.
@@ -40,6 +81,8 @@ pub(crate) struct Wires {
     pub(crate) refused: watch::Sender<usize>,
     /// Replicas without power: what is sent to them and by them gets lost, and nothing says so.
     silent: watch::Sender<BTreeSet<NodeId>>,
+    hung_disks: watch::Sender<BTreeSet<NodeId>>,
+    delayed: watch::Sender<BTreeSet<Flow>>,
 }
 
 impl Wires {
@@ -50,6 +93,43 @@ impl Wires {
     /// Connections that were open then stay dead.
     pub(crate) fn end_silence(&self, node: NodeId) {
         self.silent.send_if_modified(|silent| silent.remove(&node));
+    }
+
+    /// Blocks the replica's reads, writes, syncs and applies until [`resume_disk`](Self::resume_disk).
+    pub(crate) fn hang_disk(&self, node: NodeId) {
+        self.hung_disks.send_if_modified(|hung| hung.insert(node));
+    }
+
+    pub(crate) fn resume_disk(&self, node: NodeId) {
+        self.hung_disks.send_if_modified(|hung| hung.remove(&node));
+    }
+
+    /// Holds the bytes of `flow` back until [`deliver`](Self::deliver). None are lost.
+    pub(crate) fn delay(&self, flow: Flow) {
+        self.delayed.send_if_modified(|delayed| delayed.insert(flow));
+    }
+
+    pub(crate) fn deliver(&self, flow: Flow) {
+        self.delayed.send_if_modified(|delayed| delayed.remove(&flow));
+    }
+
+    /// Copies the bytes of `flow` until its source ends.
+    async fn carry(
+        &self,
+        flow: Flow,
+        source: &mut (impl AsyncRead + Unpin),
+        sink: &mut (impl AsyncWrite + Unpin),
+    ) -> io::Result<()> {
+        let mut delayed = self.delayed.subscribe();
+        let mut buffer = vec![0; 8 << 10];
+        loop {
+            let length = source.read(&mut buffer).await?;
+            let _ = delayed.wait_for(|delayed| !delayed.contains(&flow)).await;
+            if length == 0 {
+                return sink.shutdown().await;
+            }
+            sink.write_all(&buffer[..length]).await?;
+        }
     }
 }
 
@@ -70,18 +150,23 @@ impl Dialer for From {
             let _ = silent.wait_for(is_silent).await;
         };
         let listener = wires.listening.lock().unwrap().get(&node).cloned();
-        let (near, mut near_end) = tokio::io::duplex(64 << 10);
-        let (mut far_end, far) = tokio::io::duplex(64 << 10);
+        let (near, near_end) = tokio::io::duplex(64 << 10);
+        let (far_end, far) = tokio::io::duplex(64 << 10);
         if listener.is_none_or(|listener| listener.send(far).is_err()) {
             wires.refused.send_modify(|count| *count += 1);
             return Err(io::ErrorKind::ConnectionRefused.into());
         }
+        let wires = Arc::clone(wires);
         tokio::spawn(async move {
+            let (mut from_caller, mut to_caller) = tokio::io::split(near_end);
+            let (mut from_callee, mut to_callee) = tokio::io::split(far_end);
+            let requests = wires.carry(Flow::Requests { caller: from, callee: node }, &mut from_caller, &mut to_callee);
+            let replies = wires.carry(Flow::Replies { caller: from, callee: node }, &mut from_callee, &mut to_caller);
             tokio::select! {
                 biased;
                 // Both ends stay open.
                 () = cut => std::future::pending().await,
-                _ended = tokio::io::copy_bidirectional(&mut near_end, &mut far_end) => {}
+                _ended = futures::future::try_join(requests, replies) => {}
             }
         });
         Ok(Box::new(near))
@@ -95,14 +180,15 @@ async fn start(wires: &Arc<Wires>, id: u64) -> Consensus {
         require_peer_identity: false,
         ..Config::new(NodeId(id), ClusterId([6; 32]), "/node")
     };
+    let disk = DiskGate { node: NodeId(id), hung: wires.hung_disks.subscribe() };
     let seams = Seams {
         disk: Arc::new(MemDisk::default()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SeededEntropy::new(id)),
-        blocking: Arc::new(Inline),
+        blocking: Arc::new(disk.clone()),
         dialer: Arc::new(From(NodeId(id), Arc::clone(wires))),
     };
-    let consensus = Consensus::start(config, seams, Idle).await.unwrap();
+    let consensus = Consensus::start(config, seams, PositionOnly { applied: None, disk }).await.unwrap();
     let (sender, receiver) = mpsc::unbounded_channel();
     let incoming = stream::unfold(receiver, async |mut receiver: mpsc::UnboundedReceiver<DuplexStream>| {
         Some((Ok::<_, io::Error>(receiver.recv().await?), receiver))

@@ -62,7 +62,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     /// Nothing if `start` is purged: openraft would send later entries as if they followed the one before `start`
-    /// (`network/stale.rs` says when it asks).
+    /// (`network/pipeline.rs` says when it asks).
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, READ_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })

@@ -1,0 +1,162 @@
+//! The sending half of a stream of appends: which of openraft's requests are sent, and which replies it gets back.
+//!
+//! Besides bounding the requests in flight, this works around three bugs of openraft 0.10.0-alpha.37. Version 0.10.2
+//! fixes all three.
+//!
+//! - **Stale reads.** openraft takes an acknowledgement as the reply to every request that ends at the same entry,
+//!   including later requests that only carry a commit. A replaced leader can then confirm a read with an
+//!   acknowledgement that is older than the read. See [`Pipeline::acknowledge`].
+//! - **A later leader's commit** (#2245). See [`has_later_commit`].
+//! - **Purged entries.** openraft may cancel an order to replicate, purge the log, and still carry the order out. It
+//!   then sends empty requests for as long as the follower answers, and only checks for a newer order once the stream
+//!   has ended. See [`lacks_committed_entries`].
+
+use std::collections::VecDeque;
+use std::pin::pin;
+
+use futures::channel::mpsc;
+use futures::{Stream, StreamExt as _};
+use openraft::raft::AppendEntriesRequest;
+
+use super::{proto, wire};
+use crate::raft::{LogId, TypeConfig};
+
+type Request = AppendEntriesRequest<TypeConfig>;
+
+/// How many requests of one stream may wait for their reply. Bounds what a slow follower holds in memory.
+const IN_FLIGHT_MAX: usize = 16;
+
+/// Returns whether the request's commit belongs to a later leader than its vote.
+///
+/// openraft builds such a request if leadership changes between its check of the vote and its read of the commit. A
+/// follower that still has the old vote would apply its own uncommitted entries, which the later leader has replaced.
+pub(super) fn has_later_commit(request: &Request) -> bool {
+    request.leader_commit.is_some_and(|commit| commit.leader_id > request.vote.leader_id)
+}
+
+/// Returns whether the request is empty although committed entries follow its position.
+fn lacks_committed_entries(request: &Request) -> bool {
+    let previous = request.prev_log_id.map(|id| id.index);
+    let committed = request.leader_commit.map(|id| id.index);
+    request.entries.is_empty() && previous < committed
+}
+
+/// Forwards openraft's requests to one gRPC call and tracks those that have no reply yet.
+///
+/// openraft records a request as sent when it is taken from `requests`. Only the task that receives the replies takes
+/// requests, so none can be recorded between [`acknowledge`](Self::acknowledge) and openraft's use of that reply.
+pub(super) struct Pipeline<S> {
+    requests: S,
+    envelope: proto::Envelope,
+    /// `None` once the stream has ended. Ending early loses nothing: openraft resends unacknowledged entries.
+    outbox: Option<mpsc::UnboundedSender<proto::AppendRequest>>,
+    /// The position at which each unanswered request ends, oldest first.
+    unanswered: VecDeque<Option<LogId>>,
+}
+
+impl<S: Stream<Item = Request> + Unpin> Pipeline<S> {
+    /// Returns the pipeline and the stream of messages to pass to the gRPC call.
+    pub(super) fn new(requests: S, envelope: proto::Envelope) -> (Self, mpsc::UnboundedReceiver<proto::AppendRequest>) {
+        let (outbox, messages) = mpsc::unbounded();
+        let pipeline = Self { requests, envelope, outbox: Some(outbox), unanswered: VecDeque::new() };
+        (pipeline, messages)
+    }
+
+    /// Returns whether any request waits for its reply.
+    pub(super) fn awaits_reply(&self) -> bool {
+        !self.unanswered.is_empty()
+    }
+
+    /// Waits for openraft's next request and sends it, or ends the stream. Cancel safe.
+    pub(super) async fn send_next(&mut self) {
+        let request = self.requests.next().await.filter(|request| !has_later_commit(request));
+        let (Some(request), Some(outbox)) = (request, self.outbox.take()) else {
+            self.outbox = None;
+            return;
+        };
+        let is_last = lacks_committed_entries(&request);
+        self.unanswered.push_back(request.entries.last().map(|last| last.log_id).or(request.prev_log_id));
+        // If the call has ended, its replies say why.
+        let is_sent = outbox.unbounded_send(wire::append_request(self.envelope.clone(), request)).is_ok();
+        self.outbox = (is_sent && !is_last).then_some(outbox);
+    }
+
+    /// Sends requests until `future` completes, and returns its output.
+    pub(super) async fn send_until<T>(&mut self, future: impl Future<Output = T>) -> T {
+        let mut future = pin!(future);
+        loop {
+            let may_send = self.outbox.is_some() && self.unanswered.len() < IN_FLIGHT_MAX;
+            tokio::select! {
+                biased;
+                output = &mut future => return output,
+                () = self.send_next(), if may_send => {}
+            }
+        }
+    }
+
+    /// Records that the oldest request was acknowledged up to `matching`, and returns whether openraft may see that.
+    ///
+    /// It may not while a later request that ends at the same position is unanswered. The reply to that request
+    /// acknowledges the same entries, so withholding this one delays them by at most a round trip.
+    pub(super) fn acknowledge(&mut self, matching: Option<LogId>) -> bool {
+        self.unanswered.pop_front();
+        self.unanswered.front().is_none_or(|end| *end > matching)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::stream;
+    use openraft::Vote;
+    use openraft::entry::RaftEntry;
+
+    use super::*;
+    use crate::raft::position_to_raft;
+    use crate::types::{ClusterId, LogPosition, NodeId};
+
+    fn at(index: u64) -> LogId {
+        position_to_raft(LogPosition { term: 1, leader: NodeId(1), index })
+    }
+
+    fn request(previous: u64, entries: u64, committed: u64) -> Request {
+        let entries = (1..=entries).map(|step| RaftEntry::new_blank(at(previous + step))).collect();
+        let vote = Vote::new_committed(1, 1);
+        Request { vote, prev_log_id: Some(at(previous)), entries, leader_commit: Some(at(committed)) }
+    }
+
+    /// Sends as many of `requests` as the pipeline takes without a reply, and returns it with their number.
+    async fn send(requests: Vec<Request>) -> (Pipeline<impl Stream<Item = Request> + Unpin>, usize) {
+        let envelope = wire::envelope(ClusterId([1; 32]), NodeId(1), NodeId(2));
+        let (mut pipeline, messages) = Pipeline::new(stream::iter(requests), envelope);
+        let idle = || tokio::time::sleep(std::time::Duration::from_secs(1));
+        pipeline.send_until(idle()).await;
+        (pipeline, messages.take_until(idle()).count().await)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_stream_that_brings_nothing_of_what_is_committed_ends() {
+        let usual = vec![request(1, 2, 9), request(3, 6, 9), request(9, 0, 9), request(9, 1, 9), request(10, 0, 10)];
+        assert_eq!(send(usual).await.1, 5);
+        assert_eq!(send((0..100).map(|_| request(1, 0, 60)).collect()).await.1, 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_with_the_commit_of_a_later_leader_is_not_sent() {
+        let later = position_to_raft(LogPosition { term: 2, leader: NodeId(1), index: 3 });
+        let requests = vec![request(1, 1, 1), Request { leader_commit: Some(later), ..request(2, 1, 1) }];
+        assert_eq!(send(requests).await.1, 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn requests_in_flight_are_bounded() {
+        assert_eq!(send((1..100).map(|previous| request(previous, 1, 1)).collect()).await.1, IN_FLIGHT_MAX);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_last_acknowledgement_of_a_position_is_passed_on() {
+        let requests = vec![request(1, 1, 0), request(2, 0, 1), request(2, 0, 2), request(2, 1, 2)];
+        let (mut pipeline, _) = send(requests).await;
+        assert_eq!([2, 2, 2, 3].map(|index| pipeline.acknowledge(Some(at(index)))), [false, false, true, true]);
+        assert!(!pipeline.awaits_reply());
+    }
+}
