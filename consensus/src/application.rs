@@ -57,11 +57,13 @@ pub trait Application: Send + 'static {
 pub trait Observer: Send + Sync + 'static {
     /// Whether this node takes a payload that the leader `position.leader` proposes now. If it does not (`Err` says
     /// why), nothing of that message is appended, and the leader is shunned for a while, as by
-    /// [`Consensus::shun`](crate::Consensus::shun): if a majority refuses, another leader is elected, and the payload
-    /// is never committed. If only this node refuses, it falls behind until the payload is committed.
+    /// [`Consensus::shun`](crate::Consensus::shun): if a majority refuses, another leader is elected, and this leader
+    /// cannot commit the payload. If only this node refuses, it falls behind until the payload is committed.
     ///
-    /// Not asked about payloads that are committed, or that come from earlier terms and so may be committed: those are
-    /// always taken, or a cluster could stand still for good. Must not block.
+    /// It is not called for payloads that the leader calls committed, or that come from earlier terms and so may be
+    /// committed. Those are always accepted, or a cluster could stall forever. The check therefore only stops a leader
+    /// that follows the protocol, for example one with a wrong clock. A lying leader can bypass it, so the application
+    /// must not assume that an applied payload has passed it. Must not block.
     ///
     /// # Errors
     /// Why the payload is refused, for the log.

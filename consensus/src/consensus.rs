@@ -3,6 +3,8 @@
 mod compact;
 #[cfg(test)]
 mod crash;
+#[cfg(test)]
+mod hung_disk;
 mod leadership;
 mod members;
 #[cfg(feature = "testing")]
@@ -20,6 +22,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::ReadPolicy;
+use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::impls::ProgressResponder;
 use openraft::impls::leader_id_adv::LeaderId;
@@ -58,6 +61,7 @@ struct Inner {
     /// Streams by which leaders send entries to this replica.
     streams: watch::Sender<usize>,
     last_heard: LastHeard,
+    newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     log_was_new: bool,
     /// Answers no replica. Only ever goes from true to false.
     apart: Arc<AtomicBool>,
@@ -147,6 +151,9 @@ impl Consensus {
         if let Some(fatal) = self.failure() {
             return Err(fatal.into());
         }
+        if self.0.local.is_deposed(&self.0.raft.metrics().borrow_watched()) {
+            return Err(ProposeError::NotLeader { leader: None });
+        }
         if self.0.local.room().low {
             return Err(ProposeError::Unavailable("the disk that holds the log is nearly full".to_owned()));
         }
@@ -230,7 +237,7 @@ impl Consensus {
     #[must_use]
     pub fn status(&self) -> Status {
         let metrics = self.0.raft.metrics();
-        let metrics = openraft::async_runtime::watch::WatchReceiver::borrow_watched(&metrics).clone();
+        let metrics = metrics.borrow_watched().clone();
         status_of(&metrics, &self.0.local)
     }
 
@@ -238,8 +245,8 @@ impl Consensus {
     #[must_use]
     pub fn leader_id(&self) -> Option<NodeId> {
         let metrics = self.0.raft.metrics();
-        let leader = openraft::async_runtime::watch::WatchReceiver::borrow_watched(&metrics).current_leader;
-        leader.map(NodeId)
+        let metrics = metrics.borrow_watched();
+        metrics.current_leader.filter(|_| !self.0.local.is_deposed(&metrics)).map(NodeId)
     }
 
     /// Whether [`status`](Self::status) says `disk_low` or `disk_full`.
@@ -299,6 +306,7 @@ impl Consensus {
             observer: self.0.config.observer.clone(),
             streams: self.0.streams.clone(),
             last_heard: self.0.last_heard.clone(),
+            newest_leader: self.0.newest_leader.clone(),
             shun_for: Duration::from_millis(election_ms_max.saturating_mul(SHUN_FACTOR)),
         };
         Service::new(self.0.raft.clone(), self.0.installer.clone(), gate)
@@ -318,7 +326,7 @@ impl Consensus {
             (Some(id), Some(node)) => Some(Member { id: NodeId(id), address: node.addr.clone() }),
             _ => {
                 let metrics = self.0.raft.metrics();
-                leader_of(&openraft::async_runtime::watch::WatchReceiver::borrow_watched(&metrics).clone())
+                leader_of(&metrics.borrow_watched().clone())
             }
         }
     }

@@ -24,7 +24,7 @@
 //! - Nothing is acknowledged before it is durable on this node's disk; any failure to write or sync stops consensus for
 //!   good (fail-stop), a failed sync is never retried.
 //! - No clock decides anything: timers use the async runtime, reads ask a quorum (ReadIndex), there are no leases. The
-//!   caller may refuse what a leader proposes ([`Observer::check`]), never what is committed.
+//!   caller may refuse what a leader proposes ([`Observer::check`]), but not what the leader calls committed.
 //! - Everything read from disk or from a peer is bounded before it is allocated, and never panics.
 //! - Membership here has no legal meaning; the caller reconciles it with its own records.
 

@@ -32,6 +32,9 @@ impl Consensus {
 
     /// Whether this replica should not lead, for a reason that the caller knows: it then hands leadership on, and
     /// stands for it only when no other replica does. Idempotent and cheap.
+    ///
+    /// This also works while this replica's disk hangs. Its status then shows a follower without a known leader until
+    /// the disk recovers.
     pub fn keep_from_leading(&self, unfit: bool) {
         self.0.unfit.send_if_modified(|before| std::mem::replace(before, unfit) != unfit);
     }

@@ -1,14 +1,19 @@
 //! A leader that has fallen silent is replaced after about a second.
 //!
-//! A machine without power or network ends no stream and refuses no connection: nothing comes from it any more. Its
-//! lease lasts for seconds, because a leader whose disk stands still sends no heartbeats either and should stay. The
-//! two differ in one thing: the slow one still answers a question that needs no disk.
+//! A machine without power or network ends no stream and refuses no connection: it just stops sending. A leader that is
+//! only slow can miss heartbeats too, for example while openraft waits for a purge to reach the disk, and it should
+//! keep its lease. Followers tell the two apart with a health check that needs no disk. A silent leader is replaced
+//! unless it answers that it is able to lead.
 //!
 //! ```text
-//! last heartbeat ──► one and a half intervals: the leader is asked ──► no answer, no heartbeat ──► election
-//!        ▲                                  │ answer                              (others see the same, or refuse)
+//! last heartbeat ──► 1.5 intervals later: health check ──► no answer, or unable to lead ──► election
+//!        ▲                                  │ able to lead                   (the others see the same, or refuse)
 //!        └──────────────────────────────────┘
 //! ```
+//!
+//! This module does not detect a hung disk. A leader whose log writes or applies hang normally keeps sending
+//! heartbeats, and its followers keep committing. The caller has to notice and call [`Consensus::keep_from_leading`].
+//! The leader then transfers leadership or, if openraft is blocked and sends nothing, fails the health check.
 
 use std::time::Duration;
 
@@ -34,7 +39,7 @@ impl Consensus {
         let follows = |status: &Status| {
             status.role == Role::Stopped || (status.role == Role::Follower && status.leader.is_some())
         };
-        // Since when questions have had no answer; and the leader and term for which an election was tried.
+        // Since when health checks have failed; and the leader and term for which an election was tried.
         let (mut unanswered, mut tried) = (None, None);
         loop {
             let Ok(now) = status.wait_for(follows).await.map(|status| status.clone()) else { return };
@@ -52,7 +57,7 @@ impl Consensus {
             }
             let asked = Instant::now();
             let since = *unanswered.get_or_insert(asked);
-            let answer = tokio::time::timeout(patience, self.0.peers.answers(&leader)).await;
+            let answer = tokio::time::timeout(patience, self.0.peers.could_lead(&leader)).await;
             if answer == Ok(true) {
                 unanswered = None;
                 tokio::time::sleep(suspicious).await;
@@ -62,7 +67,7 @@ impl Consensus {
             } else if since.elapsed() < patience || self.0.last_heard.silence(leader.id) < silence_max {
                 tokio::time::sleep(PAUSE).await;
             } else {
-                tracing::warn!(%leader, ?silence_max, "nothing comes from the leader and it does not answer; its lease ends");
+                tracing::warn!(%leader, ?silence_max, "the leader is silent and fails its health check; its lease ends");
                 tried = Some((leader.id, now.term));
                 if self.replace(&now, &leader).await.is_err() {
                     return;

@@ -46,11 +46,13 @@ impl Consensus {
         };
 
         let (held, unfit) = (watch::Sender::new(false), watch::Sender::new(false));
+        let newest_leader = watch::Sender::new(None);
         let local = Local {
             space: wal.watch_space(),
             held: held.subscribe(),
             installing: signals.installing.subscribe(),
             unfit: unfit.subscribe(),
+            newest_leader: newest_leader.subscribe(),
         };
         let first = status_of(&raft.metrics().borrow_watched().clone(), &local);
         let (status, watched) = watch::channel(first);
@@ -74,6 +76,7 @@ impl Consensus {
             unfit,
             streams: watch::Sender::new(0),
             last_heard,
+            newest_leader,
             log_was_new,
             apart,
             signals,

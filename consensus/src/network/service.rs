@@ -65,6 +65,8 @@ pub(crate) struct Gate {
     /// How many streams of entries are open.
     pub(crate) streams: watch::Sender<usize>,
     pub(crate) last_heard: LastHeard,
+    /// Feeds [`Local::newest_leader`].
+    pub(crate) newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     /// How long a leader is shunned whose proposal was refused: long enough for the others to elect another.
     pub(crate) shun_for: Duration,
 }
@@ -175,8 +177,19 @@ impl Gate {
         Ok(())
     }
 
-    /// Asks the observer about what `sender` itself proposes. What is committed, or left from earlier terms and so
-    /// perhaps committed, is taken without a question.
+    /// Records that a request of `leader` in `term` is passed to openraft.
+    fn record_leader(&self, term: u64, leader: NodeId) {
+        self.newest_leader.send_if_modified(|newest| {
+            let before = *newest;
+            *newest = before.max(Some((term, leader)));
+            *newest != before
+        });
+    }
+
+    /// Asks the observer about the entries that `sender` proposes in its own term.
+    ///
+    /// Entries of earlier terms, and entries that the sender calls committed, are not checked: refusing a committed
+    /// entry would stall this replica forever. That claim cannot be verified, so a lying leader can skip the check.
     fn check_proposals(&self, sender: NodeId, request: &AppendEntriesRequest<TypeConfig>) -> Result<(), Status> {
         let Some(observer) = &self.observer else { return Ok(()) };
         let committed = request.leader_commit.map(|id| id.index);
@@ -383,5 +396,6 @@ fn checked_append(
         gate.room()?;
         gate.check_proposals(sender, &request)?;
     }
+    gate.record_leader(request.vote.leader_id.term, sender);
     Ok(request)
 }

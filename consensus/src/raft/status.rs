@@ -17,6 +17,8 @@ pub(crate) struct Local {
     pub(crate) installing: watch::Receiver<Option<LogPosition>>,
     /// The caller says that this replica should not lead.
     pub(crate) unfit: watch::Receiver<bool>,
+    /// The term and id of the newest leader whose requests were passed to openraft.
+    pub(crate) newest_leader: watch::Receiver<Option<(u64, NodeId)>>,
 }
 
 impl Local {
@@ -26,12 +28,22 @@ impl Local {
         DiskSpace { low: space.low || held, full: space.full || held }
     }
 
+    /// Returns whether `metrics` still show this replica as the leader although a newer one has contacted it.
+    ///
+    /// openraft publishes no metrics while it waits for a vote or a purge to reach the disk. With a hung disk, they
+    /// would show a replaced leader as leading for as long as the disk hangs.
+    pub(crate) fn is_deposed(&self, metrics: &RaftMetrics<TypeConfig>) -> bool {
+        let own = (metrics.current_term, NodeId(metrics.id));
+        metrics.state == ServerState::Leader && *self.newest_leader.borrow() > Some(own)
+    }
+
     async fn changed(&mut self) -> bool {
         let changed = tokio::select! {
             biased;
             changed = self.space.changed() => changed,
             changed = self.held.changed() => changed,
             changed = self.installing.changed() => changed,
+            changed = self.newest_leader.changed() => changed,
         };
         changed.is_ok()
     }
@@ -47,8 +59,10 @@ pub(crate) fn leader_of(metrics: &RaftMetrics<TypeConfig>) -> Option<Member> {
 /// The status that `metrics` describe.
 pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Status {
     let room = local.room();
+    let is_deposed = local.is_deposed(metrics);
     let role = match metrics.state {
         _ if metrics.running_state.is_err() => Role::Stopped,
+        _ if is_deposed => Role::Follower,
         ServerState::Learner => Role::Learner,
         ServerState::Follower => Role::Follower,
         ServerState::Candidate => Role::Candidate,
@@ -66,7 +80,7 @@ pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Sta
         id: NodeId(metrics.id),
         role,
         term: metrics.current_term,
-        leader: leader_of(metrics),
+        leader: leader_of(metrics).filter(|_| !is_deposed),
         last_log_index: metrics.last_log_index,
         committed: metrics.local_committed.map(position_from_raft),
         applied: metrics.last_applied.map(position_from_raft),
