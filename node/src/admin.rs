@@ -3,7 +3,7 @@
 //! | route | says |
 //! |---|---|
 //! | `/healthz` | 200 while the process should go on, 503 once it must stop |
-//! | `/readyz` | 200 while it takes records: caught up, a leader known, room on the disk; else 503 with the reason. Then whose signature is missing |
+//! | `/readyz` | 200 while it takes records: caught up, in contact with a leader, a working disk with room; else 503 with the reason. Then whose signature is missing |
 //! | `/status` | everything the core says about itself, JSON |
 //! | `/witnesses` | which outside witnesses cosigned what, and what hinders them, JSON |
 //! | `/certificates` | which TLS certificates are shown, until when they hold, JSON |
@@ -22,12 +22,13 @@ use axum::{Json, Router};
 use http::{StatusCode, header};
 use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusHandle;
+use serde::Serialize;
 use serde_json::json;
 use tamga_consensus::Stream;
 use tamga_platform::calendar::iso_utc;
 
 use crate::certificates::Certificates;
-use crate::core::{Core, MissingCosigner, NodeStatus};
+use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
 use crate::listeners::{Handler, HttpServer, Stop};
 use crate::measures::{self, DiskUse};
 use crate::witnesses::Witnesses;
@@ -117,13 +118,31 @@ impl Admin {
         }
     }
 
-    fn status(&self) -> Option<NodeStatus> {
-        self.core.get().map(|core| core.status())
+    fn report(&self) -> Option<StatusReport> {
+        self.core.get().map(|core| StatusReport::new(core))
+    }
+}
+
+/// The body of `/status`.
+#[derive(Debug, Serialize)]
+struct StatusReport {
+    #[serde(flatten)]
+    status: NodeStatus,
+    stalled: Option<Stall>,
+}
+
+impl StatusReport {
+    fn new(core: &Core) -> Self {
+        Self { status: core.status(), stalled: core.stall() }
+    }
+
+    fn is_ready(&self) -> bool {
+        self.stalled.is_none() && self.status.is_ready()
     }
 }
 
 async fn healthz(State(admin): State<Admin>) -> (StatusCode, String) {
-    match admin.status().and_then(|status| status.fatal) {
+    match admin.report().and_then(|report| report.status.fatal) {
         Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("must stop: {reason}\n")),
         None => (StatusCode::OK, "alive\n".to_owned()),
     }
@@ -133,12 +152,12 @@ async fn readyz(State(admin): State<Admin>) -> (StatusCode, String) {
     let Some(core) = admin.core.get() else {
         return (StatusCode::SERVICE_UNAVAILABLE, "not ready: starting, the ledger is being replayed\n".to_owned());
     };
-    let status = core.status();
-    let remarks = format!("{}{}", missing(&status, core.now_ms()), roll(&status));
-    if status.is_ready() {
+    let report = StatusReport::new(core);
+    let remarks = format!("{}{}", missing(&report.status, core.now_ms()), roll(&report.status));
+    if report.is_ready() {
         (StatusCode::OK, format!("ready\n{remarks}"))
     } else {
-        (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {}\n{remarks}", hindrances(&status).join("; ")))
+        (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {}\n{remarks}", hindrances(&report).join("; ")))
     }
 }
 
@@ -155,7 +174,7 @@ const fn roll(status: &NodeStatus) -> &'static str {
     if status.roll_not_sealed { "roll not sealed: no polling station can open before it is\n" } else { "" }
 }
 
-fn hindrances(status: &NodeStatus) -> Vec<String> {
+fn hindrances(StatusReport { status, stalled }: &StatusReport) -> Vec<String> {
     let mut reasons = Vec::new();
     if let Some(fatal) = &status.fatal {
         reasons.push(format!("must stop: {fatal}"));
@@ -171,6 +190,8 @@ fn hindrances(status: &NodeStatus) -> Vec<String> {
     } else if status.leader.is_none() {
         reasons.push("no leader is known: too few nodes are reachable".to_owned());
     }
+    // Without a quorum the status names no leader, which is reported above.
+    reasons.extend(stalled.filter(|stall| *stall != Stall::NoQuorum).map(|stall| stall.to_string()));
     if status.catching_up {
         reasons.push(format!("catching up, {} log entries to go", status.apply_lag));
     }
@@ -191,8 +212,8 @@ fn hindrances(status: &NodeStatus) -> Vec<String> {
 }
 
 async fn status(State(admin): State<Admin>) -> Response {
-    match admin.status() {
-        Some(status) => Json(status).into_response(),
+    match admin.report() {
+        Some(report) => Json(report).into_response(),
         None => (StatusCode::SERVICE_UNAVAILABLE, Json(json!({ "starting": true }))).into_response(),
     }
 }
@@ -212,8 +233,8 @@ async fn witnesses(State(admin): State<Admin>) -> Response {
 }
 
 async fn metrics_text(State(admin): State<Admin>) -> Response {
-    if let Some(status) = admin.status() {
-        record(&status);
+    if let Some(report) = admin.report() {
+        record(&report);
     }
     let text = admin.metrics.as_ref().map(PrometheusHandle::render).unwrap_or_default();
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text).into_response()
@@ -221,7 +242,8 @@ async fn metrics_text(State(admin): State<Admin>) -> Response {
 
 /// Sets the gauges that are a state, so that a scrape sees them as they are.
 #[expect(clippy::cast_precision_loss, reason = "gauges are floats; 2^53 is far beyond every size here")]
-fn record(status: &NodeStatus) {
+fn record(report: &StatusReport) {
+    let status = &report.status;
     let set = |name: &'static str, value: f64| gauge!(name).set(value);
     set("tamga_raft_term", status.term as f64);
     set("tamga_raft_leader", f64::from(u8::from(status.role == "leader")));
@@ -234,7 +256,8 @@ fn record(status: &NodeStatus) {
     set("tamga_outbox_records", status.outbox_records as f64);
     set("tamga_outbox_bytes", status.outbox_bytes as f64);
     set("tamga_outbox_oldest_seconds", status.outbox_oldest_ms as f64 / 1_000.0);
-    set("tamga_ready", f64::from(u8::from(status.is_ready())));
+    set("tamga_ready", f64::from(u8::from(report.is_ready())));
+    set("tamga_stalled", f64::from(u8::from(report.stalled.is_some())));
     set("tamga_damaged", f64::from(u8::from(status.damaged.is_some())));
     set("tamga_diverged", f64::from(u8::from(status.diverged)));
     set("tamga_disk_low", f64::from(u8::from(status.disk_low)));

@@ -20,11 +20,12 @@ use tonic::{Request, Response, Status};
 use crate::core::{Birth, Core, ServeError};
 use crate::proto::numbers_server::{Numbers, NumbersServer};
 use crate::proto::peer_server::{Peer, PeerServer};
+use crate::proto::relay_server::{Relay, RelayServer};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, ClaimNumbersReply, ClaimNumbersRequest,
     CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardReply, ForwardRequest, GetCosignaturesReply,
     GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest,
-    OfferCosignatureReply, OfferCosignatureRequest, TakeEntriesRequest,
+    OfferCosignatureReply, OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
 };
 
 /// Longest message of this service: forwarded records come in bundles of about a megabyte.
@@ -34,7 +35,8 @@ const MESSAGE_BYTES_MAX: usize = 8 << 20;
 pub fn router(core: &Arc<Core>) -> Router {
     let peer = PeerServer::new(Service { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let numbers = NumbersServer::new(Service { core: Arc::clone(core) });
-    let services = Routes::new(core.raft_service()).add_service(peer).add_service(numbers);
+    let relay = RelayServer::new(Service { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let services = Routes::new(core.raft_service()).add_service(peer).add_service(numbers).add_service(relay);
     let services = services.add_service(crate::maintenance::repair::service(core));
     let services = services.into_axum_router();
     services.layer(from_fn_with_state(Arc::clone(core), in_force))
@@ -152,6 +154,14 @@ impl Peer for Service {
         reply
             .map(Response::new)
             .ok_or_else(|| Status::unavailable("this node can witness nothing now; ask another one"))
+    }
+}
+
+#[tonic::async_trait]
+impl Relay for Service {
+    async fn deliver(&self, request: Request<RelayRequest>) -> Result<Response<RelayReply>, Status> {
+        caller(&request)?;
+        Ok(Response::new(self.core.relay(request.get_ref())))
     }
 }
 

@@ -30,7 +30,8 @@ pub enum Answer {
     },
     /// This node cannot take anything now; nothing is known about the record.
     Unavailable {
-        /// Why, a name for programs: `disk-full`, `catching-up`, `stopping`, `removed`, `damaged`, `busy`, `failed`.
+        /// Why, a name for programs: `disk-full`, `catching-up`, `stopping`, `removed`, `damaged`, `busy`, `failed`,
+        /// `stalled`.
         code: &'static str,
         /// What the caller can do.
         text: String,
@@ -158,7 +159,7 @@ pub struct NodeStatus {
     pub role: &'static str,
     /// Raft term.
     pub term: u64,
-    /// The leader's node id, if one is known.
+    /// The leader's node id, if one is known and has recently shown that it has a quorum.
     pub leader: Option<u32>,
     /// Entries in the ledger of this node.
     pub applied_size: u64,
@@ -233,7 +234,9 @@ pub struct NodeStatus {
 }
 
 impl NodeStatus {
-    /// Whether this node serves: caught up, knows a leader, storage is fine.
+    /// Whether this node has caught up, is in contact with a leader, and has sound storage with free space.
+    ///
+    /// A hung disk does not show in the status. [`Core::is_ready`](super::Core::is_ready) covers that too.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.leader.is_some()

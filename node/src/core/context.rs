@@ -11,7 +11,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::watch;
 
 use super::setup::NodeSigner;
-use super::{CoreSeams, NodeSigners, Tuning};
+use super::{CoreSeams, NodeSigners, Stall, Tuning};
 use crate::supervisor::Supervisor;
 
 /// One running node, as its parts see it. See the module.
@@ -36,6 +36,8 @@ pub(crate) struct Context {
     pub(crate) leaving: AtomicBool,
     /// The organisations have removed this node.
     pub(crate) removed: AtomicBool,
+    /// Why this node cannot do its work at present. Only the health monitor sets it.
+    pub(crate) stall: watch::Sender<Option<Stall>>,
 }
 
 impl std::fmt::Debug for Context {
@@ -53,6 +55,16 @@ impl Context {
     /// Whether this node has not applied yet what was committed when it started.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.catching_up.load(Ordering::Relaxed)
+    }
+
+    /// Why this node cannot do its work at present, if it cannot.
+    pub(crate) fn stall(&self) -> Option<Stall> {
+        *self.stall.borrow()
+    }
+
+    /// Whether this node is stalled in a way that makes it unfit to lead.
+    pub(crate) fn is_unfit_to_lead(&self) -> bool {
+        self.stall().is_some_and(Stall::rules_out_leading)
     }
 
     /// This node must stop; the first reason stays.

@@ -17,6 +17,7 @@
 //! | `parts` | the parts, each with its state, and which of them knows which |
 //! | `start`, `tasks` | the way up and down; everything that runs in the background, by name |
 //! | `status` | figures for the operator |
+//! | `health` | detects that the node is stalled: a hung disk, no quorum, or no incoming calls |
 //!
 //! Architecture invariants:
 //! - only apply changes the judging state and appends to the store; a verdict is signed only from this node's own apply;
@@ -26,6 +27,7 @@
 
 mod answer;
 pub(crate) mod context;
+mod health;
 mod parts;
 pub(crate) mod setup;
 mod start;
@@ -58,7 +60,7 @@ pub use crate::apply::damage::LedgerDamage;
 pub use crate::intake::drafts::{DraftFailed, Drafted};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply,
-    CompareBatchesRequest, EntriesPart, TakeEntriesRequest,
+    CompareBatchesRequest, EntriesPart, RelayReply, RelayRequest, TakeEntriesRequest,
 };
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
@@ -68,6 +70,7 @@ pub use answer::{
     Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, NodeLine, NodeStatus, Published,
     ReceiptError,
 };
+pub use health::Stall;
 pub use setup::{CoreSeams, CoreSetup, Index, NodeSecrets, NodeSigner, NodeSigners, OtherKeys, Tuning};
 pub use tamga_consensus::{Member, NodeId};
 
@@ -86,7 +89,7 @@ impl std::fmt::Debug for Core {
 
 impl Core {
     /// Starts a core: locks the folder, replays the ledger, joins consensus. Peers reach this node only once its
-    /// services are mounted. It takes submissions once it has caught up ([`NodeStatus::is_ready`]).
+    /// services are mounted. It takes submissions once it has caught up ([`Core::is_ready`]).
     ///
     /// # Errors
     /// [`CoreError`]; nothing runs then.
@@ -111,7 +114,23 @@ impl Core {
     /// Takes a submission (canonical bytes), and answers with a promise or a refusal. Waits for the verdict as long as
     /// `wait` says (or the default). The same record again gives the same answer and adds nothing.
     pub async fn submit(&self, submission: Bytes, wait: Option<Duration>) -> Answer {
-        self.parts.intake.submit(submission, wait).await
+        tokio::select! {
+            biased;
+            answer = self.parts.intake.submit(submission, wait) => answer,
+            answer = self.give_up_on_hung_disk(wait) => answer,
+        }
+    }
+
+    /// Resolves once the caller's `wait` is over and the disk hangs. A pending promise needs a write to that disk, so the
+    /// caller would otherwise get no answer at all.
+    async fn give_up_on_hung_disk(&self, wait: Option<Duration>) -> Answer {
+        let context = &self.parts.context;
+        tokio::time::sleep(wait.unwrap_or(context.tuning.wait_default).min(context.tuning.wait_max)).await;
+        // The sender lives in the context.
+        let _ = context.stall.subscribe().wait_for(|stall| *stall == Some(Stall::Disk)).await;
+        metrics::counter!("tamga_submissions_total", "answer" => "unavailable").increment(1);
+        let text = "the disk of this node hangs; submit to another node".to_owned();
+        Answer::Unavailable { code: "stalled", text, retry_after_ms: 1_000 }
     }
 
     /// The election this node serves.
@@ -225,6 +244,18 @@ impl Core {
         self.parts.status()
     }
 
+    /// Why this node cannot do its work although it is running, if it cannot.
+    #[must_use]
+    pub fn stall(&self) -> Option<Stall> {
+        self.parts.context.stall()
+    }
+
+    /// Whether this node serves, as `/readyz` reports it: its [status](NodeStatus::is_ready) is good and it is not stalled.
+    #[must_use]
+    pub fn is_ready(&self) -> bool {
+        self.stall().is_none() && self.status().is_ready()
+    }
+
     /// Puts the figures of the status into the metrics; to be called before they are read.
     pub fn record_gauges(&self) {
         self.parts.record_gauges();
@@ -250,6 +281,11 @@ impl Core {
     /// Peer service: records from node `from`. False unless this node leads and has room.
     pub async fn forward(&self, from: u32, submissions: Vec<Bytes>) -> bool {
         self.parts.forwarded.take(from, &submissions)
+    }
+
+    /// Peer service: another node cannot call the leader.
+    pub(crate) fn relay(&self, request: &RelayRequest) -> RelayReply {
+        self.parts.forwarded.relay.serve(request)
     }
 
     /// Peer service: a note with cosignatures of node `from`. Returns this node's note for the same text with all

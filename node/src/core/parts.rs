@@ -24,6 +24,7 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 
 use super::context::Context;
+use super::health::HealthMonitor;
 use super::{CoreError, CoreSeams, CoreSetup, Tuning};
 use crate::apply::catchup::{CatchUp, Transfers};
 use crate::apply::compaction::{Compaction, Compactor};
@@ -47,6 +48,7 @@ use crate::intake::own_records::{OwnNumbers, OwnRecords};
 use crate::intake::refusals::RefusalCounts;
 use crate::intake::space::{Room, Space};
 use crate::leader::clocks::{Clocks, TimeKeeper};
+use crate::leader::relay::Relay;
 use crate::leader::sequencer::{Forwarded, Queue, Sequencer};
 use crate::leader::watch::{LeaderWatch, Starvation};
 use crate::publish::{CheckpointCandidate, CheckpointSigner, Checkpoints, Cosigning, Memory, PeerContact, Publisher};
@@ -85,6 +87,7 @@ pub(crate) struct Parts {
 /// The parts that only run, and what their tasks begin with.
 pub(super) struct Background {
     pub(super) forwarding: Arc<Forwarding>,
+    pub(super) health: Arc<HealthMonitor>,
     pub(super) apply: Arc<Apply>,
     pub(super) sequencer: Arc<Sequencer>,
     pub(super) reconciler: Arc<Reconciler>,
@@ -134,6 +137,7 @@ pub(super) async fn assemble(
         catching_up: AtomicBool::new(true),
         leaving: AtomicBool::new(false),
         removed: AtomicBool::new(false),
+        stall: watch::Sender::new(None),
     });
     let Context { tuning, seams, data_dir, trust, .. } = &*context;
     // Never the seeded source of a simulation: no result depends on it, and what is drawn after it would change.
@@ -277,11 +281,18 @@ pub(super) async fn assemble(
         admissions,
         numbers: Numbers::default(),
     });
+    let relay = Arc::new(Relay {
+        context: Arc::clone(&context),
+        members: Arc::clone(&members),
+        verifier: Arc::clone(&verifier),
+        queue: Arc::clone(&queue),
+    });
     let forwarded = Arc::new(Forwarded {
         context: Arc::clone(&context),
         ledger: Arc::clone(&ledger),
         verifier: Arc::clone(&verifier),
         queue: Arc::clone(&queue),
+        relay: Arc::clone(&relay),
     });
     let state_saver = Arc::new(StateSaver {
         context: Arc::clone(&context),
@@ -293,10 +304,11 @@ pub(super) async fn assemble(
         forwarding: Arc::new(Forwarding {
             context: Arc::clone(&context),
             ledger: Arc::clone(&ledger),
-            members: Arc::clone(&members),
+            relay,
             outbox: Arc::clone(&outbox),
             queue: Arc::clone(&queue),
         }),
+        health: Arc::new(HealthMonitor::new(Arc::clone(&members))),
         sequencer: Arc::new(Sequencer {
             context: Arc::clone(&context),
             ledger: Arc::clone(&ledger),

@@ -6,7 +6,7 @@ use tamga_consensus::Role;
 use tamga_ledger::judge::RULES_VERSION;
 
 use super::parts::Parts;
-use super::{NodeLine, NodeStatus};
+use super::{NodeLine, NodeStatus, Stall};
 
 impl Parts {
     pub(crate) fn status(&self) -> NodeStatus {
@@ -36,11 +36,13 @@ impl Parts {
             index(status.committed).saturating_sub(index(status.applied))
         };
         let now_ms = self.context.now_ms();
+        // Raft remembers the last leader until it hears of another one.
+        let in_contact = raft.as_ref().filter(|_| self.context.stall() != Some(Stall::NoQuorum));
         NodeStatus {
             node: self.context.node,
             role: raft.as_ref().map_or("stopped", |raft| role_word(raft.role)),
             term: raft.as_ref().map_or(0, |raft| raft.term),
-            leader: raft.as_ref().and_then(|raft| u32::try_from(raft.leader.as_ref()?.id.0).ok()),
+            leader: in_contact.and_then(|raft| u32::try_from(raft.leader.as_ref()?.id.0).ok()),
             applied_size: self.ledger.store.size().get(),
             published_size: published.as_ref().map_or(0, |published| published.checkpoint.size.get()),
             cut_size: self.ledger.last_candidate.load(Ordering::Relaxed),
@@ -119,7 +121,7 @@ impl Parts {
         metrics::gauge!("tamga_outbox_bytes").set(status.outbox_bytes as f64);
         metrics::gauge!("tamga_pending_records").set(self.forwarded.queue.len() as f64);
         metrics::gauge!("tamga_cosigned_size").set(status.cosigned_size as f64);
-        metrics::gauge!("tamga_ready").set(f64::from(u8::from(status.is_ready())));
+        metrics::gauge!("tamga_ready").set(f64::from(u8::from(status.is_ready() && self.context.stall().is_none())));
     }
 }
 

@@ -33,6 +33,7 @@ pub(super) fn spawn(
 ) -> Vec<JoinHandle<()>> {
     let Background {
         forwarding,
+        health,
         sequencer,
         reconciler,
         compactor,
@@ -66,6 +67,8 @@ pub(super) fn spawn(
     tasks.side("saving", &parts.state_saver, |saver, _| saver.run());
     tasks.side("damage", &damage_watch, |watch, _| watch.run());
     tasks.side("watch over the leader", &parts.leader_watch, |watch, consensus| watch.run(consensus));
+    tasks.side("health", &health, |health, consensus| health.run(consensus));
+    tasks.side("relay", &parts.forwarded.relay, |relay, consensus| relay.run(consensus));
     tasks.side("refusal summaries", &own_records, |records, _| records.summarise_refusals());
     tasks.side("program statement", &own_records, |records, _| records.state_program());
     tasks.side("evidence", &parts.evidence, |evidence, _| evidence.run());

@@ -1,6 +1,6 @@
 //! From the outbox to the leader: into this node's own queue when it leads, otherwise by the call `Forward`. Records are sent
 //! again when the leader changes, or when they stay unapplied too long. A record leaves the outbox only once it is applied,
-//! so none is lost.
+//! so none is lost. If the leader does not answer, records go through other nodes ([`Relay`]).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +16,8 @@ use super::outbox::Outbox;
 use crate::apply::ledger::Ledger;
 use crate::core::context::Context;
 use crate::gathering::Gathering;
+use crate::leader::relay::Relay;
 use crate::leader::sequencer::Queue;
-use crate::roster::members::Members;
 
 /// Records one call forwards.
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
@@ -48,7 +48,7 @@ fn target(status: &Status, own: u32) -> Option<Target> {
 pub(crate) struct Forwarding {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
-    pub(crate) members: Arc<Members>,
+    pub(crate) relay: Arc<Relay>,
     pub(crate) outbox: Arc<Outbox>,
     pub(crate) queue: Arc<Queue>,
 }
@@ -113,7 +113,7 @@ impl Forwarding {
         gathering.took(records.len());
         let submissions: Vec<Bytes> = records.iter().map(|(_, _, bytes)| bytes.clone()).collect();
         metrics::counter!("tamga_forwarded_total").increment(submissions.len() as u64);
-        match self.members.peers.forward(leader, submissions).await {
+        match self.relay.deliver(leader, submissions).await {
             Ok(true) => {
                 self.outbox.mark_handed(records.iter().map(|(number, _, _)| *number), Instant::now());
                 if planted::is("outbox-forgets-early") {

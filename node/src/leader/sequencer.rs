@@ -20,6 +20,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::clocks::TimeKeeper;
+use super::relay::Relay;
 use crate::apply::ledger::Ledger;
 use crate::apply::verify::{Checked, Verifier, digest};
 use crate::core::context::Context;
@@ -208,7 +209,7 @@ impl Sequencer {
                 // Applied here: each record is a leaf, was one before, or can never be one.
                 self.queue.done(&records);
             }
-            Err(error) => self.not_proposed(term, error, records).await,
+            Err(error) => self.not_proposed(consensus, term, error, records).await,
         }
     }
 
@@ -226,7 +227,13 @@ impl Sequencer {
         }
     }
 
-    async fn not_proposed(&self, term: &mut Term, error: ProposeError, records: Vec<QueuedRecord>) {
+    async fn not_proposed(
+        &self,
+        consensus: &Consensus,
+        term: &mut Term,
+        error: ProposeError,
+        records: Vec<QueuedRecord>,
+    ) {
         match &error {
             ProposeError::Fatal(fatal) => self.context.fail(fatal.what()),
             ProposeError::NotLeader { .. } => {}
@@ -241,6 +248,20 @@ impl Sequencer {
         metrics::counter!("tamga_batches_not_proposed_total").increment(1);
         self.queue.put_back(records);
         sleep(BACKOFF).await;
+        if matches!(error, ProposeError::Unknown(_)) {
+            self.wait_until_log_is_applied(consensus, term.term).await;
+        }
+    }
+
+    /// Waits until the end of the log is applied here, or the term is over.
+    ///
+    /// A leader never drops an entry of its own log, so a batch that timed out is committed already or will be before any
+    /// later one. Proposing its records again would only fill the log with copies.
+    async fn wait_until_log_is_applied(&self, consensus: &Consensus, term: u64) {
+        let end = consensus.status().last_log_index;
+        while self.leads(consensus, term) && consensus.status().applied.map(|applied| applied.index) < end {
+            sleep(BACKOFF).await;
+        }
     }
 
     /// The id of a submission's record.
@@ -422,6 +443,8 @@ pub(crate) struct Forwarded {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verifier: Arc<Verifier>,
     pub(crate) queue: Arc<Queue>,
+    /// Takes records that are meant for another leader.
+    pub(crate) relay: Arc<Relay>,
 }
 
 impl Forwarded {

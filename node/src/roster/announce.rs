@@ -88,6 +88,7 @@ impl Announcer {
 
     /// Peer service: node `from` says how it is.
     pub(crate) async fn announced(self: &Arc<Self>, from: u32, request: AnnounceRequest) -> AnnounceReply {
+        self.members.peer_status.record_call(from);
         self.hear(from, request.standing);
         self.incarnation.heard_of(from, &request.birth).await;
         let decisions = self.members.decisions(request.decided_leaf).await.unwrap_or_default();

@@ -194,13 +194,14 @@ impl Members {
     /// Whether most voters, this node included, have told this node lately how they are, and `counts` accepts what they
     /// said.
     pub(crate) fn hears_most(&self, status: &Status, counts: impl Fn(&crate::proto::Standing) -> bool) -> bool {
-        let voters = || status.members.iter().filter(|member| member.voter);
-        let heard = voters().filter(|voter| {
-            let node = u32::try_from(voter.member.id.0).ok();
-            voter.member.id == status.id
-                || node.and_then(|node| self.peer_status.fresh(node)).is_some_and(|one| counts(&one))
-        });
-        heard.count() > voters().count() / 2
+        Self::is_majority_with_self(status, |node| self.peer_status.fresh(node).is_some_and(|one| counts(&one)))
+    }
+
+    /// Whether this node and the nodes that `includes` accepts make up a majority of the voters.
+    pub(crate) fn is_majority_with_self(status: &Status, includes: impl Fn(u32) -> bool) -> bool {
+        let voters = || status.members.iter().filter(|member| member.voter).map(|voter| voter.member.id);
+        let included = voters().filter(|id| *id == status.id || u32::try_from(id.0).is_ok_and(&includes));
+        included.count() > voters().count() / 2
     }
 }
 

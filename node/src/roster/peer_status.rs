@@ -13,12 +13,17 @@ const FRESH: Duration = Duration::from_secs(7);
 
 /// What was heard of the others last.
 #[derive(Debug, Default)]
-pub(crate) struct PeerStatuses(Mutex<BTreeMap<u32, (Instant, Standing)>>);
+pub(crate) struct PeerStatuses {
+    /// From announcements, and from replies to this node's own.
+    heard: Mutex<BTreeMap<u32, (Instant, Standing)>>,
+    /// When each node last called this one to announce itself.
+    called: Mutex<BTreeMap<u32, Instant>>,
+}
 
 impl PeerStatuses {
     /// What `node` said of itself, and how long ago.
     pub(crate) fn of(&self, node: u32) -> Option<(Duration, Standing)> {
-        self.0.lock().get(&node).map(|(at, standing)| (at.elapsed(), standing.clone()))
+        self.heard.lock().get(&node).map(|(at, standing)| (at.elapsed(), standing.clone()))
     }
 
     /// What `node` says of itself now, as far as that is known.
@@ -28,14 +33,28 @@ impl PeerStatuses {
 
     /// The clocks of the nodes that `counts` accepts, as they stand now by what was heard lately.
     pub(crate) fn clocks(&self, counts: impl Fn(u32) -> bool) -> Vec<u64> {
-        let heard = self.0.lock();
+        let heard = self.heard.lock();
         let is_fresh = |at: &Instant, said: &Standing| at.elapsed() < FRESH && said.clock_ms > 0;
         let fresh = heard.iter().filter(|(node, (at, said))| is_fresh(at, said) && counts(**node));
         let since = |at: &Instant| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX);
         fresh.map(|(_, (at, said))| said.clock_ms.saturating_add(since(at))).collect()
     }
 
+    /// Whether `node` has called this one or answered it within `period`.
+    pub(crate) fn heard_within(&self, node: u32, period: Duration) -> bool {
+        self.heard.lock().get(&node).is_some_and(|(at, _)| at.elapsed() < period)
+    }
+
+    /// Whether `node` has called this one within `period`.
+    pub(crate) fn called_within(&self, node: u32, period: Duration) -> bool {
+        self.called.lock().get(&node).is_some_and(|at| at.elapsed() < period)
+    }
+
+    pub(crate) fn record_call(&self, node: u32) {
+        self.called.lock().insert(node, Instant::now());
+    }
+
     pub(crate) fn keep(&self, node: u32, standing: Standing) -> Option<Standing> {
-        self.0.lock().insert(node, (Instant::now(), standing)).map(|(_, earlier)| earlier)
+        self.heard.lock().insert(node, (Instant::now(), standing)).map(|(_, earlier)| earlier)
     }
 }

@@ -1,6 +1,7 @@
 //! Calls to the other nodes' peer service, each with a timeout. Connections are opened when needed.
 
 use std::collections::BTreeMap;
+use std::error::Error as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::tree::TreeSize;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
 
@@ -19,10 +21,12 @@ use super::Roster;
 use crate::apply::catchup::PART_MESSAGE_BYTES;
 use crate::proto::numbers_client::NumbersClient;
 use crate::proto::peer_client::PeerClient;
+use crate::proto::relay_client::RelayClient;
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, ClaimNumbersReply, ClaimNumbersRequest,
     CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardRequest, GetCosignaturesRequest,
-    GetHighestCosignedRequest, GetHistoryRequest, OfferCosignatureRequest, TakeEntriesRequest,
+    GetHighestCosignedRequest, GetHistoryRequest, OfferCosignatureRequest, RelayReply, RelayRequest,
+    TakeEntriesRequest,
 };
 
 /// Largest reply: a note.
@@ -40,6 +44,8 @@ pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
     channels: Mutex<BTreeMap<u32, Channel>>,
+    /// For each node, when the first call began that came after its last answer.
+    unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
     timeout: Duration,
 }
@@ -51,7 +57,14 @@ impl Peers {
         timeout: Duration,
         dialer: &Arc<dyn Dialer>,
     ) -> Self {
-        Self { own, roster, channels: Mutex::default(), dialer: Arc::clone(dialer), timeout }
+        Self {
+            own,
+            roster,
+            channels: Mutex::default(),
+            unanswered_since: Mutex::default(),
+            dialer: Arc::clone(dialer),
+            timeout,
+        }
     }
 
     /// Ids of the other nodes.
@@ -70,6 +83,17 @@ impl Peers {
         let mut client = self.client(to)?;
         let call = client.forward(ForwardRequest { submissions });
         Ok(self.limited(to, call).await?.taken)
+    }
+
+    /// Asks `to` to pass records on to the leader.
+    pub(crate) async fn relay(&self, to: u32, request: RelayRequest) -> Result<RelayReply, String> {
+        let mut client = RelayClient::new(self.channel(to)?);
+        self.limited(to, client.deliver(request)).await
+    }
+
+    /// How long this node has been calling `node` without any answer. Announcements keep it up to date.
+    pub(crate) fn unanswered_for(&self, node: u32) -> Duration {
+        self.unanswered_since.lock().get(&node).map_or(Duration::ZERO, Instant::elapsed)
     }
 
     /// Shows `to` our note; its own with all signatures it knows, empty if it has no candidate of that size.
@@ -155,7 +179,13 @@ impl Peers {
         to: u32,
         call: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
     ) -> Result<T, String> {
-        match tokio::time::timeout(self.timeout, call).await {
+        self.unanswered_since.lock().entry(to).or_insert_with(Instant::now);
+        let outcome = tokio::time::timeout(self.timeout, call).await;
+        // A status that the node sent is an answer. Only a status made from a transport error has a source.
+        if outcome.as_ref().is_ok_and(|reply| reply.as_ref().err().is_none_or(|status| status.source().is_none())) {
+            self.unanswered_since.lock().remove(&to);
+        }
+        match outcome {
             Ok(Ok(reply)) => Ok(reply.into_inner()),
             Ok(Err(status)) => Err(format!("node {to}: {}", status.message())),
             Err(_) => Err(format!("node {to} did not answer in {:?}", self.timeout)),

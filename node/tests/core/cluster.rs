@@ -24,6 +24,7 @@ use tamga_node::peer;
 use tamga_node::testing::{TestElection, secrets};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::{Clock, SystemClock};
+use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::tight_disk::TightDisk;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -67,6 +68,8 @@ pub(crate) struct Cluster {
     folder: PathBuf,
     listeners: BTreeMap<u32, std::net::TcpListener>,
     pub(crate) disks: BTreeMap<u32, TightDisk>,
+    /// If set, all nodes use this disk instead of their entries in `disks`.
+    pub(crate) shared_disk: Option<Arc<dyn Disk>>,
     pub(crate) running: BTreeMap<u32, Running>,
     /// What a node serves to the others; [`peer::router`] where nothing else is said.
     pub(crate) routers: BTreeMap<u32, RouterOf>,
@@ -102,6 +105,7 @@ impl Cluster {
             folder: folder.to_owned(),
             listeners,
             disks,
+            shared_disk: None,
             running: BTreeMap::new(),
             routers: BTreeMap::new(),
         }
@@ -155,7 +159,7 @@ impl Cluster {
     /// A process with this node's id and keys and a folder of its own, at which nobody arrives.
     pub(crate) async fn try_start_in(&self, node: u32, data_dir: PathBuf) -> Result<Arc<Core>, CoreError> {
         let seams = CoreSeams {
-            disk: Arc::new(self.disks[&node].clone()),
+            disk: self.shared_disk.clone().unwrap_or_else(|| Arc::new(self.disks[&node].clone())),
             clock: Arc::new(WrongClock(self.clocks.get(&node).cloned().unwrap_or_default())),
             entropy: Arc::new(OsEntropy),
             blocking: Arc::new(ThreadPool),

@@ -7,16 +7,20 @@ use std::sync::mpsc::RecvTimeoutError;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use axum::body::{Body, to_bytes};
+use axum::http::{Request, StatusCode};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::note::SignedNote;
 use tamga_ledger::tree::TreeSize;
-use tamga_node::core::{Answer, Index};
+use tamga_node::admin::Admin;
+use tamga_node::core::{Answer, Core, Index, Stall};
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, other_cosigners};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, DiskFile, LockGuard, Open, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tokio::time::timeout;
+use tower::ServiceExt as _;
 
 use crate::cluster::{Cluster, eventually, id_of, now_ms};
 
@@ -265,6 +269,103 @@ async fn a_node_that_reads_a_damaged_byte_neither_leads_nor_cosigns_and_the_othe
     cluster.stop_node(hurt).await;
     cluster.start_node(hurt).await;
     assert_eq!(cluster.core(hurt).status().damaged, Some(damage));
+    cluster.stop().await;
+}
+
+/// Returns the status code and the body of an admin route.
+async fn admin_page(core: &Arc<Core>, path: &str) -> (StatusCode, String) {
+    let admin = Admin::new(None);
+    admin.started(core);
+    let response = admin.router().oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap();
+    let status = response.status();
+    (status, String::from_utf8(to_bytes(response.into_body(), 1 << 20).await.unwrap().to_vec()).unwrap())
+}
+
+/// Lets the disk work again when a test fails. Otherwise its threads would keep the test from ending.
+struct RepairOnDrop(FaultyDisk);
+
+impl Drop for RepairOnDrop {
+    fn drop(&mut self) {
+        self.0.has(None);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_returns() {
+    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 10, now_ms()));
+    cluster.shared_disk = Some(Arc::new(disk.clone()));
+    // The followers must not be the ones who depose it.
+    cluster.tuning.starve_after = Duration::from_secs(600);
+    for node in 1..=3 {
+        cluster.start_node(node).await;
+    }
+    cluster.wait_ready().await;
+    let records = cluster.election.preparation();
+    let hung = cluster.leader().unwrap();
+    let healthy = cluster.core(cluster.follower());
+    let core = cluster.core(hung);
+    disk.has(Some(Fault::Slow(["node-1", "node-2", "node-3"][hung as usize - 1])));
+    let repair = RepairOnDrop(disk);
+
+    // The node cannot write a pending promise, so it sends the device elsewhere instead of staying silent.
+    let answer = timeout(Duration::from_secs(60), core.submit(records[0].clone(), None)).await;
+    assert!(matches!(answer, Ok(Answer::Unavailable { code: "stalled", .. })), "{answer:?}");
+    let (code, reason) = admin_page(core, "/readyz").await;
+    assert!(code == StatusCode::SERVICE_UNAVAILABLE && reason.contains("the disk hangs"), "{code} {reason}");
+    let status = admin_page(core, "/status").await.1;
+    assert!(status.contains(r#""stalled":"disk""#) && status.contains(r#""applied_size":"#), "{status}");
+
+    eventually("another node leads", || healthy.status().leader.is_some_and(|leader| leader != hung)).await;
+    for record in &records[..2] {
+        healthy.submit(record.clone(), None).await;
+        eventually("the others continue", || healthy.lookup(&id_of(record)).is_some()).await;
+    }
+    drop(repair);
+    eventually("it recovers", || core.is_ready() && core.lookup(&id_of(&records[1])).is_some()).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_that_is_committed_but_not_applied_is_not_proposed_again() {
+    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let election = TestElection::new(1, 1, 10, now_ms());
+    let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
+    assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
+    let log_end = || alone.core.consensus().unwrap().status().last_log_index;
+    let records = election.preparation();
+    disk.has(Some(Fault::Slow("entries")));
+    let repair = RepairOnDrop(disk);
+    alone.core.submit(records[0].clone(), Some(Duration::ZERO)).await;
+    eventually("apply is reported as stalled", || alone.core.stall() == Some(Stall::Apply)).await;
+    assert!(!alone.core.is_ready());
+    let before = log_end();
+    alone.core.submit(records[1].clone(), Some(Duration::ZERO)).await;
+    // The proposal times out ten seconds after it was made, and six of them have passed.
+    tokio::time::sleep(Duration::from_secs(5)).await;
+    assert_eq!(log_end(), before);
+
+    // No other node can lead, so this one still does.
+    drop(repair);
+    eventually("it continues", || alone.core.is_ready() && alone.core.lookup(&id_of(&records[1])).is_some()).await;
+    alone.core.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_without_a_quorum_is_not_ready_until_the_quorum_returns() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 10, now_ms())).await;
+    let leader = cluster.leader().unwrap();
+    for node in (1..=3).filter(|node| *node != leader) {
+        cluster.stop_node(node).await;
+    }
+    let core = Arc::clone(cluster.core(leader));
+    eventually("it notices", || core.stall() == Some(Stall::NoQuorum)).await;
+    assert!(core.status().leader.is_none() && !core.status().is_ready());
+    let (code, reason) = admin_page(&core, "/readyz").await;
+    assert!(code == StatusCode::SERVICE_UNAVAILABLE && reason.contains("too few nodes"), "{code} {reason}");
+    cluster.start_node(leader % 3 + 1).await;
+    eventually("it is ready again", || core.is_ready()).await;
     cluster.stop().await;
 }
 

@@ -1,10 +1,18 @@
-//! What must not cost a leader its place: a quorum that was lost and returns, and a burst of records.
+//! When a leader keeps its place and when it loses it. It keeps it through a lost quorum and a burst of records, and
+//! loses it when the other nodes cannot call it.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::middleware::{Next, from_fn};
+use axum::response::IntoResponse as _;
 use futures::future::join_all;
+use tamga_consensus::PeerIdentity;
 use tamga_node::core::{Answer, Core};
+use tamga_node::peer;
 use tamga_node::testing::TestElection;
 
 use crate::cluster::{Cluster, eventually, id_of, now_ms};
@@ -63,4 +71,54 @@ async fn a_lost_quorum_that_returns_and_a_burst_cost_no_leader_its_place() {
     assert!(!watching.is_finished(), "{:?}", watching.await);
     watching.abort();
     cluster.stop().await;
+}
+
+/// Drops all calls to the leader while its own calls go out, and waits until a follower's record is in the ledger.
+///
+/// From then on the other nodes also refuse the calls that `refuses` selects by their path and by whether they come from
+/// that leader. This switches off one of the two ways in which the leader is replaced.
+async fn replace_a_leader_that_cannot_be_called(refuses: fn(&str, bool) -> bool) {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 10, now_ms()));
+    // The slower watch for censorship must not be what replaces it.
+    cluster.tuning.starve_after = Duration::from_secs(600);
+    let firewalled = Arc::new(AtomicU32::new(0));
+    for node in 1..=3 {
+        let firewalled = Arc::clone(&firewalled);
+        let firewall = move |request: Request, next: Next| {
+            let firewalled = firewalled.load(Ordering::SeqCst);
+            let caller = request.extensions().get::<PeerIdentity>().map(|PeerIdentity(caller)| caller.0);
+            let refused = firewalled != 0 && refuses(request.uri().path(), caller == Some(u64::from(firewalled)));
+            async move {
+                if firewalled == node {
+                    std::future::pending::<()>().await;
+                }
+                if refused { StatusCode::NOT_FOUND.into_response() } else { next.run(request).await }
+            }
+        };
+        cluster.routers.insert(node, Arc::new(move |core| peer::router(core).layer(from_fn(firewall.clone()))));
+        cluster.start_node(node).await;
+    }
+    cluster.wait_ready().await;
+    let leader = cluster.leader().unwrap();
+    let follower = cluster.core(cluster.follower());
+    firewalled.store(leader, Ordering::SeqCst);
+    let record = cluster.election.preparation()[0].clone();
+    follower.submit(record.clone(), Some(Duration::ZERO)).await;
+    eventually("the record is in the ledger", || follower.lookup(&id_of(&record)).is_some()).await;
+    assert_ne!(follower.status().leader, Some(leader));
+    eventually("the unreachable node is not ready", || !cluster.core(leader).is_ready()).await;
+    cluster.stop().await;
+}
+
+/// Followers of earlier versions have no relay service and never shun such a leader in time.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_cannot_be_called_hands_over_without_help_from_its_followers() {
+    replace_a_leader_that_cannot_be_called(|path, _| path.starts_with("/tamga.v1.Relay/")).await;
+}
+
+/// A leader of an earlier version does not notice the fault. Neither does one whose announcements get no answer.
+#[tokio::test(flavor = "multi_thread")]
+async fn followers_replace_a_leader_that_cannot_be_called_and_does_not_notice() {
+    replace_a_leader_that_cannot_be_called(|path, from_leader| from_leader && path.ends_with("/Announce")).await;
 }

@@ -29,9 +29,10 @@ use tamga_consensus::{Consensus, NodeId, Role, Status};
 use tamga_ledger::ids::RecordId;
 use tokio::time::{Instant, sleep};
 
-use self::suspicion::{Growth, Limits, Step, Waiting};
+use self::suspicion::{Growth, Limits, LogGrowth, Step, Waiting};
 use super::clocks::TimeKeeper;
 use crate::apply::ledger::Ledger;
+use crate::core::Stall;
 use crate::core::context::Context;
 use crate::intake::outbox::Outbox;
 use crate::intake::space::Room;
@@ -59,17 +60,13 @@ pub(crate) struct Starvation {
     pub(crate) starved_ms: AtomicU64,
     /// Which leader this node shuns; 0 for none.
     pub(crate) shunned: AtomicU32,
-    growth: Mutex<Growth>,
+    log: Mutex<LogGrowth>,
 }
 
 impl Starvation {
     /// A batch of this length is in this node's log.
     pub(crate) fn logged(&self, batch_bytes: usize) {
-        self.growth.lock().add(batch_bytes);
-    }
-
-    fn growth(&self) -> Growth {
-        *self.growth.lock()
+        self.log.lock().add(batch_bytes);
     }
 
     fn starves(&self, waited: Duration) {
@@ -138,11 +135,11 @@ impl LeaderWatch {
             self.starvation.starves(waiting.as_ref().map_or(Duration::ZERO, |one| one.unusual(limits)));
             let Some(one) = &mut waiting else { continue };
             let unsettled = status.last_log_index > status.applied.map(|applied| applied.index);
-            match one.step(self.starvation.growth(), unsettled, limits) {
+            match one.step(self.growth(), unsettled, limits) {
                 Step::Wait => {}
                 Step::LookCloser => {
                     if self.has_applied_all(&consensus, one, limits).await {
-                        one.look_closer(self.starvation.growth());
+                        one.look_closer(self.growth());
                     }
                 }
                 Step::Suspect(why) => {
@@ -156,15 +153,20 @@ impl LeaderWatch {
         }
     }
 
+    fn growth(&self) -> Growth {
+        Growth { leaves: self.ledger.store.size().get(), log: *self.starvation.log.lock() }
+    }
+
     /// The oldest record of the outbox, if another node leads that could sequence it.
     fn oldest_waiting(&self, status: &Status, before: Option<Waiting>) -> Option<Waiting> {
         let leader = status.leader.as_ref()?.id;
-        let takes_entries = !status.disk_full && !self.room.space.is_full();
+        let hangs = self.context.stall().is_some_and(Stall::is_storage);
+        let takes_entries = !status.disk_full && !self.room.space.is_full() && !hangs;
         let others_could = takes_entries && self.members.hears_most(status, |one| !one.disk_low && !one.stopping);
         let follows = leader != status.id && status.role != Role::Leader;
         let record = self.outbox.oldest().filter(|_| others_could && follows)?;
         let same = |one: &Waiting| (one.leader, one.term, one.record) == (leader.0, status.term, record);
-        before.filter(same).or_else(|| Some(Waiting::new(leader.0, status.term, record, self.starvation.growth())))
+        before.filter(same).or_else(|| Some(Waiting::new(leader.0, status.term, record, self.growth())))
     }
 
     fn limits(&self, accused: &Accused, one: Option<&Waiting>) -> Limits {

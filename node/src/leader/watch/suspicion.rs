@@ -1,8 +1,8 @@
-//! When a leader is suspected of keeping a record out of the ledger: a function of what this node's log has grown by.
+//! When a leader is suspected of keeping a record out of the ledger: a function of how its ledger and log have grown.
 //!
 //! An honest leader's batch takes everything that waits, or is full. So batches with room to spare show that the record
 //! is not in the leader's queue, whether the leader said that it took the record or that it did not. Behind more bytes
-//! than a queue holds it cannot be waiting either. And a leader that sequences nothing at all is suspected too, unless
+//! than a queue holds it cannot be waiting either. And a leader that adds no new leaf at all is suspected too, unless
 //! its last batch is still on its way to the disks. A burst, slow disks or a long way to the leader give no such sign.
 
 use std::time::Duration;
@@ -15,24 +15,27 @@ use tokio::time::Instant;
 const LEFT_OUT_MIN: u64 = 3;
 /// A batch up to this length has room to spare: its records are too few and too short to fill it.
 const ROOMY_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
-/// A batch without records is not longer.
-const EMPTY_BYTES_MAX: usize = 192;
 /// More than this part of the patience a record seldom waits: this node looks closer from then on.
 const CLOSER_AFTER: u32 = 2;
 
-/// What this node's log has grown by since the start.
+/// How far this node's ledger and log have grown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Growth {
-    /// Batches with records.
-    filled: u64,
+    /// The size of the ledger. Only new leaves are progress: batches that repeat old records add none.
+    pub(super) leaves: u64,
+    pub(super) log: LogGrowth,
+}
+
+/// The batches that this node's log has received since the start.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct LogGrowth {
     /// Batches with room for more.
     roomy: u64,
     bytes: u64,
 }
 
-impl Growth {
+impl LogGrowth {
     pub(super) const fn add(&mut self, batch_bytes: usize) {
-        self.filled += (batch_bytes > EMPTY_BYTES_MAX) as u64;
         self.roomy += (batch_bytes <= ROOMY_BYTES_MAX) as u64;
         self.bytes += batch_bytes as u64;
     }
@@ -56,8 +59,8 @@ pub(super) struct Waiting {
     pub(super) term: u64,
     pub(super) record: RecordId,
     pub(super) since: Instant,
-    /// Batches with records in this node's log, and since when there have been no more.
-    filled: (u64, Instant),
+    /// The size of the ledger, and since when it has had that size.
+    leaves: (u64, Instant),
     /// The growth once this node had applied everything that was committed before it looked closer.
     closer: Option<Growth>,
 }
@@ -75,7 +78,7 @@ pub(super) enum Step {
 
 impl Waiting {
     pub(super) fn new(leader: u64, term: u64, record: RecordId, now: Growth) -> Self {
-        Self { leader, term, record, since: Instant::now(), filled: (now.filled, Instant::now()), closer: None }
+        Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
     /// This node has applied everything: from now on what comes has left the record out.
@@ -91,8 +94,8 @@ impl Waiting {
 
     /// `unsettled`: the end of this node's log is not applied yet, so it waits for disks or for a quorum.
     pub(super) fn step(&mut self, now: Growth, unsettled: bool, limits: Limits) -> Step {
-        if now.filled != self.filled.0 {
-            self.filled = (now.filled, Instant::now());
+        if now.leaves != self.leaves.0 {
+            self.leaves = (now.leaves, Instant::now());
         }
         if self.unusual(limits).is_zero() {
             return Step::Wait;
@@ -101,11 +104,12 @@ impl Waiting {
         if self.since.elapsed() < limits.patience {
             return Step::Wait;
         }
-        let quiet = self.filled.1.elapsed();
+        let quiet = self.leaves.1.elapsed();
         if quiet >= if unsettled { limits.patience_max } else { limits.patience } {
             return Step::Suspect("it sequences nothing although a quorum answers");
         }
-        let left_out = now.roomy - closer.roomy >= LEFT_OUT_MIN || now.bytes - closer.bytes > limits.queue_bytes;
+        let left_out =
+            now.log.roomy - closer.log.roomy >= LEFT_OUT_MIN || now.log.bytes - closer.log.bytes > limits.queue_bytes;
         if left_out { Step::Suspect("it sequences other records and leaves this one out") } else { Step::Wait }
     }
 }
@@ -124,17 +128,30 @@ mod tests {
     const FULL: usize = BATCH_ITEM_BYTES_MAX;
     /// The batches of this leader never come.
     const NONE: usize = 0;
+    /// A batch without records is not longer.
+    const EMPTY_BYTES_MAX: usize = 192;
 
     /// When and why a leader is suspected that sequences a batch of `bytes` every `every`, each of which the disks hold
     /// up for `held_up`. This node looks four times a second, for two minutes.
     async fn suspected(every: Duration, held_up: Duration, bytes: usize) -> Option<(u64, &'static str)> {
+        suspected_with_leaves(every, held_up, bytes, u64::from(bytes > EMPTY_BYTES_MAX)).await
+    }
+
+    /// Like [`suspected`], for batches that each add `leaves` new leaves.
+    async fn suspected_with_leaves(
+        every: Duration,
+        held_up: Duration,
+        bytes: usize,
+        leaves: u64,
+    ) -> Option<(u64, &'static str)> {
         let mut growth = Growth::default();
         let mut waiting = Waiting::new(1, 1, RecordId([1; 32]), growth);
         let (began, mut last) = (Instant::now(), Instant::now());
         while began.elapsed() < 120 * SECOND {
             tokio::time::advance(SECOND / 4).await;
             if bytes != NONE && last.elapsed() >= every {
-                growth.add(bytes);
+                growth.log.add(bytes);
+                growth.leaves += leaves;
                 last = Instant::now();
             }
             match waiting.step(growth, last.elapsed() < held_up, LIMITS) {
@@ -169,12 +186,20 @@ mod tests {
         tokio::time::advance(15 * SECOND).await;
         assert_eq!(waiting.step(growth, false, LIMITS), Step::LookCloser);
         waiting.look_closer(growth);
-        growth.add(600);
+        growth.log.add(600);
+        growth.leaves += 1;
         assert_eq!(waiting.step(growth, false, LIMITS), Step::Wait);
         tokio::time::advance(19 * SECOND).await;
         assert_eq!(waiting.step(growth, false, LIMITS), Step::Wait);
         tokio::time::advance(SECOND).await;
         assert!(matches!(waiting.step(growth, false, LIMITS), Step::Suspect(_)));
+    }
+
+    /// A leader of an earlier version does this while its disk hangs.
+    #[tokio::test(start_paused = true)]
+    async fn a_leader_that_repeats_one_full_batch_is_suspected() {
+        let (after_s, why) = suspected_with_leaves(10 * SECOND, Duration::ZERO, FULL, 0).await.unwrap();
+        assert!(after_s == 20 && why.contains("nothing"), "{after_s} {why}");
     }
 
     /// The record waits because others were there before it, or because all wait for the disks.

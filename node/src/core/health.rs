@@ -1,0 +1,287 @@
+//! Detects that this node is running but cannot do its work.
+//!
+//! | stall | sign | limit | this node |
+//! |---|---|---|---|
+//! | [`Stall::Disk`] | a small write and sync, made once a second, does not return | 3 s | gives up leadership |
+//! | [`Stall::Apply`] | entries are committed, and none of them is applied | 6 s | gives up leadership |
+//! | [`Stall::Unreachable`] | most voters answer this node's calls but do not call it | 5 s | gives up leadership |
+//! | [`Stall::NoQuorum`] | the log does not advance, and no leader confirms a read with its quorum | 5 s | |
+//!
+//! A stalled node is not ready. Each sign is a complete lack of progress, so a node that is only slow or busy does not
+//! stall. A stalled leader keeps sequencing until a fit successor takes over, so the cluster still has a leader if every
+//! node stalls at once.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use serde::Serialize;
+use tamga_consensus::{Consensus, LogPosition, Status};
+use tamga_platform::blocking::BlockingExt as _;
+use tamga_platform::disk::Open;
+use tamga_platform::planted;
+use tokio::time::{sleep, timeout};
+
+use super::context::Context;
+use crate::roster::members::Members;
+
+/// How often the signs are checked.
+const TICK: Duration = Duration::from_millis(250);
+/// The pause between two probes of the disk, and between two probes of the quorum.
+const PROBE_PAUSE: Duration = Duration::from_secs(1);
+/// The longest time between two finished disk probes: the pause, and three seconds for one sync.
+const DISK_LIMIT: Duration = Duration::from_secs(4);
+/// The longest time to apply one batch. Closing a segment of the ledger takes several syncs in a row.
+const APPLY_LIMIT: Duration = Duration::from_secs(6);
+/// The longest time without a sign of a quorum. An ordinary election is shorter.
+const QUORUM_LIMIT: Duration = Duration::from_secs(5);
+/// Nodes announce themselves every two seconds, so a node that can call this one has done so within this time.
+const RECENT_CALL: Duration = Duration::from_secs(3);
+/// How long calls must stay one-sided after that.
+const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
+
+/// Why a running node cannot do its work. A stall ends by itself when its cause does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Stall {
+    /// A write to the data folder does not return.
+    Disk,
+    /// Committed entries are not being applied.
+    Apply,
+    /// This node can call the other nodes, but they cannot call it.
+    Unreachable,
+    /// This node has no contact with a leader that has a quorum.
+    NoQuorum,
+}
+
+impl Stall {
+    /// Whether another node would do better as the leader. Losing the quorum says nothing about this node itself.
+    pub(crate) fn rules_out_leading(self) -> bool {
+        self != Self::NoQuorum && !planted::is("stalled-leader-stays")
+    }
+
+    /// Whether this node is behind through its own fault, and so cannot judge the leader.
+    pub(crate) const fn is_storage(self) -> bool {
+        matches!(self, Self::Disk | Self::Apply)
+    }
+}
+
+impl fmt::Display for Stall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Disk => "the disk hangs: a write to the data folder does not return",
+            Self::Apply => "committed records are not being applied: the disk hangs or the machine is overloaded",
+            Self::Unreachable => "the other nodes cannot connect to this node: check listen.peer and the firewall",
+            Self::NoQuorum => "no leader with a majority can be reached: check the network and the other nodes",
+        })
+    }
+}
+
+/// Measures how long a value has stayed the same although it was expected to change.
+///
+/// It counts ticks instead of reading the clock. Time in which the process did not run is therefore not counted.
+#[derive(Debug, Default)]
+struct Standstill<T> {
+    value: T,
+    lasted: Duration,
+}
+
+impl<T: PartialEq> Standstill<T> {
+    fn tick(&mut self, value: T, change_expected: bool) -> Duration {
+        self.lasted = if change_expected && value == self.value { self.lasted + TICK } else { Duration::ZERO };
+        self.value = value;
+        self.lasted
+    }
+}
+
+/// The committed and the applied position of this node's log.
+type LogProgress = (Option<LogPosition>, Option<LogPosition>);
+
+const fn log_progress(status: &Status) -> LogProgress {
+    (status.committed, status.applied)
+}
+
+/// What one tick observes.
+#[derive(Debug, Clone, Copy, Default)]
+struct Sample {
+    disk_probes: u64,
+    quorum_probes: u64,
+    log: LogProgress,
+    /// This node is installing a snapshot or has a full disk, so its log is not expected to advance.
+    paused: bool,
+    /// Most voters answer this node, but do not call it.
+    one_sided: bool,
+}
+
+/// Turns samples into stalls.
+#[derive(Debug, Default)]
+struct Detector {
+    disk: Standstill<u64>,
+    apply: Standstill<Option<LogPosition>>,
+    callers: Standstill<()>,
+    quorum: Standstill<(LogProgress, u64)>,
+}
+
+impl Detector {
+    /// Returns the stall that is closest to the cause: a hung disk soon shows the other signs too.
+    fn tick(&mut self, sample: Sample) -> Option<Stall> {
+        let (committed, applied) = sample.log;
+        let behind = applied < committed && !sample.paused;
+        let signs = [
+            (Stall::Disk, self.disk.tick(sample.disk_probes, true) >= DISK_LIMIT),
+            (Stall::Apply, self.apply.tick(applied, behind) >= APPLY_LIMIT),
+            (Stall::Unreachable, self.callers.tick((), sample.one_sided) >= ONE_SIDED_LIMIT),
+            (
+                Stall::NoQuorum,
+                self.quorum.tick((sample.log, sample.quorum_probes), !behind && !sample.paused) >= QUORUM_LIMIT,
+            ),
+        ];
+        signs.into_iter().find_map(|(stall, seen)| seen.then_some(stall))
+    }
+}
+
+/// Keeps [`Context::stall`] up to date.
+#[derive(Debug)]
+pub(crate) struct HealthMonitor {
+    context: Arc<Context>,
+    members: Arc<Members>,
+    /// Disk probes that have returned.
+    disk_probes: AtomicU64,
+    /// Quorum probes that have succeeded.
+    quorum_probes: AtomicU64,
+}
+
+impl HealthMonitor {
+    pub(crate) fn new(members: Arc<Members>) -> Self {
+        let context = Arc::clone(&members.context);
+        Self { context, members, disk_probes: AtomicU64::new(0), quorum_probes: AtomicU64::new(0) }
+    }
+
+    /// Runs until the node stops.
+    pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
+        let watch = async {
+            tokio::select! {
+                () = self.detect(&consensus) => {}
+                () = self.probe_quorum(&consensus) => {}
+                () = self.context.stopped() => {}
+            }
+        };
+        // The disk probe is never cancelled: nothing may write to the folder once the node has stopped.
+        tokio::join!(watch, self.probe_disk());
+    }
+
+    async fn detect(&self, consensus: &Consensus) {
+        let mut detector = Detector::default();
+        loop {
+            sleep(TICK).await;
+            let stall = detector.tick(self.sample(&consensus.status())).filter(|_| !planted::is("stall-unnoticed"));
+            if !self.context.stall.send_if_modified(|known| std::mem::replace(known, stall) != stall) {
+                continue;
+            }
+            match stall {
+                Some(stall) => tracing::warn!("this node is not ready: {stall}"),
+                None => tracing::info!("this node is making progress again"),
+            }
+        }
+    }
+
+    fn sample(&self, status: &Status) -> Sample {
+        let peers = &self.members.peer_status;
+        let most_answer = Members::is_majority_with_self(status, |node| peers.heard_within(node, RECENT_CALL));
+        let most_call = Members::is_majority_with_self(status, |node| peers.called_within(node, RECENT_CALL));
+        Sample {
+            disk_probes: self.disk_probes.load(Ordering::Relaxed),
+            quorum_probes: self.quorum_probes.load(Ordering::Relaxed),
+            log: log_progress(status),
+            paused: status.installing.is_some() || status.disk_full,
+            one_sided: most_answer && !most_call && !planted::is("unreachable-leader-stays"),
+        }
+    }
+
+    /// Writes and syncs one byte of the folder's lock file, whose content has no meaning.
+    async fn probe_disk(&self) {
+        loop {
+            tokio::select! {
+                () = sleep(PROBE_PAUSE) => {}
+                () = self.context.stopped() => return,
+            }
+            let disk = Arc::clone(&self.context.seams.disk);
+            let path = self.context.data_dir.join("LOCK");
+            let probe = self.context.seams.blocking.run(move || {
+                let file = disk.open(&path, Open::ReadWrite)?;
+                file.write_all_at(b"\n", 0)?;
+                file.sync_data()
+            });
+            // An error is an answer too. Full and failing disks are handled where data is written.
+            if let Err(error) = probe.await {
+                tracing::debug!(%error, "the disk probe failed");
+            }
+            self.disk_probes.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Makes a linearizable read while the log stands still. A log that advances already proves a quorum.
+    async fn probe_quorum(&self, consensus: &Consensus) {
+        loop {
+            let before = log_progress(&consensus.status());
+            sleep(PROBE_PAUSE).await;
+            if log_progress(&consensus.status()) == before
+                && matches!(timeout(self.context.tuning.peer_timeout, consensus.read_barrier()).await, Ok(Ok(_)))
+            {
+                self.quorum_probes.fetch_add(1, Ordering::Relaxed);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tamga_consensus::NodeId;
+
+    use super::*;
+
+    const fn at(index: u64) -> Option<LogPosition> {
+        Some(LogPosition { term: 1, leader: NodeId(1), index })
+    }
+
+    /// An idle, healthy node at the given tick.
+    fn idle(tick: u64) -> Sample {
+        Sample { disk_probes: tick / 4, quorum_probes: tick / 4, log: (at(7), at(7)), ..Sample::default() }
+    }
+
+    /// The first stall within a minute, and the second in which it is reported.
+    fn first_stall(sample: impl Fn(u64) -> Sample) -> Option<(Stall, u64)> {
+        let mut detector = Detector::default();
+        (1..=240).find_map(|tick| Some((detector.tick(sample(tick))?, tick / 4)))
+    }
+
+    #[test]
+    fn each_lack_of_progress_is_reported_with_its_cause() {
+        let hung = |_| Sample { log: (at(9), at(7)), ..Sample::default() };
+        assert_eq!(first_stall(hung), Some((Stall::Disk, 4)));
+        let stuck = |tick| Sample { log: (at(9), at(7)), quorum_probes: 0, ..idle(tick) };
+        assert_eq!(first_stall(stuck), Some((Stall::Apply, 6)));
+        assert_eq!(first_stall(|tick| Sample { one_sided: true, ..idle(tick) }), Some((Stall::Unreachable, 2)));
+        assert_eq!(first_stall(|tick| Sample { quorum_probes: 0, ..idle(tick) }), Some((Stall::NoQuorum, 5)));
+    }
+
+    #[test]
+    fn a_node_that_is_idle_slow_or_installing_a_snapshot_does_not_stall() {
+        assert_eq!(first_stall(idle), None);
+        // Each sync takes 2.5 s and each batch 5 s, and the backlog keeps growing.
+        let slow = |tick| Sample { disk_probes: tick / 14, log: (at(tick), at(tick / 20)), ..Sample::default() };
+        assert_eq!(first_stall(slow), None);
+        let installing = |tick| Sample { log: (at(900), at(7)), quorum_probes: 0, paused: true, ..idle(tick) };
+        assert_eq!(first_stall(installing), None);
+    }
+
+    #[test]
+    fn a_stall_ends_with_the_first_progress() {
+        let mut detector = Detector::default();
+        let hung = |tick| Sample { disk_probes: 0, ..idle(tick) };
+        assert_eq!((1..=40).map(|tick| detector.tick(hung(tick))).last(), Some(Some(Stall::Disk)));
+        assert_eq!(detector.tick(idle(41)), None);
+    }
+}
