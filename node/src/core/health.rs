@@ -8,8 +8,8 @@
 //! | [`Stall::NoQuorum`] | the log does not advance, and no leader confirms a read with its quorum | 5 s | |
 //!
 //! A stalled node is not ready. Each sign is a complete lack of progress, so a node that is only slow or busy does not
-//! stall. A stalled leader keeps sequencing until a fit successor takes over, so the cluster still has a leader if every
-//! node stalls at once.
+//! stall. A stalled leader keeps sequencing until a fit successor takes over, so the cluster still has a leader if
+//! every node stalls at once.
 
 use std::fmt;
 use std::sync::Arc;
@@ -103,7 +103,7 @@ const fn log_progress(status: &Status) -> LogProgress {
     (status.committed, status.applied)
 }
 
-/// What one tick observes.
+/// The observations of one tick.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sample {
     disk_probes: u64,

@@ -121,8 +121,8 @@ impl Core {
         }
     }
 
-    /// Resolves once the caller's `wait` is over and the disk hangs. A pending promise needs a write to that disk, so the
-    /// caller would otherwise get no answer at all.
+    /// Resolves once the caller's `wait` is over and the disk hangs. A pending promise needs a write to that disk, so
+    /// the caller would otherwise get no answer at all.
     async fn give_up_on_hung_disk(&self, wait: Option<Duration>) -> Answer {
         let context = &self.parts.context;
         tokio::time::sleep(wait.unwrap_or(context.tuning.wait_default).min(context.tuning.wait_max)).await;
@@ -250,7 +250,8 @@ impl Core {
         self.parts.context.stall()
     }
 
-    /// Whether this node serves, as `/readyz` reports it: its [status](NodeStatus::is_ready) is good and it is not stalled.
+    /// Whether this node serves, as `/readyz` reports it: its [status](NodeStatus::is_ready) is good and it is not
+    /// stalled.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.stall().is_none() && self.status().is_ready()

@@ -255,8 +255,8 @@ impl Sequencer {
 
     /// Waits until the end of the log is applied here, or the term is over.
     ///
-    /// A leader never drops an entry of its own log, so a batch that timed out is committed already or will be before any
-    /// later one. Proposing its records again would only fill the log with copies.
+    /// A leader never drops an entry of its own log, so a batch that timed out is committed already or will be before
+    /// any later one. Proposing its records again would only fill the log with copies.
     async fn wait_until_log_is_applied(&self, consensus: &Consensus, term: u64) {
         let end = consensus.status().last_log_index;
         while self.leads(consensus, term) && consensus.status().applied.map(|applied| applied.index) < end {

@@ -292,7 +292,8 @@ impl Drop for RepairOnDrop {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_returns() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FaultyDisk::default();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 10, now_ms()));
     cluster.shared_disk = Some(Arc::new(disk.clone()));
     // The followers must not be the ones who depose it.
@@ -328,7 +329,8 @@ async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_re
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_batch_that_is_committed_but_not_applied_is_not_proposed_again() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FaultyDisk::default();
     let election = TestElection::new(1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);

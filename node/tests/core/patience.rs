@@ -1,8 +1,8 @@
 //! When a leader keeps its place and when it loses it. It keeps it through a lost quorum and a burst of records, and
 //! loses it when the other nodes cannot call it.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::extract::Request;
@@ -13,7 +13,10 @@ use futures::future::join_all;
 use tamga_consensus::PeerIdentity;
 use tamga_node::core::{Answer, Core};
 use tamga_node::peer;
+use tamga_node::proto::relay_server::{Relay, RelayServer};
+use tamga_node::proto::{RelayReply, RelayRequest};
 use tamga_node::testing::TestElection;
+use tower::ServiceExt as _;
 
 use crate::cluster::{Cluster, eventually, id_of, now_ms};
 
@@ -75,8 +78,8 @@ async fn a_lost_quorum_that_returns_and_a_burst_cost_no_leader_its_place() {
 
 /// Drops all calls to the leader while its own calls go out, and waits until a follower's record is in the ledger.
 ///
-/// From then on the other nodes also refuse the calls that `refuses` selects by their path and by whether they come from
-/// that leader. This switches off one of the two ways in which the leader is replaced.
+/// From then on the other nodes also refuse the calls that `refuses` selects by their path and by whether they come
+/// from that leader. This switches off one of the two ways in which the leader is replaced.
 async fn replace_a_leader_that_cannot_be_called(refuses: fn(&str, bool) -> bool) {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 10, now_ms()));
@@ -121,4 +124,51 @@ async fn a_leader_that_cannot_be_called_hands_over_without_help_from_its_followe
 #[tokio::test(flavor = "multi_thread")]
 async fn followers_replace_a_leader_that_cannot_be_called_and_does_not_notice() {
     replace_a_leader_that_cannot_be_called(|path, from_leader| from_leader && path.ends_with("/Announce")).await;
+}
+
+/// Claims to pass records on, drops them, and reports that the leader cannot be called.
+struct LyingRelay;
+
+#[tonic::async_trait]
+impl Relay for LyingRelay {
+    async fn deliver(&self, _: tonic::Request<RelayRequest>) -> Result<tonic::Response<RelayReply>, tonic::Status> {
+        Ok(tonic::Response::new(RelayReply { taken: true, unreachable: true }))
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn records_of_a_node_that_cannot_call_the_leader_get_past_a_lying_relay() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::new(folder.path(), TestElection::new(4, 1, 10, now_ms()));
+    cluster.tuning.starve_after = Duration::from_secs(600);
+    // The leader, the node that cannot call it, and the liar.
+    let roles = Arc::new(OnceLock::<[u32; 3]>::new());
+    for node in 1..=4 {
+        let roles = Arc::clone(&roles);
+        let faults = move |request: Request, next: Next| {
+            let [leader, blocked, liar] = roles.get().copied().unwrap_or_default();
+            let caller = request.extensions().get::<PeerIdentity>().map(|PeerIdentity(caller)| caller.0);
+            async move {
+                if node == leader && caller == Some(u64::from(blocked)) {
+                    std::future::pending::<()>().await;
+                }
+                if node == liar && request.uri().path().starts_with("/tamga.v1.Relay/") {
+                    return RelayServer::new(LyingRelay).oneshot(request).await.into_response();
+                }
+                next.run(request).await
+            }
+        };
+        cluster.routers.insert(node, Arc::new(move |core| peer::router(core).layer(from_fn(faults.clone()))));
+        cluster.start_node(node).await;
+    }
+    cluster.wait_ready().await;
+    let leader = cluster.leader().unwrap();
+    let blocked = leader % 4 + 1;
+    roles.set([leader, blocked, blocked % 4 + 1]).unwrap();
+    let core = cluster.core(blocked);
+    for record in cluster.election.preparation() {
+        core.submit(record.clone(), None).await;
+        eventually("the record is in the ledger", || core.lookup(&id_of(&record)).is_some()).await;
+    }
+    cluster.stop().await;
 }
