@@ -30,6 +30,10 @@ pub const ALL: &[Bug] = &[
     Bug { name: "outbox-forgets-early", what: "a record leaves the outbox when it is forwarded", seeds: 200 },
     Bug { name: "outbox-sync-skipped", what: "a pending promise leaves before its record is durable", seeds: 400 },
     Bug { name: "cosigns-smaller", what: "a cosigner signs sizes below what it has signed", seeds: 400 },
+    Bug { name: "stall-unnoticed", what: "a node with a hung disk or without a quorum stays ready", seeds: 60 },
+    Bug { name: "stalled-leader-stays", what: "a leader whose disk hangs keeps its leadership", seeds: 200 },
+    Bug { name: "unreachable-leader-stays", what: "a leader that cannot be called is not replaced", seeds: 200 },
+    Bug { name: "records-not-relayed", what: "a node that cannot call the leader tries no other route", seeds: 1_000 },
 ];
 
 /// Above so many seeds a bug is looked for before a release, not in every run of the tests.

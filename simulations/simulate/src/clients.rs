@@ -74,6 +74,8 @@ pub struct Clients {
     newcomers: BTreeMap<u32, u32>,
     left: u32,
     next_number: u64,
+    /// Answers since the last step: the number of the request, and whether it brought a verdict.
+    answers: Vec<(u64, bool)>,
     made: BTreeMap<RecordId, Bytes>,
     /// Whether every station is open.
     pub open: bool,
@@ -100,6 +102,7 @@ impl Clients {
             election,
             trust,
             next_number: 1,
+            answers: Vec::new(),
             made: BTreeMap::new(),
             open: false,
             quiet: false,
@@ -127,6 +130,7 @@ impl Clients {
 
     /// Lets every client do what it is time for.
     pub fn step(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
+        self.answers.clear();
         self.hear(now_ms, nodes, model, trace);
         for client in 0..self.doing.len() {
             match &self.doing[client] {
@@ -256,6 +260,11 @@ impl Clients {
         number
     }
 
+    /// The submissions that were answered in the last step: the number of each, and whether it got its verdict.
+    pub(crate) fn answers(&self) -> &[(u64, bool)] {
+        &self.answers
+    }
+
     fn hear(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         for (id, node) in nodes {
             for (number, told) in node.take_told() {
@@ -272,6 +281,7 @@ impl Clients {
         let client =
             self.doing.iter().position(|doing| matches!(doing, Doing::Submitting { number: n, .. } if *n == number));
         let mut again_ms = None;
+        let mut has_verdict = false;
         match answer {
             Answer::Promise(bytes) => {
                 let promise = Promise::verify(bytes, |id| self.promise_key(id));
@@ -279,6 +289,7 @@ impl Clients {
                     Ok(Promise { record, judged: Some(judged), .. }) => {
                         trace.node(node, format_args!("answers #{number}: {} {}", judged.leaf, judged.verdict));
                         model.judged(record, &judged, node);
+                        has_verdict = true;
                         if let Some(client) = client {
                             self.done(client, judged.verdict.is_accepted(), now_ms, trace);
                         }
@@ -308,6 +319,7 @@ impl Clients {
                 again_ms = Some(100);
             }
         }
+        self.answers.push((number, has_verdict));
         if let (Some(client), Some(again_ms)) = (client, again_ms)
             && let Doing::Submitting { wish, .. } = &self.doing[client]
         {

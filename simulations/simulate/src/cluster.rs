@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -20,9 +20,10 @@ use tamga_platform::sim_disk::SimDisk;
 use tokio::sync::Notify;
 
 use crate::chance::Chance;
+use crate::firewall::{Firewall, FirewalledDialer};
 use crate::network::{Mischief, PORT, SimDialer, host_name, serve};
 use crate::plan::Plan;
-use crate::seams::{SimBlocking, SimClock, SimTime};
+use crate::seams::{DiskBound, SimBlocking, SimClock, SimTime};
 
 /// What a client asks of a node.
 #[derive(Debug, Clone)]
@@ -72,6 +73,8 @@ struct Inner {
     disk: SimDisk,
     clock: SimClock,
     blocking: SimBlocking,
+    disk_hung: Arc<AtomicBool>,
+    firewall: Firewall,
     mischief: Mischief,
     dials: Arc<AtomicU64>,
     process: Mutex<Process>,
@@ -81,6 +84,7 @@ struct Inner {
     genesis: Submission,
     keys: NodeSecrets,
     members: Vec<Member>,
+    tuning: Tuning,
     seed: u64,
 }
 
@@ -108,6 +112,8 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
             disk: SimDisk::new(stream("disk").any()),
             clock: SimClock::new(time.clone()),
             blocking: SimBlocking::new(stream("blocking")),
+            disk_hung: Arc::default(),
+            firewall: Firewall::default(),
             mischief: Mischief::new(stream("mischief")),
             dials: Arc::default(),
             process: Mutex::default(),
@@ -117,6 +123,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
             genesis: election.genesis().clone(),
             keys,
             members,
+            tuning: tuning(plan),
             seed,
         };
         (id, Node(Arc::new(inner)))
@@ -127,25 +134,33 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
 /// Times short enough that a simulation of half a minute sees many elections; sizes small enough that segments change.
 ///
 /// In most simulations the log is purged early, so that whoever was away for long catches up from its peers' ledgers.
-fn tuning(seed: u64) -> Tuning {
-    let mut chance = Chance::new(seed, "tuning");
+/// Plans with only half-dead nodes keep the default timeouts.
+fn tuning(plan: &Plan) -> Tuning {
+    let mut chance = Chance::new(plan.seed, "tuning");
     let usual = Tuning::default();
     let short = chance.permille(600);
     let or = |short_value, usual_value| if short { short_value } else { usual_value };
-    Tuning {
+    let small = Tuning {
         save_entries: or(chance.between(5, 30), usual.save_entries),
         compact_entries: or(chance.between(5, 30), usual.compact_entries),
         compact_bytes: or(16 << 10, usual.compact_bytes),
         log_entries_kept: or(chance.between(0, 20), usual.log_entries_kept),
+        raft_segment_bytes: 32 << 10,
+        disk_reserve_bytes: 128 << 10,
+        index: Index::Memory,
+        ..usual
+    };
+    if plan.is_half_dead() {
+        // With tiny segments every large batch would wait for the several syncs that a new segment takes.
+        return Tuning { raft_segment_bytes: 512 << 10, ..small };
+    }
+    Tuning {
         heartbeat_ms: 100,
         election_ms_min: 500,
         election_ms_max: 1_000,
         peer_timeout: Duration::from_secs(1),
         reforward_after: Duration::from_secs(1),
-        raft_segment_bytes: 32 << 10,
-        disk_reserve_bytes: 128 << 10,
-        index: Index::Memory,
-        ..usual
+        ..small
     }
 }
 
@@ -172,6 +187,16 @@ impl Node {
     #[must_use]
     pub fn blocking(&self) -> &SimBlocking {
         &self.0.blocking
+    }
+
+    /// Makes its disk hang, or lets it continue.
+    pub(crate) fn set_disk_hung(&self, hung: bool) {
+        self.0.disk_hung.store(hung, Ordering::Relaxed);
+    }
+
+    /// The filter on the connections that it opens.
+    pub(crate) fn firewall(&self) -> &Firewall {
+        &self.0.firewall
     }
 
     /// Connections it tried to open.
@@ -233,8 +258,15 @@ impl Node {
             disk: Arc::new(inner.disk.clone()),
             clock: Arc::new(inner.clock.clone()),
             entropy: Arc::new(entropy),
-            blocking: Arc::new(inner.blocking.clone()),
-            dialer: Arc::new(SimDialer { node: inner.id, dials: Arc::clone(&inner.dials) }),
+            blocking: Arc::new(DiskBound {
+                blocking: inner.blocking.clone(),
+                disk: inner.disk.clone(),
+                hung: Arc::clone(&inner.disk_hung),
+            }),
+            dialer: Arc::new(FirewalledDialer {
+                dialer: SimDialer { node: inner.id, dials: Arc::clone(&inner.dials) },
+                firewall: inner.firewall.clone(),
+            }),
         };
         let core = match Core::start(self.setup(), seams).await {
             Ok(core) => core,
@@ -258,7 +290,7 @@ impl Node {
             data_dir: PathBuf::from("/data"),
             keys: self.0.keys.clone().into(),
             members: self.0.members.clone(),
-            tuning: tuning(self.0.seed),
+            tuning: self.0.tuning.clone(),
             cluster_epoch: None,
         }
     }

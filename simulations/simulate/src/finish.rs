@@ -88,6 +88,7 @@ impl World<'_> {
     fn lacks(&self) -> impl Iterator<Item = String> {
         let clients = [
             (!self.clients.open).then(|| "stations are not open".to_owned()),
+            (!self.device.is_idle()).then(|| "the device waits for a verdict".to_owned()),
             (!self.clients.are_idle()).then(|| "clients wait for answers".to_owned()),
         ];
         let changes = self.changes.iter().filter(|change| !change.is_done());
@@ -112,7 +113,7 @@ impl World<'_> {
             && self.nodes[&node].core().is_some_and(|core| {
                 let status = core.status();
                 let published = status.published_size == size || !self.can_publish();
-                status.is_ready() && published && status.outbox_records == 0
+                core.is_ready() && published && status.outbox_records == 0
             })
     }
 

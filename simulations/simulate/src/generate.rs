@@ -2,16 +2,22 @@
 //! that some simulations see one kind of fault alone and others everything at once.
 
 use crate::chance::Chance;
-use crate::plan::{Fault, Load, NetworkPlan, Plan, Remains, Timed};
+use crate::plan::{Direction, Fault, Load, NetworkPlan, Plan, Remains, Target, Timed};
 
 /// How long faults happen, ms.
 const FAULTS_MS: (u64, u64) = (6_000, 16_000);
+/// Every sixth seed has only half-dead nodes, for long enough that a device's ten seconds can run out.
+const HALF_DEAD_EVERY: u64 = 6;
+const HALF_DEAD_MS: u64 = 15_000;
 
 /// The plan that belongs to a seed.
 #[must_use]
 pub fn plan(seed: u64) -> Plan {
     let mut chance = Chance::new(seed, "plan");
     let nodes = *chance.pick(&[3, 3, 3, 5, 5]);
+    if seed.is_multiple_of(HALF_DEAD_EVERY) {
+        return half_dead_plan(seed, nodes, &mut chance);
+    }
     let faults_ms = chance.between(FAULTS_MS.0, FAULTS_MS.1);
     let load = load(&mut chance);
     let network = network(&mut chance);
@@ -20,6 +26,36 @@ pub fn plan(seed: u64) -> Plan {
     let mut faults = faults.all;
     faults.sort_by_key(|timed| timed.at_ms);
     Plan { story: String::new(), seed, nodes, faults_ms, network, load, faults }
+}
+
+/// A plan in which a minority of the nodes is half dead from the first two seconds to the end.
+fn half_dead_plan(seed: u64, nodes: u32, chance: &mut Chance) -> Plan {
+    let lasting_ms = HALF_DEAD_MS;
+    let target = *chance.pick(&[Target::Leader, Target::Leader, Target::Follower]);
+    let mut faults = vec![sick_node(chance, target, nodes, lasting_ms)];
+    if nodes >= 5 && chance.permille(500) {
+        faults.push(sick_node(chance, Target::Node(nodes), nodes, lasting_ms));
+    }
+    if chance.permille(500) {
+        let node = Target::Node(chance.between(1, u64::from(nodes)) as u32);
+        faults.push(Fault::DeviceReachesOnly { node, requests_arrive: chance.permille(500), lasting_ms });
+    }
+    if chance.permille(250) {
+        faults.push(Fault::SlowSyncs { sync_ms: chance.between(10, 100), lasting_ms });
+    }
+    let at_ms = chance.between(0, 2_000);
+    let faults = faults.into_iter().map(|fault| Timed { at_ms, fault }).collect();
+    let load = Load { calm_start: true, pause_ms_max: 800, ..load(chance) };
+    Plan { story: String::new(), seed, nodes, faults_ms: HALF_DEAD_MS, network: NetworkPlan::default(), load, faults }
+}
+
+fn sick_node(chance: &mut Chance, node: Target, nodes: u32, lasting_ms: u64) -> Fault {
+    if chance.permille(350) {
+        return Fault::HungDisk { node, lasting_ms };
+    }
+    let drops = *chance.pick(&[Direction::Inbound, Direction::Inbound, Direction::Outbound, Direction::Both]);
+    let spared = if chance.permille(300) { chance.between(1, u64::from(nodes) - 2) as u32 } else { 0 };
+    Fault::Firewall { node, drops, spared, lasting_ms }
 }
 
 fn load(chance: &mut Chance) -> Load {
@@ -73,6 +109,19 @@ impl Faults {
         let damaged = self.chance.permille(250).then(|| self.damage());
         if self.chance.permille(300) {
             self.membership(damaged);
+        }
+        if self.chance.permille(300) {
+            self.half_dead();
+        }
+    }
+
+    /// Short spells of the faults that [`half_dead_plan`] keeps up for long, mixed with all others.
+    fn half_dead(&mut self) {
+        for _ in 0..self.times(2) {
+            let node = Target::Node(self.one());
+            let lasting_ms = self.chance.between(500, 6_000);
+            let fault = sick_node(&mut self.chance, node, self.nodes.len() as u32, lasting_ms);
+            self.at(fault);
         }
     }
 

@@ -10,6 +10,8 @@
 //! | [`world`], `decisions`, `finish` | one simulation: faults, changes of the members, from the first start to the last read |
 //! | [`cluster`], [`network`], [`seams`] | nodes, sockets, clocks and blocking work |
 //! | [`clients`], [`model`] | the load, and what clients were told |
+//! | `half_dead`, `firewall` | faults that leave a node running: hung and slow disks, one-way connections |
+//! | `device`, `availability` | a polling device, and the check that it gets each verdict within ten seconds |
 //! | [`observe`], [`invariants`], [`trace`] | what is seen, what must hold, what is written down |
 //! | [`machine`] | what only the binary can do: time and randomness of libraries |
 //! | [`arguments`], [`harness`] | many seeds, each in a process of its own |
@@ -36,5 +38,9 @@ pub mod seams;
 pub mod trace;
 pub mod world;
 
+mod availability;
 mod decisions;
+mod device;
 mod finish;
+mod firewall;
+mod half_dead;

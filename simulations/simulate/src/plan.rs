@@ -232,6 +232,71 @@ pub enum Fault {
         /// For how long.
         lasting_ms: u64,
     },
+    /// Writes and syncs do not return. Reads and computing continue.
+    HungDisk {
+        /// The node whose disk hangs.
+        node: Target,
+        /// For how long.
+        lasting_ms: u64,
+    },
+    /// Syncs are slow on every node.
+    SlowSyncs {
+        /// The mean time of a sync. Each one takes between nothing and twice as long.
+        sync_ms: u64,
+        /// For how long.
+        lasting_ms: u64,
+    },
+    /// A firewall drops the connections between a node and its peers. Devices still reach the node.
+    ///
+    /// Unlike [`Fault::OneWay`] it filters by who opened the connection, so calls in the other direction get their
+    /// replies.
+    Firewall {
+        /// The node behind the firewall.
+        node: Target,
+        /// The connections that are dropped.
+        drops: Direction,
+        /// The number of peers that are not affected: those with the highest ids.
+        #[serde(default)]
+        spared: u32,
+        /// For how long.
+        lasting_ms: u64,
+    },
+    /// The device reaches one node only.
+    DeviceReachesOnly {
+        /// The node that it still reaches.
+        node: Target,
+        /// Its requests still arrive at the other nodes, and only their replies are lost.
+        #[serde(default)]
+        requests_arrive: bool,
+        /// For how long.
+        lasting_ms: u64,
+    },
+}
+
+/// A node, given by its id or by its role at the moment when the fault begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Target {
+    /// The leader, or the node with the lowest id if there is none.
+    Leader,
+    /// The node with the lowest id, apart from the leader.
+    Follower,
+    /// The node with this id.
+    #[serde(untagged)]
+    Node(u32),
+}
+
+/// Which connections of a node a firewall drops.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Direction {
+    /// Those that its peers open.
+    Inbound,
+    /// Those that it opens.
+    Outbound,
+    /// All of them.
+    Both,
 }
 
 /// What remains on a disk, of what was not synced, when the power fails.
@@ -306,6 +371,12 @@ impl Plan {
         }
     }
 
+    /// Whether all faults leave their nodes half alive. Such a plan tests the time to a verdict, so its nodes run with
+    /// the product's default timeouts.
+    pub(crate) fn is_half_dead(&self) -> bool {
+        !self.faults.is_empty() && self.faults.iter().all(|timed| timed.fault.is_half_dead())
+    }
+
     /// Nodes that come during the simulation, each with the one whose place it takes.
     pub fn newcomers(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         self.faults.iter().filter_map(|timed| match timed.fault {
@@ -319,6 +390,13 @@ impl Plan {
 const NUMBER_MAX: u32 = 99;
 
 impl Fault {
+    pub(crate) const fn is_half_dead(&self) -> bool {
+        matches!(
+            self,
+            Self::HungDisk { .. } | Self::SlowSyncs { .. } | Self::Firewall { .. } | Self::DeviceReachesOnly { .. }
+        )
+    }
+
     /// The node whose disk it may damage beyond what the node itself can mend.
     #[must_use]
     pub const fn damages(&self) -> Option<u32> {
@@ -337,7 +415,13 @@ impl Fault {
             Self::Crash { nodes, .. } | Self::PowerLoss { nodes, .. } => nodes.clone(),
             Self::Partition { a, b, .. } => [a.as_slice(), b].concat(),
             Self::OneWay { from, to, .. } => [from.as_slice(), to].concat(),
-            Self::SlowNetwork { .. } => Vec::new(),
+            Self::SlowNetwork { .. } | Self::SlowSyncs { .. } => Vec::new(),
+            Self::HungDisk { node, .. } | Self::Firewall { node, .. } | Self::DeviceReachesOnly { node, .. } => {
+                match node {
+                    Target::Node(node) => vec![*node],
+                    Target::Leader | Target::Follower => Vec::new(),
+                }
+            }
             Self::Clock { node, .. }
             | Self::SlowDisk { node, .. }
             | Self::PowerCut { node, .. }

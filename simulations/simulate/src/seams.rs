@@ -1,11 +1,12 @@
 //! Wall clock and blocking work of a simulated node.
 
-use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tamga_platform::blocking::{Blocking, BoxFuture};
 use tamga_platform::clock::Clock;
+use tamga_platform::sim_disk::SimDisk;
 
 use crate::chance::Chance;
 
@@ -100,6 +101,45 @@ impl Blocking for SimBlocking {
                 && error.is_panic()
             {
                 std::panic::resume_unwind(error.into_panic());
+            }
+        })
+    }
+}
+
+/// Makes blocking work that writes to the disk wait for that disk.
+///
+/// A simulation has one thread, so a write cannot block. The write takes effect, and the end of the work is held back.
+#[derive(Debug, Clone)]
+pub(crate) struct DiskBound {
+    pub(crate) blocking: SimBlocking,
+    pub(crate) disk: SimDisk,
+    pub(crate) hung: Arc<AtomicBool>,
+}
+
+/// How often work that waits for a hung disk checks it again, ms.
+const HUNG_POLL_MS: u64 = 50;
+
+impl Blocking for DiskBound {
+    fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
+        let (report, written) = tokio::sync::oneshot::channel();
+        let disk = self.disk.clone();
+        let done = self.blocking.execute(Box::new(move || {
+            let changes = disk.changes();
+            let _of_earlier_work = disk.take_delay();
+            work();
+            if disk.changes() != changes {
+                let _ = report.send(disk.take_delay());
+            }
+        }));
+        let hung = Arc::clone(&self.hung);
+        Box::pin(async move {
+            done.await;
+            let Ok(delay) = written.await else { return };
+            if !delay.is_zero() {
+                tokio::time::sleep(delay).await;
+            }
+            while hung.load(Ordering::Relaxed) {
+                pause(HUNG_POLL_MS).await;
             }
         })
     }

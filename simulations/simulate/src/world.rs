@@ -18,10 +18,13 @@ use tamga_platform::disk::Disk as _;
 use tamga_platform::sim_disk::{Faults as DiskFaults, Injected, Loss};
 use turmoil::{Builder, Sim};
 
+use crate::availability::Availability;
 use crate::chance::Chance;
 use crate::clients::{Clients, STATIONS};
 use crate::cluster::{Ended, Nodes, nodes};
 use crate::decisions::Change;
+use crate::device::Device;
+use crate::half_dead::HalfDead;
 use crate::invariants::{self, Invariant, Look};
 use crate::machine::Machine;
 use crate::model::Model;
@@ -103,6 +106,9 @@ pub(crate) struct World<'a> {
     pub(crate) time: SimTime,
     pub(crate) nodes: Nodes,
     pub(crate) clients: Clients,
+    pub(crate) device: Device,
+    pub(crate) half_dead: HalfDead,
+    pub(crate) availability: Availability,
     pub(crate) model: Model,
     pub(crate) seen: Seen,
     pub(crate) trace: Trace,
@@ -115,7 +121,7 @@ pub(crate) struct World<'a> {
     /// Until when a node stays down; absent when it runs.
     down: BTreeMap<u32, u64>,
     /// How many faults block a direction.
-    blocked: BTreeMap<(u32, u32), u32>,
+    pub(crate) blocked: BTreeMap<(u32, u32), u32>,
     /// Processes that are ending by themselves: until when.
     ending: BTreeMap<u32, u64>,
     /// What each disk had done wrong when the node's process started.
@@ -210,6 +216,9 @@ impl<'a> World<'a> {
             time,
             nodes,
             clients,
+            device: Device::default(),
+            half_dead: HalfDead::default(),
+            availability: Availability::default(),
             model: Model::default(),
             seen: Seen::default(),
             trace,
@@ -293,8 +302,10 @@ impl<'a> World<'a> {
             let action = entry.remove();
             self.act(action);
         }
+        self.end_half_dead_faults(now_ms);
         self.go_on_with_changes();
         self.clients.step(now_ms, &self.nodes, &mut self.model, &mut self.trace);
+        self.check_availability()?;
         self.machine.set_now(Duration::from_millis(EPOCH_MS + now_ms));
         if let Err(error) = self.sim.step() {
             return Err(self.failed("panic", &error.to_string()));
@@ -365,6 +376,7 @@ impl<'a> World<'a> {
         match action {
             Action::Fault(fault) => {
                 self.trace.note(format_args!("fault {fault:?}"));
+                self.device.excuse_open_submissions();
                 self.fault(fault, now_ms);
             }
             Action::Start(node) => self.start(node),
@@ -423,6 +435,12 @@ impl<'a> World<'a> {
                 self.damaged.insert(node);
                 self.crash(node, 0, None);
                 self.lost.insert(node);
+            }
+            Fault::HungDisk { node, lasting_ms } => self.hang_disk(node, lasting_ms),
+            Fault::SlowSyncs { sync_ms, lasting_ms } => self.slow_syncs(sync_ms, lasting_ms),
+            Fault::Firewall { node, drops, spared, lasting_ms } => self.raise_firewall(node, drops, spared, lasting_ms),
+            Fault::DeviceReachesOnly { node, requests_arrive, lasting_ms } => {
+                self.restrict_device(node, requests_arrive, lasting_ms);
             }
             Fault::Wipe { node } => self.wipe(node),
             Fault::Replace { node, by } => self.replace(node, by),
@@ -526,6 +544,26 @@ impl<'a> World<'a> {
         self.ids().into_iter().filter(|node| !gone.iter().any(|gone| gone.contains(node))).collect()
     }
 
+    /// Whether the node is running and none of the faults of this module affects it.
+    pub(crate) fn is_sound(&self, node: u32) -> bool {
+        let ends_a_fault = |action: &Action| matches!(action, Action::RightClock(id) | Action::FastDisk(id) | Action::GoodDisk(id) | Action::RoomyDisk(id) if *id == node);
+        let doomed = self.damaged.contains(&node) || self.cuts.contains_key(&node) || self.ending.contains_key(&node);
+        self.nodes[&node].core().is_some() && !doomed && !self.due.values().any(ends_a_fault)
+    }
+
+    /// Whether messages arrive reliably and within half a second, on the links that are not cut.
+    pub(crate) fn is_network_sound(&self) -> bool {
+        let network = &self.plan.network;
+        let late_ms = if network.late_permille == 0 { 0 } else { network.late_ms_max };
+        let slow = self.due.values().any(|action| matches!(action, Action::FastNetwork));
+        network.loss_per_million == 0 && network.latency_ms_max + late_ms <= 500 && !slow
+    }
+
+    /// The nodes that count for a majority, lost ones included.
+    pub(crate) fn voters(&self) -> Vec<u32> {
+        self.ids().into_iter().filter(|node| !self.unborn.contains(node) && !self.removed.contains(node)).collect()
+    }
+
     fn block(&mut self, from: u32, to: u32, until_ms: u64) {
         if from == to {
             return;
@@ -551,6 +589,7 @@ impl<'a> World<'a> {
     fn heal(&mut self) {
         self.trace.note("everything is healed");
         self.clients.quiet = true;
+        self.end_half_dead_faults(u64::MAX);
         self.sim.set_fail_rate(0.0);
         let actions = std::mem::take(&mut self.due);
         for (from, to) in std::mem::take(&mut self.blocked).into_keys() {

@@ -37,3 +37,21 @@ fn find<'a>(bugs: impl Iterator<Item = &'a Bug>) {
     }
     assert!(missed.is_empty(), "not found: {missed:?}");
 }
+
+/// Each scenario passes without the bug, as `every_scenario_that_once_failed_holds` shows.
+#[test]
+fn the_scenarios_of_half_dead_nodes_fail_without_their_fixes() {
+    for (scenario, bug, invariant) in [
+        ("leader-disk-hangs", "stalled-leader-stays", "verdict-in-time"),
+        ("leader-disk-hangs", "stall-unnoticed", "readiness"),
+        ("cut-off-node", "stall-unnoticed", "readiness"),
+        ("leader-cannot-be-called", "unreachable-leader-stays", "verdict-in-time"),
+        ("one-follower-cannot-call-the-leader", "records-not-relayed", "verdict-in-time"),
+    ] {
+        let path = format!("{}/../scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
+        let mut simulate = Command::new(env!("CARGO_BIN_EXE_simulate"));
+        let output = simulate.args(["--bug", bug, "--scenario", &path]).output().unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(text.lines().any(|line| line.starts_with(invariant)), "{scenario} with {bug}: {text}");
+    }
+}
