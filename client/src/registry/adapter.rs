@@ -32,6 +32,9 @@ pub enum RegistryError {
     /// It answers, and refuses this device.
     #[error("the registry refuses this device: compare station, unit and key with the device's card")]
     Refused,
+    /// The ledger has revoked this device's key.
+    #[error("the registry refuses this device because its key has been revoked; tell the commission")]
+    Revoked,
 }
 
 /// The population register, as far as an election needs it. The real one stands behind Tunduk.

@@ -12,6 +12,8 @@
 //! | `answer` | [`Answer`]: what to do with the voter, in three languages |
 //! | `attestor` | [`Attestor`]: the registry's word on a voter who stands here |
 //! | `pack` | [`StationPack`]: the station's own voters, sealed for one device |
+//! | `signed_pack` | [`PackFile`]: the registry's signature on a pack |
+//! | `ledger_keys` | [`RevokedKeys`], [`is_registry_key`]: key lookups in the ledger |
 //! | `card` | [`StationCard`]: what the registry knows of a device |
 //! | [`mod@line`] | the registry over mutual TLS: both ends |
 //! | `book` | what the station knows of its day, encrypted on its disk |
@@ -36,12 +38,14 @@ mod desk;
 mod elsewhere;
 mod error;
 mod handing;
+mod ledger_keys;
 pub mod line;
 mod meaning;
 mod numbers;
 mod pack;
 pub mod pages;
 mod sheet;
+mod signed_pack;
 mod unanswered;
 
 use crate::author::time_in_words;
@@ -53,8 +57,10 @@ pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
 pub use count::{Count, Typed};
 pub use desk::{DELIVER_EVERY, Desk, DeskPlan, Listed, PATIENCE, RECEIPT_WITHIN};
 pub use error::{DeskError, Reported};
+pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use pack::{PACK_BYTES_MAX, PackError, StationPack};
 pub use sheet::{Field, Figures, Remark, Sheet};
+pub use signed_pack::PackFile;
 
 /// `10:12`, where the day is known.
 fn hour(at_ms: u64) -> String {

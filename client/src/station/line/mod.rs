@@ -1,21 +1,23 @@
 //! The line between a station and the registry: JSON over HTTP/1.1 over TLS 1.3, both sides known by their keys.
 //!
 //! ```text
-//! POST /v1/attestations
+//! POST /v1/attestations                                    signed in the headers: see `signature`
 //! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "method": 4 }
 //! ─► 200 { "voter": null }                                 on no roll
 //! ─► 200 { "voter": { "tag", "home_station", "registry", "at_ms", "nonce", "signature" } }
-//! ─► 403 another device's question;  503 ask again
+//! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 ask again
 //! ```
 //! Asking again is always safe: each answer has a nonce of its own, and the ledger takes one of them.
 
 mod client;
 mod identity;
+mod limit;
 mod server;
+mod signature;
 
 pub use client::RegistryLine;
 pub use identity::{IdentityError, TlsIdentity};
-pub use server::{RegistryServer, ServerError};
+pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
 
 use super::Attested;
 use crate::registry::RollEntry;
@@ -26,6 +28,8 @@ use tamga_ledger::kinds::Attestation;
 const PATH: &str = "/v1/attestations";
 /// Longest question or answer.
 const MESSAGE_BYTES_MAX: usize = 4_096;
+/// The body of the 403 response to a revoked device.
+const REVOKED: &str = "key-revoked\n";
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -43,7 +47,7 @@ impl Drop for Question {
     }
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 struct Reply {
     voter: Option<Voter>,
 }

@@ -1,10 +1,13 @@
 //! The registry's end, for rehearsals: an imported roll, and the registry's key, behind TLS that only known devices pass.
 
-use super::{MESSAGE_BYTES_MAX, PATH, Question, Reply, TlsIdentity, Voter};
+use super::limit::RequestBudget;
+use super::signature::{SignatureStatus, TIME_HEADER, check_request};
+use super::{MESSAGE_BYTES_MAX, PATH, Question, REVOKED, Reply, TlsIdentity, Voter};
 use crate::registry::{PersonalNumber, RegistryAdapter};
-use crate::station::{Asking, LocalRegistry, StationCard};
+use crate::station::{Asking, LocalRegistry, RevokedKeys, StationCard};
+use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
 use axum::{Extension, Json, Router};
@@ -12,9 +15,11 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto::Builder;
 use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
-use std::sync::Arc;
+use std::num::NonZeroU32;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tamga_device::pin;
+use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::trust::Trust;
 use tokio::net::{TcpListener, TcpStream};
@@ -22,6 +27,8 @@ use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
+/// How many voters one device may look up per minute by default: one every two seconds, more than a desk can serve.
+pub const DEFAULT_REQUESTS_PER_MINUTE: NonZeroU32 = NonZeroU32::new(30).unwrap();
 /// Connections at one time.
 const CONNECTIONS_MAX: usize = 1_024;
 /// How long one connection may last.
@@ -41,9 +48,25 @@ pub enum ServerError {
 
 /// Gives attestations to the devices whose cards it has.
 pub struct RegistryServer<A> {
-    registry: Arc<LocalRegistry<A>>,
-    cards: Arc<Vec<StationCard>>,
+    service: Service<A>,
+    devices: Arc<Vec<Arc<KnownDevice>>>,
     tls: TlsAcceptor,
+}
+
+/// The registry and the conditions under which it answers.
+struct Service<A> {
+    registry: LocalRegistry<A>,
+    election: ElectionId,
+    revoked: RevokedKeys,
+    requires_signatures: bool,
+    requests_per_minute: NonZeroU32,
+}
+
+struct KnownDevice {
+    card: StationCard,
+    signed_budget: Mutex<RequestBudget>,
+    /// Separate, so that someone who has copied only the TLS key cannot use up the budget of a station that signs.
+    unsigned_budget: Mutex<RequestBudget>,
 }
 
 impl<A: RegistryAdapter + 'static> RegistryServer<A> {
@@ -62,7 +85,38 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         }
         let known = cards.iter().map(|card| card.tls_spki_sha256).collect();
         let config: ServerConfig = pin::mutual_server_config(known, own.chain(), own.private_key()?)?;
-        Ok(Self { registry: Arc::new(registry), cards: Arc::new(cards), tls: TlsAcceptor::from(Arc::new(config)) })
+        let service = Service {
+            registry,
+            election: *trust.election_id(),
+            revoked: RevokedKeys::default(),
+            requires_signatures: false,
+            requests_per_minute: DEFAULT_REQUESTS_PER_MINUTE,
+        };
+        let device =
+            |card| Arc::new(KnownDevice { card, signed_budget: Mutex::default(), unsigned_budget: Mutex::default() });
+        let devices = Arc::new(cards.into_iter().map(device).collect());
+        Ok(Self { service, devices, tls: TlsAcceptor::from(Arc::new(config)) })
+    }
+
+    /// Refuses devices whose record key is in this set. The caller keeps it up to date with [`RevokedKeys::update`].
+    #[must_use]
+    pub fn with_revoked_keys(mut self, revoked: RevokedKeys) -> Self {
+        self.service.revoked = revoked;
+        self
+    }
+
+    /// Sets whether unsigned requests are refused. By default they are answered; an invalid signature never is.
+    #[must_use]
+    pub const fn with_signatures_required(mut self, required: bool) -> Self {
+        self.service.requires_signatures = required;
+        self
+    }
+
+    /// Limits each device to this many requests per minute instead of [`DEFAULT_REQUESTS_PER_MINUTE`].
+    #[must_use]
+    pub const fn with_requests_per_minute(mut self, limit: NonZeroU32) -> Self {
+        self.service.requests_per_minute = limit;
+        self
     }
 
     /// Answers until the program ends.
@@ -70,7 +124,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         let router = Router::new()
             .route(PATH, post(attest::<A>))
             .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
-            .with_state(Arc::clone(&self.registry));
+            .with_state(Arc::new(self.service));
         let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         loop {
             // The semaphore is never closed.
@@ -80,10 +134,12 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
                 sleep(Duration::from_millis(100)).await;
                 continue;
             };
-            let (tls, cards, router) = (self.tls.clone(), Arc::clone(&self.cards), router.clone());
+            let tls = self.tls.clone();
+            let devices = Arc::clone(&self.devices);
+            let router = router.clone();
             tokio::spawn(async move {
                 // Who goes away, or is not known, is no fault of this side.
-                let _ = timeout(CONNECTION_WITHIN, answer(tls, stream, &cards, router)).await;
+                let _ = timeout(CONNECTION_WITHIN, answer(tls, stream, &devices, router)).await;
                 drop(permit);
             });
         }
@@ -91,19 +147,28 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
 }
 
 /// One connection, by the device whose key it has shown.
-async fn answer(tls: TlsAcceptor, stream: TcpStream, cards: &[StationCard], router: Router) -> Option<()> {
+async fn answer(tls: TlsAcceptor, stream: TcpStream, devices: &[Arc<KnownDevice>], router: Router) -> Option<()> {
     let stream = tls.accept(stream).await.ok()?;
     let shown = stream.get_ref().1.peer_certificates()?.first().and_then(pin::spki_sha256_of)?;
-    let card = cards.iter().find(|card| card.tls_spki_sha256 == shown)?.clone();
-    let service = TowerToHyperService::new(router.layer(Extension(Arc::new(card))));
+    let device = devices.iter().find(|device| device.card.tls_spki_sha256 == shown)?;
+    let service = TowerToHyperService::new(router.layer(Extension(Arc::clone(device))));
     Builder::new(TokioExecutor::new()).serve_connection(TokioIo::new(stream), service).await.ok()
 }
 
 async fn attest<A: RegistryAdapter + 'static>(
-    State(registry): State<Arc<LocalRegistry<A>>>,
-    Extension(card): Extension<Arc<StationCard>>,
-    Json(question): Json<Question>,
+    State(service): State<Arc<Service<A>>>,
+    Extension(known): Extension<Arc<KnownDevice>>,
+    headers: HeaderMap,
+    body: Bytes,
 ) -> Response {
+    if let Some(refusal) = service.refusal(&known, &headers, &body) {
+        return refusal;
+    }
+    let question = match Json::<Question>::from_bytes(&body) {
+        Ok(Json(question)) => question,
+        Err(rejection) => return rejection.into_response(),
+    };
+    let card = &known.card;
     let (unit, device) = (UnitId { station: question.station, unit: question.unit }, question.device);
     if unit != card.unit_id() || device != card.record_key.id() {
         return (StatusCode::FORBIDDEN, "a device asks for itself only\n").into_response();
@@ -111,8 +176,37 @@ async fn attest<A: RegistryAdapter + 'static>(
     let Ok(number) = question.personal_number.parse::<PersonalNumber>() else {
         return (StatusCode::BAD_REQUEST, "a personal number has 14 digits\n").into_response();
     };
-    match registry.attest_now(&number, &Asking { unit, device, method: question.method }) {
+    match service.registry.attest_now(&number, &Asking { unit, device, method: question.method }) {
         Ok(attested) => Json(Reply { voter: attested.map(Voter::from) }).into_response(),
         Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "ask again\n").into_response(),
+    }
+}
+
+impl<A> Service<A> {
+    /// Checks revocation, signature and rate limit, and returns the response if one of them refuses the request. The
+    /// device is known from its TLS key, so revocation and the limit also apply to requests without a signature.
+    fn refusal(&self, device: &KnownDevice, headers: &HeaderMap, body: &[u8]) -> Option<Response> {
+        let forbidden = |reason: &'static str| Some((StatusCode::FORBIDDEN, reason).into_response());
+        let key = &device.card.record_key;
+        if self.revoked.contains(&key.id()) {
+            return forbidden(REVOKED);
+        }
+        let now_ms = self.registry.clock.now_ms();
+        let budget = match check_request(headers, body, &self.election, key, now_ms) {
+            SignatureStatus::Valid => &device.signed_budget,
+            SignatureStatus::Absent if self.requires_signatures => return forbidden("signature-required\n"),
+            SignatureStatus::Absent => &device.unsigned_budget,
+            SignatureStatus::Invalid => return forbidden("signature-invalid\n"),
+            SignatureStatus::Stale => {
+                let headers = [(TIME_HEADER, now_ms.to_string()), ("www-authenticate", "Tamga-Signature".to_owned())];
+                return Some((StatusCode::UNAUTHORIZED, headers, "signature-stale\n").into_response());
+            }
+        };
+        let wait_s =
+            budget.lock().unwrap_or_else(PoisonError::into_inner).take(self.requests_per_minute, now_ms).err()?;
+        Some(
+            (StatusCode::TOO_MANY_REQUESTS, [(header::RETRY_AFTER, wait_s.to_string())], "rate-limited\n")
+                .into_response(),
+        )
     }
 }

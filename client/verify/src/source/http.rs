@@ -1,11 +1,12 @@
 //! A node's public listener or a mirror, over HTTP or HTTPS.
 
 use super::tls::{Known, agent, is_refused, split_pin};
-use super::{DraftAnswer, DraftQuestion, Fetched, Listed, Resource, Source, SourceError, is_page};
+use super::{DraftAnswer, DraftQuestion, Fetched, LeafPage, Listed, Resource, Source, SourceError, is_page};
 use std::io::Read as _;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_ledger::ids::{Digest, RecordId};
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
@@ -136,6 +137,14 @@ fn listed(body: &[u8]) -> Option<Listed> {
     Some(Listed { notes, next })
 }
 
+/// Parses a node's list of records. A list from which the node has dropped lines is of no use.
+fn parse_leaf_page(body: &[u8]) -> Option<LeafPage> {
+    let page: serde_json::Value = serde_json::from_slice(body).ok()?;
+    let leaves = page.get("items")?.as_array()?.iter().map(|item| item.get("leaf")?.as_u64()).collect::<Option<_>>()?;
+    let end = page.get("next")?.as_u64().or(page.get("covered_size")?.as_u64())?;
+    (page.get("left_out")?.as_u64()? == 0).then_some(LeafPage { leaves, end })
+}
+
 impl Source for HttpSource {
     fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
         let max = resource.bytes_max() as u64;
@@ -181,6 +190,12 @@ impl Source for HttpSource {
         let place = || format!("{}/{path}", self.base);
         let what = || "not a list of checkpoints".to_owned();
         listed(&body).map(Some).ok_or_else(|| SourceError::Malformed { place: place(), what: what() })
+    }
+
+    fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
+        let Ok(serde_json::Value::String(kind)) = serde_json::to_value(kind) else { return Ok(None) };
+        let (status, body) = self.get(&format!("api/v1/records?kind={kind}&from={from}&limit=200"), LIST_BYTES_MAX)?;
+        Ok(parse_leaf_page(&body).filter(|_| status == 200))
     }
 
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {

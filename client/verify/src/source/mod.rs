@@ -55,6 +55,7 @@ use std::fmt;
 use std::sync::Arc;
 use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::note::NOTE_BYTES_MAX;
 use tamga_ledger::tree::{
@@ -151,6 +152,15 @@ pub enum Fetched {
     Withheld(String),
 }
 
+/// One page of a node's list of the records of one kind.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LeafPage {
+    /// Where the records are.
+    pub leaves: Vec<u64>,
+    /// The page covers the leaves before this one.
+    pub end: u64,
+}
+
 /// Where a ledger's files come from.
 pub trait Source: Send + Sync {
     /// One file.
@@ -182,6 +192,16 @@ pub trait Source: Send + Sync {
     /// [`SourceError`].
     fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
         let _ = from;
+        Ok(None)
+    }
+
+    /// Lists the records of one kind, starting at leaf `from`. The list is not verified. Returns `None` if the
+    /// source has no complete list, as with a copy or a mirror.
+    ///
+    /// # Errors
+    /// [`SourceError`].
+    fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
+        let _ = (kind, from);
         Ok(None)
     }
 
@@ -227,6 +247,10 @@ impl<S: Source + ?Sized> Source for Arc<S> {
 
     fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
         (**self).archive(from)
+    }
+
+    fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
+        (**self).leaves_of_kind(kind, from)
     }
 
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {
