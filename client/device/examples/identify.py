@@ -31,7 +31,7 @@ def main() -> None:
         if said["ballot"]:
             print(f"print: ballot of constituency {said['constituency']}")
             # Only when the paper is in the voter's hand; false if the printer failed.
-            post(f"{desk}/ballot", {"handed_out": True})
+            post(f"{desk}/ballot", {"handed_out": True, "id": said["id"]})
         else:
             print(f"no ballot: {said['answer']}")
 

@@ -7,9 +7,13 @@
 mod common;
 use common::mirror;
 use common::pages::{http, serve, signatures};
+#[path = "station/answers.rs"]
+mod answers;
 #[path = "station/interrupted.rs"]
 mod interrupted;
 mod node;
+#[path = "station/registry.rs"]
+mod registry;
 #[path = "station/town.rs"]
 mod town;
 
@@ -265,7 +269,10 @@ impl Browser {
     async fn post(&self, path: &str, form: &str) -> String {
         let more = format!("Content-Type: application/x-www-form-urlencoded\r\nOrigin: http://{}\r\n", self.host);
         let (head, page) = http(&self.host, &format!("POST {path}"), &(self.headers.clone() + &more), form).await;
-        if head.starts_with("HTTP/1.1 303") { self.get(path).await } else { page }
+        match head.lines().find_map(|line| line.strip_prefix("location: ")) {
+            Some(location) => self.get(location).await,
+            None => page,
+        }
     }
 
     /// Both members type these figures, and sign. What the page says after the last signature.

@@ -390,7 +390,7 @@ impl Day {
     }
 
     /// Whether members have signed that the voter has left.
-    fn has_left(&self, visit: &Visit) -> bool {
+    pub(super) fn has_left(&self, visit: &Visit) -> bool {
         let reports = self.reports.iter().filter(|report| report.refusal == 0);
         reports.filter_map(|report| report.about).any(|identification| visit.records.contains(&identification))
     }

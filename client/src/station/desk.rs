@@ -13,7 +13,7 @@ use super::attestor::{Asking, Attested, Attestor};
 use super::book::{Book, Day, Progress, Report, Visit};
 use super::count::Count;
 use super::error::{DeskError, Reported};
-use super::handing::{Announced, ToSign};
+use super::handing::{Announced, Subject, ToSign};
 use super::numbers::Lane;
 use super::pack::StationPack;
 use crate::author::{IdentificationFacts, Mode, Scribe};
@@ -301,9 +301,16 @@ impl Desk {
     /// Who stands before the device, and which ballot is due. The voter before counts as having got the ballot that was
     /// announced, unless [`keep_ballot`](Self::keep_ballot) came in between.
     pub async fn identify(&self, number: &PersonalNumber, method: u8) -> Answer {
+        self.identify_subject(number, method).await.0
+    }
+
+    /// Like [`identify`](Self::identify), and also returns which voter the answer is about, if it is about one.
+    pub(super) async fn identify_subject(&self, number: &PersonalNumber, method: u8) -> (Answer, Option<Subject>) {
         let mut in_hand = self.in_hand.lock().await;
-        let answered = self.answer_next(&mut in_hand, number, method).await;
-        answered.unwrap_or_else(|error| Answer::Disk(error.to_string()))
+        match self.answer_next(&mut in_hand, number, method).await {
+            Ok((answer, voter)) => (answer, voter.map(|voter| Subject { voter, holds_ballot: in_hand.is_some() })),
+            Err(error) => (Answer::Disk(error.to_string()), None),
+        }
     }
 
     async fn answer_next(
@@ -311,17 +318,17 @@ impl Desk {
         in_hand: &mut Option<Announced>,
         number: &PersonalNumber,
         method: u8,
-    ) -> Result<Answer, DeskError> {
+    ) -> Result<(Answer, Option<RollLeaf>), DeskError> {
         let at_ms = self.now_ms();
         self.hand_out_late(*in_hand)?;
         let (answer, voter) = self.answer(number, method).await?;
-        let Some(voter) = voter else { return Ok(answer) };
+        let Some(voter) = voter else { return Ok((answer, None)) };
         if in_hand.is_none_or(|last| last.voter != voter) {
             // Another voter stands here: the one before has the ballot.
             self.mark(*in_hand, Progress::Due, Progress::Given)?;
             *in_hand = answer.is_ballot().then_some(Announced { voter, at_ms });
         }
-        Ok(answer)
+        Ok((answer, Some(voter)))
     }
 
     async fn answer(&self, number: &PersonalNumber, method: u8) -> Result<(Answer, Option<RollLeaf>), DeskError> {
@@ -338,7 +345,9 @@ impl Desk {
         let asking = Asking { unit: self.unit, device: self.device_id(), method };
         let attested = match timeout(REGISTRY_WITHIN, attestor.attest(number, asking)).await {
             Ok(Ok(attested)) => attested,
-            Ok(Err(error @ RegistryError::Refused)) => return Ok((Answer::NotTaken(error.to_string()), None)),
+            Ok(Err(error @ (RegistryError::Refused | RegistryError::Revoked))) => {
+                return Ok((Answer::NotTaken(error.to_string()), None));
+            }
             Ok(Err(_)) | Err(_) => return Ok((Answer::NoLine, None)),
         };
         let Some(attested) = attested else { return Ok((Answer::NotListed, None)) };

@@ -27,6 +27,14 @@ pub(super) struct Announced {
     pub(super) at_ms: u64,
 }
 
+/// The voter whom an answer is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Subject {
+    pub(super) voter: RollLeaf,
+    /// This voter's ballot was the last one announced, so the clerk may still say that it was not handed out.
+    pub(super) holds_ballot: bool,
+}
+
 /// The same voter once more within this time is the same question again: after a failure, or a second press of Enter.
 /// Later the ballot has been handed out.
 const SAME_QUESTION_MS: u64 = 2 * 60_000;
@@ -57,6 +65,28 @@ impl Desk {
         self.in_hand.try_lock().is_ok_and(|last| last.is_some())
     }
 
+    /// Records whether this voter has the ballot, even if another voter has been identified since. Returns `false`
+    /// and changes nothing once the members have closed the unit or signed that the voter has left.
+    pub(super) fn record_ballot(
+        &self,
+        in_hand: &mut Option<Announced>,
+        voter: RollLeaf,
+        handed_out: bool,
+    ) -> Result<bool, DeskError> {
+        let day = self.day();
+        if day.is_closed() || day.visits.get(&voter).is_none_or(|visit| day.has_left(visit)) {
+            return Ok(false);
+        }
+        if handed_out {
+            self.mark_voter(voter, Progress::Due, Progress::Given)?;
+        } else {
+            self.mark_voter(voter, Progress::Given, Progress::Due)?;
+            // Otherwise the ballot would count as handed out again when the next voter comes.
+            in_hand.take_if(|last| last.voter == voter);
+        }
+        Ok(true)
+    }
+
     /// After a while the ballot that was announced last counts as handed out without another voter, too.
     pub(super) fn hand_out_late(&self, last: Option<Announced>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > SAME_QUESTION_MS);
@@ -65,7 +95,10 @@ impl Desk {
 
     /// Says of the last voter's ballot what is so now, if it was so before.
     pub(super) fn mark(&self, last: Option<Announced>, from: Progress, to: Progress) -> Result<(), DeskError> {
-        let Some(Announced { voter, .. }) = last else { return Ok(()) };
+        last.map_or(Ok(()), |last| self.mark_voter(last.voter, from, to))
+    }
+
+    fn mark_voter(&self, voter: RollLeaf, from: Progress, to: Progress) -> Result<(), DeskError> {
         Ok(self.book().change(|day| {
             if let Some(visit) = day.visits.get_mut(&voter).filter(|visit| visit.progress() == from) {
                 visit.progress = to as u8;

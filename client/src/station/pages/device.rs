@@ -2,7 +2,7 @@
 //! (docs/STATION.md). The device recognises the person and knows the personal number; the desk says what to do.
 
 use super::Site;
-use super::identify::answer;
+use super::answers::{Asker, LoggedAnswer};
 use crate::station::Answer;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -40,6 +40,8 @@ enum Method {
 
 #[derive(Serialize)]
 struct Identified {
+    /// Names this answer in a later request about the ballot.
+    id: String,
     answer: &'static str,
     /// Whether a ballot is to be printed and handed out.
     ballot: bool,
@@ -56,29 +58,43 @@ struct Texts {
 }
 
 async fn identify(State(site): State<Arc<Site>>, Json(mut asked): Json<Identify>) -> Response {
-    let answer = answer(&site, &asked.personal_number, asked.method as u8).await;
+    let LoggedAnswer { id, answer, .. } =
+        site.identify(&asked.personal_number, asked.method as u8, Asker::Device).await;
     asked.personal_number.zeroize();
     let text = |language: Language| [answer.headline(language), answer.reason(language)];
     let text = Texts { ky: text(Language::Ky), ru: text(Language::Ru), en: text(Language::En) };
     let (name, ballot, constituency) = (answer.name(), answer.is_ballot(), answer.constituency());
-    site.answered(Some(answer));
-    Json(Identified { answer: name, ballot, constituency, text }).into_response()
+    Json(Identified { id, answer: name, ballot, constituency, text }).into_response()
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Ballot {
     handed_out: bool,
+    /// The answer whose voter is meant. Without it, the voter whom the device identified last.
+    id: Option<String>,
 }
 
 async fn ballot(State(site): State<Arc<Site>>, Json(ballot): Json<Ballot>) -> Response {
-    let desk = site.desk();
-    let said = if ballot.handed_out { desk.ballot_given().await } else { desk.keep_ballot().await };
-    if let Err(error) = said {
-        let answer = Answer::Disk(error.to_string());
-        return (StatusCode::INSUFFICIENT_STORAGE, answer.headline(Language::En)).into_response();
+    let is_named = ballot.id.is_some();
+    let id = ballot.id.or_else(|| site.answers().last_for_device());
+    let recorded = match id {
+        Some(id) => site.record_ballot(&id, ballot.handed_out).await,
+        // A device that only prints reports on the voter whom the clerk has typed in.
+        None if ballot.handed_out => site.desk().ballot_given().await.map(|()| true),
+        None => site.desk().keep_ballot().await.map(|()| true),
+    };
+    match recorded {
+        Ok(false) if is_named => {
+            (StatusCode::CONFLICT, "this answer is out of date or has no ballot; identify the voter again\n")
+                .into_response()
+        }
+        Ok(_) => StatusCode::NO_CONTENT.into_response(),
+        Err(error) => {
+            let answer = Answer::Disk(error.to_string());
+            (StatusCode::INSUFFICIENT_STORAGE, answer.headline(Language::En)).into_response()
+        }
     }
-    StatusCode::NO_CONTENT.into_response()
 }
 
 #[derive(Serialize)]

@@ -1,15 +1,18 @@
-//! One field, one answer. Typed, or from a scanner that types; the keyboard alone is enough.
+//! The page on which voters are identified: one field for the keyboard or a scanner, and one answer.
+//!
+//! After each form the browser is redirected to `?answer=ID`, so a tab keeps showing its own voter, and its buttons
+//! apply to that voter.
 
 use super::Site;
+use super::answers::{Asker, BallotState, LoggedAnswer};
 use super::frame::{code_of, language, page};
-use crate::registry::PersonalNumber;
-use crate::station::Answer;
-use axum::extract::{Path, State};
+use crate::station::hour;
+use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
 use axum::{Form, Router};
-use maud::html;
+use maud::{Markup, html};
 use serde::Deserialize;
 use std::sync::Arc;
 use tamga_words::{Language, say};
@@ -22,8 +25,9 @@ pub(super) fn routes() -> Router<Arc<Site>> {
     Router::new()
         .route("/", get(first))
         .route("/station.css", get(stylesheet))
+        .route("/identify.js", get(script))
         .route("/{language}", get(show).post(identify))
-        .route("/{language}/kept", post(kept))
+        .route("/{language}/kept", post(not_handed_out))
 }
 
 async fn first(State(site): State<Arc<Site>>) -> Redirect {
@@ -34,83 +38,153 @@ async fn stylesheet() -> Response {
     ([(header::CONTENT_TYPE, "text/css; charset=utf-8")], include_str!("station.css")).into_response()
 }
 
-async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
+async fn script() -> Response {
+    ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], include_str!("identify.js")).into_response()
+}
+
+/// The fields of this page's forms and of its address.
+#[derive(Deserialize)]
+struct Fields {
+    #[serde(default)]
+    number: String,
+    /// The id of the answer that the page shows; empty if it shows none. A request without this field means the
+    /// current answer.
+    answer: Option<String>,
+}
+
+impl Fields {
+    fn answer_id(&self, site: &Site) -> String {
+        let current = || site.answers().current().map(|logged| logged.id.clone());
+        let id = self.answer.clone().or_else(current).unwrap_or_default();
+        // The id is repeated in addresses.
+        id.chars().filter(char::is_ascii_hexdigit).collect()
+    }
+}
+
+async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(fields): Query<Fields>) -> Response {
     let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let (answer, given) = {
-        let shown = site.shown();
-        (shown.answer.clone(), shown.given.clone())
-    };
-    // If the printer jams for minutes, the voter counts as having the ballot, and is asked about again.
-    let had_ballot = matches!(answer, Some(Answer::HadBallot { .. })) && site.desk().can_keep_ballot();
-    let is_ballot = answer.as_ref().is_some_and(Answer::is_ballot);
+    let id = fields.answer_id(&site);
+    let logged = site.answers().get(&id).cloned();
+    let is_current = site.answers().current().is_some_and(|current| current.id == id);
     let main = html! {
         form method="post" action=(format!("/{code}")) autocomplete="off" {
             label for="number" { (language.say("Personal number")) }
             input id="number" name="number" inputmode="numeric" autocomplete="off" autofocus;
+            input type="hidden" name="answer" value=(logged.as_ref().map_or("", |logged| &logged.id));
             button { (language.say("Identify")) }
         }
-        @if let Some(answer) = &answer { (in_large_letters(answer, language)) }
-        @if is_ballot { p { (language.say("Press Enter when the voter has the ballot, or type the next number.")) } }
-        @if let Some(given) = &given { p { (say!(language, "{ballot}: handed out.", ballot = given.headline(language))) } }
-        @if is_ballot || had_ballot || given.is_some() {
-            form method="post" action=(format!("/{code}/kept")) {
+        div role="status" {
+            section.answer.neutral id="waiting" hidden {
+                h1 { (language.say("Checking: please wait")) }
+                p { (language.say("Do not hand out a ballot yet.")) }
+            }
+        }
+        div id="previous" {
+            @match &logged {
+                Some(logged) => (render_answer(logged, is_current, language)),
+                None if id.is_empty() => {}
+                None => (out_of_date(language)),
+            }
+        }
+        script src="/identify.js" {}
+    };
+    page(&site, language, &query(&id), &main)
+}
+
+fn render_answer(logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
+    let answer = &logged.answer;
+    html! {
+        @match logged.state {
+            BallotState::Superseded => (out_of_date(language)),
+            BallotState::NotHandedOut => {
+                (label(logged, language))
+                p.notice.bad role="status" {
+                    (language.say("The ballot is still due. Type the same number again when you can hand it out."))
+                }
+            }
+            BallotState::HandedOut if answer.is_ballot() => {
+                (label(logged, language))
+                p role="status" { (say!(language, "{ballot}: handed out.", ballot = answer.headline(language))) }
+            }
+            BallotState::Unconfirmed | BallotState::HandedOut => {
+                section.answer.good[answer.is_ballot() && is_current].neutral[!is_current]
+                    role="status" data-answer=(answer.name()) {
+                    (label(logged, language))
+                    h1 { (answer.headline(language)) }
+                    p { (answer.reason(language)) }
+                }
+                @if !is_current {
+                    p.waits { (language.say("This is an earlier answer. Another number has been entered since.")) }
+                } @else if answer.is_ballot() {
+                    p { (language.say("Press Enter when the voter has the ballot, or type the next number.")) }
+                }
+            }
+        }
+        @if logged.controls_ballot() {
+            form method="post" action=(format!("/{}/kept", code_of(language))) {
+                input type="hidden" name="answer" value=(logged.id);
                 button.quiet { (language.say("The ballot was not handed out")) }
             }
         }
-    };
-    page(&site, language, "", &main)
+    }
 }
 
-fn in_large_letters(answer: &Answer, language: Language) -> maud::Markup {
+/// Tells two answers with the same text apart, and lets the clerk match an answer with the voter's document.
+fn label(logged: &LoggedAnswer, language: Language) -> Markup {
     html! {
-        section.answer.good[answer.is_ballot()] role="status" data-answer=(answer.name()) {
-            h1 { (answer.headline(language)) }
-            p { (answer.reason(language)) }
+        p.label {
+            (say!(language, "Answer {serial} at {time}", serial = logged.serial, time = hour(logged.at_ms)))
+            @if !logged.last_digits.is_empty() {
+                " · " (say!(language, "number ending in {digits}", digits = logged.last_digits))
+            }
         }
     }
 }
 
-#[derive(Deserialize)]
-struct Asked {
-    #[serde(default)]
-    number: String,
+fn out_of_date(language: Language) -> Markup {
+    html! {
+        p.notice.bad role="status" {
+            (language.say("This page is out of date, and nothing was changed. Type the voter's number again."))
+        }
+    }
 }
 
-async fn identify(
+async fn identify(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(mut fields): Form<Fields>) -> Response {
+    if fields.number.trim().is_empty() {
+        // Enter alone confirms that the voter has the ballot, and clears any other answer.
+        let id = fields.answer_id(&site);
+        let is_ballot = site.answers().get(&id).is_some_and(|logged| logged.answer.is_ballot());
+        return if is_ballot { record_ballot(&site, &code, &id, true).await } else { redirect(&code, "") };
+    }
+    let logged = site.identify(&fields.number, DOCUMENT_SHOWN, Asker::Browser).await;
+    fields.number.zeroize();
+    redirect(&code, &logged.id)
+}
+
+async fn not_handed_out(
     State(site): State<Arc<Site>>,
     Path(code): Path<String>,
-    Form(Asked { number: mut typed }): Form<Asked>,
+    Form(fields): Form<Fields>,
 ) -> Response {
-    match typed.trim() {
-        // Enter alone: the ballot is in the voter's hand.
-        "" => match site.desk().ballot_given().await {
-            Ok(()) => site.shown().hand_out(),
-            Err(error) => site.answered(Some(Answer::Disk(error.to_string()))),
-        },
-        _ => site.answered(Some(answer(&site, &typed, DOCUMENT_SHOWN).await)),
-    }
-    typed.zeroize();
-    back(&code)
+    record_ballot(&site, &code, &fields.answer_id(&site), false).await
 }
 
-/// What the desk says to digits as people type them, in groups or not.
-pub(super) async fn answer(site: &Site, typed: &str, method: u8) -> Answer {
-    match PersonalNumber::typed(typed.trim()) {
-        Ok(number) => site.desk().identify(&number, method).await,
-        Err(_) => Answer::NotANumber,
+async fn record_ballot(site: &Site, code: &str, id: &str, handed_out: bool) -> Response {
+    match site.record_ballot(id, handed_out).await {
+        // The page shows whether it was recorded.
+        Ok(_) => redirect(code, id),
+        Err(error) => redirect(code, &site.log_disk_error(&error)),
     }
 }
 
-async fn kept(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
-    let kept = site.desk().keep_ballot().await;
-    site.answered(kept.err().map(|error| Answer::Disk(error.to_string())));
-    back(&code)
+fn query(id: &str) -> String {
+    format!("?answer={id}")
 }
 
-/// To the page itself, so that loading it again sends nothing again.
-fn back(code: &str) -> Response {
+/// Redirects to the page with this answer, so that reloading it submits nothing twice.
+fn redirect(code: &str, id: &str) -> Response {
     match language(code) {
-        Some(language) => Redirect::to(&format!("/{}", code_of(language))).into_response(),
+        Some(language) => Redirect::to(&format!("/{}{}", code_of(language), query(id))).into_response(),
         None => StatusCode::NOT_FOUND.into_response(),
     }
 }

@@ -5,6 +5,7 @@
 //! | `guard` | who may ask: this machine, with the token of this start, from these pages |
 //! | `frame` | what all pages have in common |
 //! | `identify` | one field, one answer in large letters |
+//! | `answers` | the most recent answers, by which pages and devices name their voter |
 //! | `day` | the unit's day: how it stands |
 //! | `reports` | what its members can report next, from the opening to the close |
 //! | `protocol` | the count by hand: typed twice, signed, printed |
@@ -14,6 +15,7 @@
 //!
 //! A new page is a file of its own with a `routes` function, and a line in `router` and in `frame::pages`.
 
+mod answers;
 mod day;
 mod device;
 mod frame;
@@ -26,7 +28,8 @@ mod reports;
 
 pub use members::Member;
 
-use super::{Answer, Desk, Reported};
+use super::{Desk, Reported};
+use answers::AnswerLog;
 use axum::Router;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -67,27 +70,15 @@ struct Site {
     /// `127.0.0.1:PORT`.
     host: String,
     shown: Mutex<Shown>,
+    answers: Mutex<AnswerLog>,
 }
 
 #[derive(Default)]
 struct Shown {
-    /// What the desk said last. It stays when a page is loaded again, and no number is sent twice.
-    answer: Option<Answer>,
-    /// The ballot that is in the voter's hand since Enter was pressed alone: it may have been pressed once too often.
-    given: Option<Answer>,
     /// The last report that was signed, and what became of it.
     signed: Option<(Phase, Reported)>,
     /// What the ledger remarked about the protocol.
     remark: Option<String>,
-}
-
-impl Shown {
-    /// The ballot that is shown is in the voter's hand.
-    fn hand_out(&mut self) {
-        if let Some(answer) = self.answer.take() {
-            self.given = Some(answer).filter(Answer::is_ballot);
-        }
-    }
 }
 
 impl Site {
@@ -97,12 +88,6 @@ impl Site {
 
     fn shown(&self) -> MutexGuard<'_, Shown> {
         self.shown.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// What the desk has said, in place of what it said before.
-    fn answered(&self, answer: Option<Answer>) {
-        let mut shown = self.shown();
-        (shown.answer, shown.given) = (answer, None);
     }
 }
 
@@ -120,7 +105,7 @@ impl Pages {
     pub async fn listen(plan: SitePlan, port: u16) -> io::Result<Self> {
         let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
         let host = listener.local_addr()?.to_string();
-        Ok(Self { listener, site: Arc::new(Site { plan, host, shown: Mutex::default() }) })
+        Ok(Self { listener, site: Arc::new(Site { plan, host, shown: Mutex::default(), answers: Mutex::default() }) })
     }
 
     /// What a browser on this machine opens. Whoever has it can identify voters.

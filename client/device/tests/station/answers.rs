@@ -1,0 +1,83 @@
+//! Several tabs and a device share one desk: what each says about a ballot applies to its own voter.
+
+use crate::common::pages::http;
+use crate::town::{Town, report};
+use crate::{Browser, pages};
+use tamga_client::author::open_phase;
+
+const FIRST: &str = "number=10000000000001";
+const SECOND: &str = "number=10000000000002";
+
+async fn open_station() -> (Town, Browser, tempfile::TempDir) {
+    let town = Town::new().await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    let (host, folder) = pages(desk).await;
+    (town, Browser::open(&host).await, folder)
+}
+
+/// The hidden field that the page's forms submit.
+fn answer_field(page: &str) -> String {
+    format!("answer={}", page.split(r#"name="answer" value=""#).nth(1).unwrap().split('"').next().unwrap())
+}
+
+/// Sends a request as the identification device, and returns the status and the body.
+async fn device(browser: &Browser, path: &str, body: &str) -> (String, String) {
+    let headers =
+        format!("Host: {}\r\nContent-Type: application/json\r\nAuthorization: Bearer device\r\n", browser.host);
+    let (head, body) = http(&browser.host, &format!("POST /device/v1/{path}"), &headers, body).await;
+    (head.split(' ').nth(1).unwrap().to_owned(), body)
+}
+
+#[tokio::test]
+async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
+    let (_town, browser, _folder) = open_station().await;
+    let first_tab = browser.post("/en", FIRST).await;
+    let second_tab = browser.post("/en", SECOND).await;
+    assert!(first_tab.contains("Answer 1 at ") && first_tab.contains("number ending in 001"), "{first_tab}");
+    assert!(second_tab.contains("Answer 2 at ") && second_tab.contains("number ending in 002"), "{second_tab}");
+
+    // Enter in the first tab does not confirm the second voter's ballot.
+    browser.post("/en", &format!("number=&{}", answer_field(&first_tab))).await;
+    assert!(browser.get("/en/day").await.contains("Ballots still due</td><td class=\"n\">1<"));
+    browser.post("/en/kept", &answer_field(&first_tab)).await;
+    assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="still-due""#));
+    assert!(browser.post("/en", SECOND).await.contains(r#"data-answer="had-ballot""#));
+
+    // The first voter has the ballot now. Neither the old page nor one from before a restart makes it due again.
+    for field in [&answer_field(&first_tab), "answer=0123456789abcdef"] {
+        let page = browser.post("/en/kept", field).await;
+        assert!(page.contains("This page is out of date"), "{page}");
+    }
+    assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="had-ballot""#));
+}
+
+#[tokio::test]
+async fn a_tab_left_open_changes_nothing_after_the_closing() {
+    let (_town, browser, _folder) = open_station().await;
+    let tab = browser.post("/en", FIRST).await;
+    browser.post("/en", &format!("number=&{}", answer_field(&tab))).await;
+    let figures = "printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=1";
+    let page = browser.post("/en/day", &format!("phase=7&early=yes&{figures}&signs0=yes&signs1=yes")).await;
+    assert!(page.contains("Closing: recorded"), "{page}");
+    assert!(browser.post("/en/kept", &answer_field(&tab)).await.contains("This page is out of date"));
+    assert!(browser.get("/en/day").await.contains("Ballots handed out</td><td class=\"n\">1<"));
+}
+
+#[tokio::test]
+async fn a_device_reports_on_its_own_voter_although_the_clerk_typed_another() {
+    for names_answer in [true, false] {
+        let (_town, browser, _folder) = open_station().await;
+        let (_, answer) = device(&browser, "identify", r#"{"personal_number":"10000000000001","method":"face"}"#).await;
+        let id = answer.split(r#""id":""#).nth(1).unwrap().split('"').next().unwrap();
+        let named = format!(r#"{{"handed_out":false,"id":"{id}"}}"#);
+        browser.post("/en", SECOND).await;
+        for _retry in 0..2 {
+            let body = if names_answer { &named } else { r#"{"handed_out":false}"# };
+            assert_eq!(device(&browser, "ballot", body).await.0, "204");
+        }
+        assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="still-due""#));
+        assert!(browser.post("/en", SECOND).await.contains(r#"data-answer="had-ballot""#));
+        assert_eq!(device(&browser, "ballot", &named).await.0, "409");
+    }
+}
