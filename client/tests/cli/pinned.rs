@@ -2,7 +2,11 @@
 
 use super::ledger;
 use serde_json::Value;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
 use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use tempfile::TempDir;
 
 /// A folder for settings and one for caches, as each user of a machine has them.
@@ -74,4 +78,70 @@ fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
     let (names, proofs) =
         ("\u{feff}Title of the constituency;Name in Kyrgyz;Name in Russian;", ";Root of the checkpoint;Rehearsal\r\n");
     assert!(table.starts_with(names) && table.contains(proofs), "{table}");
+}
+
+/// Serves the test ledger as this node. It answers as many requests as the returned counter allows, and then drops
+/// connections.
+fn node(id: u32) -> (String, Arc<AtomicUsize>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = format!("http://{}", listener.local_addr().unwrap());
+    let answers_left = Arc::new(AtomicUsize::new(usize::MAX));
+    let left = Arc::clone(&answers_left);
+    std::thread::spawn(move || {
+        for stream in listener.incoming() {
+            let mut stream = BufReader::new(stream.unwrap());
+            let mut head = String::new();
+            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).unwrap_or(0) > 0 {}
+            if left.load(Ordering::Relaxed) == 0 {
+                continue;
+            }
+            left.fetch_sub(1, Ordering::Relaxed);
+            let (status, body) = match head.split(' ').nth(1).unwrap_or_default().trim_start_matches('/') {
+                "api/v1/nodes" => (200, format!(r#"{{"node":{id}}}"#).into_bytes()),
+                path => std::fs::read(ledger().folder.path().join(path)).map_or((404, Vec::new()), |body| (200, body)),
+            };
+            let head = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
+            // The program may have ended after another node answered.
+            let _ = stream.get_mut().write_all(&[head.as_bytes(), &body].concat());
+        }
+    });
+    (address, answers_left)
+}
+
+#[test]
+fn commands_fall_back_to_the_other_pinned_nodes() {
+    let home = Home(tempfile::tempdir().unwrap());
+    let genesis = ledger().world.scribe.election().to_string();
+    let [(first, first_left), (second, second_left), (third, third_left)] = [1, 2, 3].map(node);
+    second_left.store(0, Ordering::Relaxed);
+    let (code, added) = home.runs(&["trust", "add", "kg", &genesis, &first, &second, &third], "");
+    let ids: Vec<_> = (0..3).map(|position| added["servers"][position]["node"].as_u64()).collect();
+    assert_eq!((code, ids), (0, vec![Some(1), None, Some(3)]), "{added}");
+
+    // The first node is down, or fails in the middle of the command.
+    for answers in [0, 1, 5] {
+        first_left.store(answers, Ordering::Relaxed);
+        let (code, said) = home.runs(&["results", "kg", "--afresh"], "");
+        assert_eq!(code, 0, "after {answers} answers: {said}");
+    }
+    first_left.store(0, Ordering::Relaxed);
+    third_left.store(0, Ordering::Relaxed);
+    let (code, said) = home.runs(&["checkpoint", "kg"], "");
+    assert_eq!(code, 2);
+    assert!([&first, &second, &third].iter().all(|address| said.to_string().contains(*address)), "{said}");
+
+    // A node that hangs, in front of one that was down when it was pinned.
+    let hanging = TcpListener::bind("127.0.0.1:0").unwrap();
+    let file = home.0.path().join("config/tamga/trust.toml");
+    let pins = std::fs::read_to_string(&file).unwrap();
+    let pins = pins.replace(&format!("{first}\""), &format!("http://{}\"", hanging.local_addr().unwrap()));
+    std::fs::write(&file, pins).unwrap();
+    second_left.store(usize::MAX, Ordering::Relaxed);
+    assert_eq!(home.runs(&["checkpoint", "kg"], "").0, 0);
+
+    // A pin with one address is written as before, and such a file is read.
+    assert_eq!(home.runs(&["trust", "add", "kg", &genesis, &second], "").0, 0);
+    assert!(!std::fs::read_to_string(&file).unwrap().contains("servers"));
+    std::fs::write(&file, format!("[kg]\ngenesis = \"{genesis}\"\nsource = \"{second}\"\n")).unwrap();
+    assert_eq!(home.runs(&["checkpoint", "kg"], "").0, 0);
 }

@@ -1,7 +1,7 @@
 //! What is printed: text for people or one JSON object, failures included; progress only where somebody watches.
 
 use crate::failure::{Failure, exit_code, sentence};
-use crate::trust::place_of;
+use crate::trust::{FallbackSource, places_of};
 use crate::waiting::Patient;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
@@ -151,29 +151,29 @@ pub(crate) fn scratch(disk: &Arc<dyn Disk>) -> Scratch {
 /// Servers that were read over TLS.
 static SERVERS: Mutex<Vec<Arc<HttpSource>>> = Mutex::new(Vec::new());
 
-/// A node's address, a folder, or the name of a pinned election. A node's first checkpoint is waited for.
+/// Opens a node's address, a folder, or the name of a pinned election, and waits for a node's first checkpoint.
 pub(crate) fn open_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
-    Ok(match open(place, disk)? {
-        Opening::Server(source) => Box::new(Patient(source)),
-        Opening::Folder(source) => source,
-    })
+    Ok(Box::new(Patient(open_with_fallback(place, disk)?)))
 }
 
 /// The same as it is now, for commands that ask again by themselves.
 pub(crate) fn open_source_as_it_is(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
-    Ok(match open(place, disk)? {
-        Opening::Server(source) => Box::new(source),
-        Opening::Folder(source) => source,
-    })
+    Ok(Box::new(open_with_fallback(place, disk)?))
 }
 
-enum Opening {
-    Server(Arc<HttpSource>),
-    Folder(Box<dyn Source>),
+/// Opens each address of a pinned election as a source of its own, for commands that read them all.
+pub(crate) fn open_each_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Vec<Arc<dyn Source>>, SourceError> {
+    let places = places_of(place, &**disk).map_err(SourceError::Missing)?;
+    places.into_iter().map(|place| open(place, disk)).collect()
 }
 
-fn open(place: &str, disk: &Arc<dyn Disk>) -> Result<Opening, SourceError> {
-    let place = place_of(place, &**disk).map_err(SourceError::Missing)?;
+fn open_with_fallback(place: &str, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, SourceError> {
+    let mut sources = open_each_source(place, disk)?.into_iter();
+    let first = sources.next().ok_or_else(|| SourceError::Missing(place.to_owned()))?;
+    Ok(if sources.len() == 0 { first } else { Arc::new(FallbackSource::new(first, sources.collect())) })
+}
+
+fn open(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, SourceError> {
     if !place.contains("://") {
         // `HOST:PORT` without a scheme would be taken for a folder.
         let (host, port) = place.rsplit_once(':').unwrap_or_default();
@@ -181,11 +181,11 @@ fn open(place: &str, disk: &Arc<dyn Disk>) -> Result<Opening, SourceError> {
             let what = format!("write https://{place} or http://{place}");
             return Err(SourceError::Address { address: place, what });
         }
-        return Ok(Opening::Folder(Box::new(DirectorySource::new(Arc::clone(disk), Path::new(&place)))));
+        return Ok(Arc::new(DirectorySource::new(Arc::clone(disk), Path::new(&place))));
     }
     let source = Arc::new(HttpSource::new(&place)?);
     SERVERS.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&source));
-    Ok(Opening::Server(source))
+    Ok(source)
 }
 
 /// Says whose certificates were not known. It is no fault: what was read was verified.

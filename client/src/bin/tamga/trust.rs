@@ -1,6 +1,7 @@
 //! `tamga trust`: elections that this computer's user has pinned once, by name; and what a name stands for in every command.
 //!
-//! A name stands for a genesis digest, and mostly for an address. They lie in `trust.toml`, which people can read and write:
+//! A name stands for a genesis digest, and usually for the addresses of the election's nodes. They are stored in
+//! `trust.toml`, which people can read and edit:
 //!
 //! | system | folder |
 //! |---|---|
@@ -11,11 +12,17 @@
 //! The digest that a command uses is, in this order: `--genesis` (a digest or a name), the name that stands in place of an
 //! address, `TAMGA_GENESIS`, the only election that is pinned. With several pinned and none named, nothing is guessed.
 
+mod fallback;
+pub(crate) mod servers;
+
+pub(crate) use fallback::FallbackSource;
+
 use crate::args::{self, Arguments, Trust, TrustAdd};
 use crate::failure::{Done, Failure, said, unfit, unread, unwritten};
 use crate::output::{Output, open_source_as_it_is};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use serde::{Deserialize, Serialize};
+use servers::Server;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
@@ -47,6 +54,9 @@ pub(crate) struct Pin {
     title: Option<Named>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rehearsal: Option<bool>,
+    /// All addresses, including `source`. Omitted if there is only one, so that older programs can still read the file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    servers: Vec<Server>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +67,18 @@ struct Named {
 }
 
 impl Pin {
+    /// The servers in the order in which they are tried. `source` is among them even if the file was edited by hand.
+    fn all_servers(&self) -> Vec<Server> {
+        let unlisted = self.source.clone().filter(|source| self.servers.iter().all(|server| server.address != *source));
+        unlisted.map(Server::new).into_iter().chain(self.servers.iter().cloned()).collect()
+    }
+
+    /// The addresses for people, one on each line.
+    fn address_lines(&self) -> String {
+        let addresses: Vec<String> = self.all_servers().into_iter().map(|server| server.address).collect();
+        if addresses.is_empty() { "–".to_owned() } else { addresses.join("\n  ") }
+    }
+
     fn in_words(&self, language: Language) -> String {
         let title = self.title.as_ref().map(|title| language.of(&title.ky, &title.ru, &title.en).to_owned());
         let title = title.unwrap_or_else(|| language.say("its title is not known yet").to_owned());
@@ -261,7 +283,7 @@ fn list(pins: &Pins, language: Language) -> String {
         return language.say("no election is pinned").to_owned();
     }
     let one = |(name, pin): (&String, &Pin)| {
-        let source = pin.source.as_deref().unwrap_or("–");
+        let source = pin.address_lines();
         format!("{name}  {}\n  {}\n  {source}", pin.in_words(language), grouped(&pin.genesis))
     };
     pins.0.iter().map(one).collect::<Vec<_>>().join("\n")
@@ -273,8 +295,8 @@ fn grouped(id: &ElectionId) -> String {
     digits.chunks(4).map(|group| group.iter().collect::<String>()).collect::<Vec<_>>().join(" ")
 }
 
-/// Digest and address, however the digest is parted.
-fn parted(words: &[String]) -> Result<(ElectionId, Option<String>), Failure> {
+/// Splits the words into the digest, which may come in groups, and the addresses after it.
+fn split_digest(words: &[String]) -> Result<(ElectionId, &[String]), Failure> {
     let digits = |word: &&String| word.chars().all(|letter| letter.is_ascii_hexdigit() || letter.is_whitespace());
     let count = words.iter().take_while(digits).count();
     let (digest, rest) = words.split_at(count);
@@ -282,14 +304,7 @@ fn parted(words: &[String]) -> Result<(ElectionId, Option<String>), Failure> {
         .concat()
         .parse::<ElectionId>()
         .map_err(|error| said!("the digest is needed, as the gazette prints it: {error}", error))?;
-    match rest {
-        [] => Ok((genesis, None)),
-        [source] => Ok((genesis, Some(source.clone()))),
-        more => {
-            let more = more.join(" ");
-            Err(said!("one address follows the digest, and here there is: {more}", more))
-        }
-    }
+    Ok((genesis, rest))
 }
 
 #[derive(Serialize)]
@@ -298,7 +313,7 @@ struct Added<'a> {
     #[serde(flatten)]
     pin: &'a Pin,
     file: PathBuf,
-    /// Whether the address was read and shows this election.
+    /// Whether an address was read and shows this election.
     seen: bool,
 }
 
@@ -312,7 +327,7 @@ fn add(arguments: &TrustAdd, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Outp
             most = NAME_CHARS_MAX
         ));
     }
-    let (genesis, source) = parted(&arguments.digest_and_source)?;
+    let (genesis, addresses) = split_digest(&arguments.digest_and_source)?;
     let before = pins.get(name).cloned();
     if let Some(before) = before.as_ref().filter(|before| before.genesis != genesis && !arguments.replace) {
         let old = grouped(&before.genesis);
@@ -323,28 +338,28 @@ fn add(arguments: &TrustAdd, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Outp
         true => place,
         false => std::path::absolute(&place).map_or(place, |path| path.display().to_string()),
     };
-    let kept = before.filter(|before| before.genesis == genesis).and_then(|before| before.source);
-    let mut pin = Pin { genesis, source: source.map(absolute).or(kept), title: None, rehearsal: None };
-    let seen = match pin.source.clone().map(|place| look(&place, &mut pin, disk)) {
-        None => false,
-        Some(Ok(())) => true,
-        Some(Err(Failure::Error(error))) if error.is_out_of_reach() => {
-            let why = crate::failure::sentence(&error, language);
-            output.remark(&say!(
-                language,
-                "the address does not answer now; the election is pinned all the same: {why}",
-                why
-            ));
-            false
+    let kept = before.filter(|before| before.genesis == genesis).map(|before| before.all_servers()).unwrap_or_default();
+    let mut servers: Vec<Server> = Vec::new();
+    for address in addresses.iter().cloned().map(absolute) {
+        if servers.iter().all(|server| server.address != address) {
+            let known = kept.iter().find(|server| server.address == address).cloned();
+            servers.push(known.unwrap_or_else(|| Server::new(address)));
         }
-        // The digest is mistyped, or the address is of another election: neither is worth keeping.
-        Some(Err(failure)) => return Err(failure),
-    };
+    }
+    if servers.is_empty() {
+        servers = kept;
+    }
+    let source = servers.first().map(|server| server.address.clone());
+    let mut pin = Pin { genesis, source, title: None, rehearsal: None, servers: Vec::new() };
+    let seen = probe_all(&mut servers, &mut pin, disk, output)?;
+    if servers.len() > 1 {
+        pin.servers = servers;
+    }
     pins.0.insert(name.clone(), pin.clone());
     let file = pins.write(&**disk)?;
     output.answer("trust", &Added { name, pin: &pin, file: file.clone(), seen }, || {
         let (pinned, next) = (language.say("PINNED"), language.say("from now on"));
-        let source = pin.source.as_deref().unwrap_or("–");
+        let source = pin.address_lines();
         let asked = if pin.source.is_some() { format!("tamga audit {name}") } else { format!("--genesis {name}") };
         let (said, digest, file) = (pin.in_words(language), grouped(&genesis), file.display());
         format!("{pinned}  {name}: {said}\n  {digest}\n  {source}\n  {file}\n  {next}: {asked}")
@@ -352,33 +367,71 @@ fn add(arguments: &TrustAdd, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Outp
     Ok(())
 }
 
-/// Reads what the election calls itself, verified from the digest.
-fn look(place: &str, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Result<(), Failure> {
-    let source = open_source_as_it_is(place, disk)?;
-    let opened = Opened::open(&*source, &pin.genesis).map_err(|error: VerifyError| Failure::Error(error))?;
+/// Asks each server which election and which node it is, and returns whether any of them answered.
+fn probe_all(servers: &mut [Server], pin: &mut Pin, disk: &Arc<dyn Disk>, output: &Output) -> Result<bool, Failure> {
+    let language = output.language();
+    let mut voters = None;
+    for server in &mut *servers {
+        match probe(server, pin, disk) {
+            Ok(ids) => voters = Some(ids),
+            Err(error) if error.is_out_of_reach() => output.remark(&say!(
+                language,
+                "the address does not answer now; the election is pinned all the same: {why}",
+                why = crate::failure::sentence(&error, language)
+            )),
+            // The digest is mistyped, or the address is of another election: neither is worth keeping.
+            Err(error) => return Err(error.into()),
+        }
+    }
+    let Some(mut missing) = voters else { return Ok(false) };
+    missing.retain(|id| servers.iter().all(|server| server.node != Some(*id)));
+    let unidentified = servers.iter().filter(|server| server.node.is_none() && !server.read_only).count();
+    if missing.len() > unidentified && servers.iter().any(|server| server.node.is_some()) {
+        output.remark(&say!(
+            language,
+            "No address is pinned for these nodes: {nodes}. List all nodes after the digest, so that commands keep working when one fails.",
+            nodes = missing.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
+        ));
+    }
+    Ok(true)
+}
+
+/// Reads the election's title, verified from the digest, and the server's node id. Returns the ids of the voting nodes.
+fn probe(server: &mut Server, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Result<Vec<u32>, VerifyError> {
+    let source = open_source_as_it_is(&server.address, disk)?;
+    let opened = Opened::open(&*source, &pin.genesis)?;
     let election = opened.trust.election();
     let title = &election.title;
     pin.title = Some(Named { ky: title.ky.clone(), ru: title.ru.clone(), en: title.en.clone() });
     pin.rehearsal = Some(election.real == 0);
-    Ok(())
-}
-
-/// Where a pinned election is read, if an address is pinned with it.
-pub(crate) fn place_of_election(election: &ElectionId, disk: &dyn Disk) -> Option<String> {
-    let pins = Pins::read(disk).ok()?;
-    pins.0.values().filter(|pin| pin.genesis == *election).find_map(|pin| pin.source.clone())
-}
-
-/// The address or folder that a name stands for; anything else as it is. `./NAME` is always a folder.
-pub(crate) fn place_of(place: &str, disk: &dyn Disk) -> Result<String, String> {
-    if place.contains("://") || Path::new(place).components().count() != 1 || place.starts_with('.') {
-        return Ok(place.to_owned());
+    if let Ok(node) = source.node() {
+        server.node = node;
+        server.read_only = node.is_none();
     }
-    let Ok(pins) = Pins::read(disk) else { return Ok(place.to_owned()) };
-    match pins.get(place) {
-        None => Ok(place.to_owned()),
-        Some(pin) => {
-            pin.source.clone().ok_or_else(|| format!("an address of {place} (tamga trust add {place} DIGEST URL)"))
+    Ok(opened.trust.registry().voters().map(|(id, _)| id).collect())
+}
+
+/// The name under which this election is pinned with an address. It can be opened as a source.
+pub(crate) fn place_of_election(election: &ElectionId, disk: &dyn Disk) -> Option<String> {
+    let mut pins = Pins::read(disk).ok()?.0.into_iter();
+    pins.find(|(_, pin)| pin.genesis == *election && !pin.all_servers().is_empty()).map(|(name, _)| name)
+}
+
+/// The first of [`places_of`].
+pub(crate) fn place_of(place: &str, disk: &dyn Disk) -> Result<String, String> {
+    Ok(places_of(place, disk)?.into_iter().next().unwrap_or_default())
+}
+
+/// The addresses and folders that a pinned name stands for; anything else as it is. `./NAME` is always a folder. The
+/// error names what is missing.
+pub(crate) fn places_of(place: &str, disk: &dyn Disk) -> Result<Vec<String>, String> {
+    let is_name = !place.contains("://") && Path::new(place).components().count() == 1 && !place.starts_with('.');
+    let servers = is_name.then(|| Some(Pins::read(disk).ok()?.get(place)?.all_servers())).flatten();
+    match servers {
+        None => Ok(vec![place.to_owned()]),
+        Some(servers) if servers.is_empty() => {
+            Err(format!("an address of {place} (tamga trust add {place} DIGEST URL)"))
         }
+        Some(servers) => Ok(servers.into_iter().map(|server| server.address).collect()),
     }
 }

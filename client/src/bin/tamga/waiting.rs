@@ -4,8 +4,9 @@ use crate::output::Output;
 use std::sync::{Arc, OnceLock};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use tamga_client::source::{DraftAnswer, DraftQuestion, Fetched, HttpSource, Listed, Resource, Source, SourceError};
+use tamga_client::source::{DraftAnswer, DraftQuestion, Fetched, LeafPage, Listed, Resource, Source, SourceError};
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_words::say;
@@ -23,7 +24,7 @@ pub(crate) fn wait_for(seconds: u64, output: Output) {
 }
 
 /// A node whose first checkpoint is waited for.
-pub(crate) struct Patient(pub(crate) Arc<HttpSource>);
+pub(crate) struct Patient(pub(crate) Arc<dyn Source>);
 
 fn is_unpublished(fetched: &Result<Fetched, SourceError>) -> bool {
     matches!(fetched, Err(SourceError::Unreadable { what, .. }) if what.contains(NOTHING_PUBLISHED))
@@ -63,6 +64,10 @@ impl Source for Patient {
 
     fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
         self.0.archive(from)
+    }
+
+    fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
+        self.0.leaves_of_kind(kind, from)
     }
 
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {

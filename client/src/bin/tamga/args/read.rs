@@ -312,9 +312,10 @@ pub(crate) enum Trust {
 pub(crate) struct TrustAdd {
     /// Your name for the election, for example kg-2025.
     pub(crate) name: String,
-    /// The genesis digest as it is printed (64 digits, in groups of four or not, in any case), then the address of a node or a
-    /// mirror or the folder of a copy.
-    #[arg(required = true, num_args = 1..=18, value_name = "DIGEST URL")]
+    /// The genesis digest as it is printed (64 digits, in groups of four or not, in any case), then the addresses
+    /// of the nodes. Mirrors and folders of copies may be listed too. Commands use the next address when one does not
+    /// answer.
+    #[arg(required = true, num_args = 1.., value_name = "DIGEST URL")]
     pub(crate) digest_and_source: Vec<String>,
     /// Let the name stand for this election from now on, although it stands for another one.
     #[arg(long)]

@@ -11,7 +11,7 @@ mod screen;
 
 use crate::args::Watch;
 use crate::failure::{Done, Failure, failed, unfit};
-use crate::output::{Output, open_source_as_it_is};
+use crate::output::{Output, open_each_source};
 use hooks::Hooks;
 use screen::Screen;
 use std::io::{IsTerminal as _, Write as _};
@@ -30,11 +30,11 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 const POLICY_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let mut sources = arguments
-        .sources
-        .iter()
-        .map(|place| open_source_as_it_is(place, disk))
-        .collect::<Result<Vec<Box<dyn Source>>, _>>()?;
+    // Each address of a pinned election is watched separately, so that an alarm names the right server.
+    let mut sources: Vec<Box<dyn Source>> = Vec::new();
+    for place in &arguments.sources {
+        sources.extend(open_each_source(place, disk)?.into_iter().map(|source| Box::new(source) as Box<dyn Source>));
+    }
     let hooks = Hooks::new(arguments.webhook.as_deref(), arguments.command.clone()).map_err(failed)?;
     let options = options(arguments, &**disk, output.language())?;
     let opened = Monitor::open(
