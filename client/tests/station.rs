@@ -13,7 +13,10 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use tamga_client::source::download;
 use tamga_keys::{Purpose, write_key};
+use tamga_ledger::kinds::RotationReason;
+use tamga_ledger::sign::public_key;
 use tamga_platform::disk::{Disk as _, OsDisk};
+use tempfile::TempDir;
 
 /// A program that serves until the test ends.
 struct Serving {
@@ -73,14 +76,19 @@ fn get(address: &str, cookie: &str) -> String {
     answer
 }
 
-#[test]
-fn a_station_is_prepared_and_started_as_the_manual_says() {
+/// Publishes the world's ledger as the folder `copy`.
+fn publish_copy(world: &World, path: &Path) {
+    let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+    download(&source, &world.trust, &OsDisk, &path.join("copy"), |_, _| {}).unwrap();
+}
+
+/// Prepares station 1 as the manual says. Also returns the options that name the election and the tag keys.
+fn prepare_station() -> (World, TempDir, String) {
     let mut world = World::prepared();
     world.seal_roll();
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    download(&source, &world.trust, &OsDisk, &path.join("copy"), |_, _| {}).unwrap();
+    publish_copy(&world, path);
     for (name, key) in [("device", key("device 1")), ("chair", key("chair 1")), ("registry", key("registry"))] {
         OsDisk.create_dir_all(&path.join(name)).unwrap();
         write_key(&OsDisk, &path.join(name), Purpose::Record, &key, None).unwrap();
@@ -90,11 +98,118 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
         OsDisk.replace(&path.join(name), text.as_bytes()).unwrap();
     }
     let genesis = world.scribe.election().to_string();
-    let digest = ("DIGEST", genesis.as_str());
     let keys = format!("--genesis {genesis} --registry-key registry.hex --commission-key commission.hex");
     run(path, &format!("roll import voters.csv {keys} --out roll.tamga"));
     run(path, &of_page("tamga station card", &[]));
-    run(path, &of_page("tamga registry pack", &[digest]));
+    run(path, &of_page("tamga registry pack", &[("DIGEST", &genesis)]));
+    (world, folder, keys)
+}
+
+/// Runs a station that must refuse to start, and returns what it printed.
+fn refused(folder: &Path, arguments: &str) -> String {
+    let mut child = tamga(folder, arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut text = String::new();
+    for line in BufReader::new(child.stdout.take().unwrap()).lines() {
+        text += &line.unwrap();
+        if text.contains("\"serving\"") {
+            child.kill().unwrap();
+            break;
+        }
+    }
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(2), "{arguments}: {text}");
+    text + &String::from_utf8_lossy(&output.stderr)
+}
+
+/// A node that accepts connections and closes them at once.
+fn unreachable_node() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || listener.incoming().for_each(drop));
+    address
+}
+
+fn station_command(world: &World) -> String {
+    let genesis = world.scribe.election();
+    let node = unreachable_node();
+    format!(
+        "station run copy --genesis {genesis} --node 1={node} --folder station-1 --key device/record.key --station 1"
+    )
+}
+
+#[test]
+fn the_same_command_starts_a_station_when_the_ledger_is_unreachable() {
+    let (world, folder, _) = prepare_station();
+    let path = folder.path();
+    let start = format!("{} --pack station-1.pack", station_command(&world));
+    std::fs::rename(path.join("copy"), path.join("away")).unwrap();
+    assert!(refused(path, &start).contains("Start the station once with a connection"));
+    std::fs::rename(path.join("away"), path.join("copy")).unwrap();
+    assert_eq!(serve(path, &start).said["from_folder"], false);
+
+    std::fs::rename(path.join("copy"), path.join("away")).unwrap();
+    let said = serve(path, &start).said.clone();
+    assert!(said["from_folder"] == true && said["pack_signed"] == true, "{said}");
+
+    let saved = path.join("station-1/election");
+    let mut bytes = std::fs::read(&saved).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    std::fs::write(&saved, bytes).unwrap();
+    assert!(refused(path, &start).contains("is damaged"));
+    std::fs::rename(path.join("away"), path.join("copy")).unwrap();
+    assert_eq!(serve(path, &start).said["from_folder"], false);
+}
+
+#[test]
+fn a_pack_must_be_signed_by_the_registry_and_cannot_be_downgraded() {
+    let (mut world, folder, keys) = prepare_station();
+    let path = folder.path();
+    OsDisk.create_dir_all(&path.join("stranger")).unwrap();
+    write_key(&OsDisk, &path.join("stranger"), Purpose::Record, &key("stranger"), None).unwrap();
+    let make_pack = format!("registry pack voters.csv --card device.card {keys}");
+    run(path, &format!("{make_pack} --out unsigned.pack"));
+    for signer in ["stranger", "chair", "registry"] {
+        run(path, &format!("{make_pack} --key {signer}/record.key --out {signer}.pack"));
+    }
+    // A genuine signature in front of another list.
+    let unsigned = std::fs::read(path.join("unsigned.pack")).unwrap();
+    let mut spliced = std::fs::read(path.join("registry.pack")).unwrap();
+    spliced.truncate(spliced.len() - unsigned.len());
+    std::fs::write(path.join("spliced.pack"), [spliced, unsigned].concat()).unwrap();
+    let start = station_command(&world);
+    let with = |pack: &str| format!("{start} --pack {pack}");
+
+    assert!(refused(path, &with("unsigned.pack --require-signed-pack")).contains("only signed packs"));
+    assert_eq!(serve(path, &with("unsigned.pack")).said["pack_signed"], false);
+    for pack in ["stranger.pack", "chair.pack"] {
+        assert!(refused(path, &with(pack)).contains("not a valid registry key"), "{pack}");
+    }
+    assert!(refused(path, &with("spliced.pack")).contains("damaged"));
+    assert_eq!(serve(path, &with("station-1.pack")).said["pack_signed"], true);
+    drop(serve(path, &start));
+    assert!(refused(path, &with("unsigned.pack")).contains("only signed packs"));
+
+    revoke(&mut world, "registry");
+    publish_copy(&world, path);
+    assert!(refused(path, &with("registry.pack")).contains("not a valid registry key"));
+    std::fs::rename(path.join("copy"), path.join("away")).unwrap();
+    assert!(refused(path, &with("stranger.pack")).contains("has to be checked against the ledger"));
+    assert_eq!(serve(path, &with("station-1.pack")).said["pack_signed"], true, "the pack in use keeps working");
+}
+
+fn revoke(world: &mut World, name: &str) {
+    let commission = key("cec/record");
+    let revoked = [public_key(&key(name)).id()];
+    let draft = world.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised).unwrap();
+    world.accept(draft.sign(&[&commission]).unwrap());
+}
+
+#[test]
+fn a_station_is_prepared_and_started_as_the_manual_says() {
+    let (world, folder, keys) = prepare_station();
+    let path = folder.path();
+    let genesis = world.scribe.election().to_string();
+    let digest = ("DIGEST", genesis.as_str());
     // The register's own table has other columns, too: those that are meant are named, as for `roll import`.
     let voters = ROLL.lines().skip(1).map(|line| format!("{line},Мисалова\n")).collect::<String>();
     OsDisk.replace(&path.join("register.csv"), format!("ПИН,Участок,ФИО\n{voters}").as_bytes()).unwrap();

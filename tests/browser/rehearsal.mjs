@@ -94,7 +94,7 @@ async function until(what, holds) {
 export async function rehearsal(tamga, tamgaNode) {
   const folder = mkdtempSync(join(tmpdir(), "tamga-unit-"));
   /** @type {NodeJS.ProcessEnv} */
-  const env = { ...process.env, HOME: folder, LANG: "C" };
+  const env = { ...process.env, HOME: folder, XDG_CONFIG_HOME: join(folder, "config"), XDG_CACHE_HOME: join(folder, "cache"), LANG: "C" };
   /** @type {Set<import("node:child_process").ChildProcess>} */
   const running = new Set();
   process.on("exit", () => {
@@ -157,7 +157,7 @@ export async function rehearsal(tamga, tamgaNode) {
   await run(tamga, "key", "new", "--clear", "--class", "member", "--station", "1", "--out", ...MEMBERS);
   await run(tamga, "key", "new", "--clear", "--class", "registry", "--out", "registry");
   await run(tamga, "key", "new", "--clear", "--class", "device", "--station", "1", "--unit", "1", "--out", "device");
-  await run(tamga, "key", "new", "--clear", "--class", "device", "--station", "1", "--unit", "1", "--out", "spare");
+  const spareKey = JSON.parse(await run(tamga, "--json", "key", "new", "--clear", "--class", "device", "--station", "1", "--unit", "1", "--out", "spare")).key;
   const requests = [...MEMBERS, "registry", "device", "spare"].map((name) => `${name}.request`);
   await run(tamga, "record", "draft", "keys", url, ...requests, "--out", "keys.cbor", "--submit-with", commission);
   const voters = [1, 2, 3].flatMap((station) => [...Array(20).keys()].map((voter) => ({ station, voter })));
@@ -167,20 +167,20 @@ export async function rehearsal(tamga, tamgaNode) {
   await run(tamga, "roll", "submit", "roll.tamga", url, "--key", "registry/record.key", "--records", "roll.records");
   await run(tamga, "record", "draft", "seal", "roll", url, "--out", "roll.cbor", "--yes", "--submit-with", commission);
 
-  // As docs/STATION.md says. The copy lets the program start without a line.
-  await run(tamga, "download", url, "copy");
-  await run(tamga, "station", "card", "--folder", "station-1", "--key", "device/record.key", "--station", "1", "--out", "device.card");
-  await run(tamga, "registry", "pack", "voters.csv", "--names", "names.csv", "--card", "device.card", ...KEYS, "--out", "station-1.pack");
-  const registry = await serving("registry", "serve", "roll.tamga", "copy", ...KEYS, "--key", "registry/record.key", "--card", "device.card", "--folder", "registry-tls");
-
-  // Everything that the station reaches is behind a door of its line.
+  // The station reaches everything through proxies, so that its connection can be cut.
   let there = true;
+  /** Ports that refuse new connections. @type {Set<string>} */
+  const blocked = new Set();
+  /** New connections wait for this. @type {Promise<unknown>} */
+  let held = Promise.resolve();
   /** @type {Set<import("node:net").Socket>} */
   const streams = new Set();
   /** @param {string} to @returns {Promise<number>} */
   const door = (to) => new Promise((resolve) => {
-    const server = createServer((caller) => {
-      const called = there ? connect(Number(to), "127.0.0.1") : undefined;
+    const server = createServer(async (caller) => {
+      caller.on("error", () => caller.destroy());
+      await held;
+      const called = there && !blocked.has(to) ? connect(Number(to), "127.0.0.1") : undefined;
       if (!called) { caller.destroy(); return; }
       for (const [one, other] of [[caller, called], [called, caller]]) {
         streams.add(one);
@@ -192,15 +192,27 @@ export async function rehearsal(tamga, tamgaNode) {
       resolve(typeof place === "object" && place ? place.port : 0);
     });
   });
+
+  // As docs/STATION.md says: the pin is the station's only source of node addresses.
+  const publicPorts = ["1", "2", "3"].map((node) => ports.get(`800${node}`) ?? "");
+  const doors = await Promise.all(publicPorts.map(door));
+  await run(tamga, "trust", "add", "kg", id, ...doors.map((port) => `https://127.0.0.1:${port}`));
+  for (const [name, folder] of [["device", "station-1"], ["spare", "spare-1"]]) {
+    await run(tamga, "station", "card", "--folder", folder, "--key", `${name}/record.key`, "--station", "1", "--out", `${name}.card`);
+  }
+  const signs = [...KEYS, "--key", "registry/record.key"];
+  await run(tamga, "registry", "pack", "voters.csv", "--names", "names.csv", "--card", "device.card", ...signs, "--out", "station-1.pack");
+  const cards = ["--card", "device.card", "--card", "spare.card"];
+  const registry = await serving("registry", "serve", "roll.tamga", "kg", ...signs, ...cards, "--folder", "registry-tls", "--require-signatures");
+
   const [address, key] = registry.said.registry.split("#");
   const reaches = [
     "--site", url, "--registry", `127.0.0.1:${await door(address.split(":")[1])}#${key}`,
     ...MEMBERS.flatMap((name) => ["--member", `${name}=${name}/record.key`]),
   ];
-  for (const node of ["1", "2", "3"]) reaches.push("--node", `${node}=127.0.0.1:${await door(ports.get(`800${node}`) ?? "")}`);
   /** @param {string} folder @param {string} device */
-  const machine = (folder, device) => ["station", "run", "copy", "--folder", folder, "--key", `${device}/record.key`, "--station", "1", ...reaches];
-  const words = [...machine("station-1", "device"), "--pack", "station-1.pack"];
+  const machine = (folder, device) => ["station", "run", "kg", "--folder", folder, "--key", `${device}/record.key`, "--station", "1", ...reaches];
+  const words = [...machine("station-1", "device"), "--pack", "station-1.pack", "--require-signed-pack"];
   let station = await serving(...words);
 
   return {
@@ -210,8 +222,22 @@ export async function rehearsal(tamga, tamgaNode) {
     url,
     /** Another machine of the same unit, with an empty folder. @returns {Promise<string>} */
     spare: async () => (await serving(...machine("spare-1", "spare"))).said.address,
-    killNode: () => kill(nodes[1]),
-    startNode: () => startNode(1),
+    /** Kills the first node of the pin. */
+    killNode: () => kill(nodes[0]),
+    startNode: () => startNode(0),
+    /** Makes new connections wait until the returned function is called. @returns {() => void} */
+    hold() {
+      let release = () => {};
+      held = new Promise((resolve) => { release = () => resolve(undefined); });
+      return release;
+    },
+    /** The commission revokes the spare machine's key through the pin, whose first node it cannot reach. */
+    async revokeSpare() {
+      blocked.add(publicPorts[0]);
+      for (const stream of streams) if (stream.remotePort === Number(publicPorts[0])) stream.destroy();
+      await run(tamga, "record", "draft", "governance", "revoke", "kg", "--key", spareKey, "--reason", "compromised", "--by", "cec", "--out", "revoke.cbor", "--yes", "--submit-with", commission);
+      blocked.clear();
+    },
     /** @param {boolean} mended */
     line(mended) {
       there = mended;

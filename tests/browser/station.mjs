@@ -13,13 +13,14 @@ const world = await rehearsal(tamga, tamgaNode);
 
 /** Who comes. @type {Record<string, string>} */
 const numbers = { remote: pin(3, 1), neighbour: pin(2, 1) };
-for (const voter of [1, 2, 3, 4, 5]) numbers[`own ${voter}`] = pin(1, voter);
+for (const voter of [1, 2, 3, 4, 5, 6]) numbers[`own ${voter}`] = pin(1, voter);
 
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
 /** @type {string[]} */
 const noise = [];
+const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
 async function window() {
-  const opened = await browser.newPage({ viewport: { width: 1280, height: 900 } });
+  const opened = await context.newPage();
   opened.setDefaultTimeout(60000);
   opened.on("console", (message) => { if (message.type() === "error") noise.push(message.text()); });
   opened.on("pageerror", (error) => { noise.push(String(error)); });
@@ -116,19 +117,61 @@ await open("/day");
 await report(1, { seals: "S1 S2", equipment: "KEG-1" });
 await reads("Opening: recorded", ".notice");
 
-// One sentence for each who gets no ballot.
 await open("");
 await identify("own 1", "ballot");
-await identify("remote", "ballot");
+await reads("number ending in 001", ".answer.good");
+await picture("answer");
+
+// The previous voter's answer disappears with the first digit, and stays away while the registry is silent.
+const [firstDigit = "", ...otherDigits] = numbers.remote ?? "";
+await type(firstDigit);
+expect(!(await page.innerText("main")).includes("allot"), `an old answer under a new number: ${await page.innerText("main")}`);
+await type(otherDigits.join(""));
+// The browser answers no questions about a page that it is leaving, so the page reports what it has painted.
+await page.evaluate(() => document.addEventListener("submit", () => {
+  requestAnimationFrame(() => console.info(document.querySelector("main")?.innerText));
+}));
+const release = world.hold();
+const painted = page.waitForEvent("console", (message) => message.type() === "info");
+const answered = go();
+const whileWaiting = (await painted).text();
+release();
+await answered;
+expect(whileWaiting.includes("Checking: please wait") && !whileWaiting.includes("Ballot of"), `while waiting: ${whileWaiting}`);
+
+await reads("Ballot of constituency 2", ".answer.good");
 // The printer jammed, or Enter was pressed twice.
 await identify("remote", "still-due");
+
+// With two tabs, each button applies to the voter of its own tab.
+const firstTab = page;
+page = await window();
+await page.goto(new URL("/en", world.address).href);
+await identify("own 2", "ballot");
+const secondTab = page;
+page = firstTab;
+await page.bringToFront();
+await page.reload();
+await reads("Ballot of constituency 2", ".answer.neutral[data-answer]");
+await reads("This is an earlier answer");
+await picture("earlier-answer");
+await to("button.quiet");
+await go();
+await reads("The ballot is still due");
+await secondTab.close();
+await identify("remote", "still-due");
+await identify("own 2", "had-ballot");
+
+// One sentence for each who gets no ballot.
 await identify("own 1", "had-ballot");
 await identify("neighbour", "other-station");
 await identify("123", "not-a-number");
 await identify("99999999999999", "not-listed");
 
+// The first node of the pin fails, and the station starts again without it.
 await world.killNode();
-await identify("own 2", "ballot");
+await page.goto(await world.power());
+await identify("own 6", "ballot");
 
 world.line(false);
 await identify("own 3", "no-line");
@@ -140,6 +183,7 @@ await identify("remote", "only-own");
 await identify("own 3", "ballot");
 await identify("own 4", "ballot");
 
+// The same command starts the station without a connection.
 await page.goto(await world.power());
 await identify("own 4", "still-due");
 await identify("own 3", "had-ballot");
@@ -152,7 +196,7 @@ await reads("The line is back: recorded", ".notice");
 await world.startNode();
 for (let time = 0; time < 300; time += 1) {
   const { units } = await (await fetch(`${world.url}/api/v1/stations/1`)).json();
-  if (units[0].identified_local === 4) break;
+  if (units[0].identified_local === 5) break;
   await page.waitForTimeout(100);
 }
 
@@ -163,10 +207,21 @@ await page.goto(await world.spare());
 await open("/day");
 await reads("with commands or on another machine. This machine goes on from there.");
 const proposed = await Promise.all(["own", "other"].map((field) => page.inputValue(`#${field}-10`)));
-expect(proposed.join() === "4,1", `the ledger's voters: ${proposed}`);
+expect(proposed.join() === "5,1", `the ledger's voters: ${proposed}`);
 await picture("takes-over");
 await report(10, { old: "KEG-1", new: "KEG-2" });
 await reads("Replacement: recorded", ".notice");
+
+// The registry stops answering a machine whose key is revoked.
+await open("");
+await identify("99999999999999", "not-listed");
+await world.revokeSpare();
+for (let time = 0; time < 120 && !(await page.innerText("main")).includes("revoked"); time += 1) {
+  await page.waitForTimeout(500);
+  await type("99999999999999");
+  await go();
+}
+await reads("its key has been revoked");
 await page.close();
 page = other;
 
@@ -179,9 +234,9 @@ await go();
 await open("/day");
 await report(9, { seals: "B1" });
 await reads("The mobile box is back: recorded.", ".notice");
-const figures = { printed_own: "5", printed_other: "1", spoiled: "0", slips: "6", signatures: "6", scanned: "6" };
+const figures = { printed_own: "6", printed_other: "1", spoiled: "0", slips: "7", signatures: "7", scanned: "7" };
 await report(6, { ...figures, slips: "5" });
-await reads("Slips kept: 5; voters admitted: 6.", ".notice");
+await reads("Slips kept: 5; voters admitted: 7.", ".notice");
 await picture("day");
 await report(7, figures);
 await reads("Closing: recorded", ".notice");
@@ -189,7 +244,7 @@ await reads("Closing: recorded", ".notice");
 // The count by hand, typed twice.
 await open("/protocol");
 /** @type {Record<string, string>} */
-const counted = { "f0-6": "5", "f0-7": "1", "f0-8": "1", "f0-9": "4", "f1-0": "2", "f1-1": "1", "f1-2": "1", "f1-4": "1", "f2-1": "1" };
+const counted = { "f0-6": "6", "f0-7": "1", "f0-8": "1", "f0-9": "5", "f1-0": "3", "f1-1": "1", "f1-2": "1", "f1-4": "1", "f2-1": "1" };
 for (const slip of [false, true]) {
   typed = 0;
   const empty = await page.$$eval("form[data-check] input:not([type=hidden])", (inputs) =>
@@ -205,7 +260,7 @@ for (const slip of [false, true]) {
   }
 }
 await reads("different figures");
-await type("4");
+await type("5");
 await go();
 await reads("Both members have typed the same");
 await to("form button");
@@ -232,10 +287,10 @@ await go();
 await reads("Voter 4");
 await picture("voters");
 
-// What everybody reads: five voters of the station's own constituency and one of the other, whatever failed.
+// What everybody reads: six voters of the station's own constituency and one of the other, whatever failed.
 const { units: [unit] } = await (await fetch(`${world.url}/api/v1/stations/1`)).json();
-expect(unit.identified_local === 5 && unit.identified_remote === 1 && unit.conflicts === 0, JSON.stringify(unit));
-expect(unit.hand.counts.join() === "2,1,1,0,1" && !unit.hand.blocked, JSON.stringify(unit.hand));
+expect(unit.identified_local === 6 && unit.identified_remote === 1 && unit.conflicts === 0, JSON.stringify(unit));
+expect(unit.hand.counts.join() === "3,1,1,0,1" && !unit.hand.blocked, JSON.stringify(unit.hand));
 expect(noise.length === 0, noise.join("\n"));
 await browser.close();
 process.exit(0);

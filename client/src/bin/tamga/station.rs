@@ -1,20 +1,23 @@
 //! `tamga station`: what a polling station runs (docs/STATION.md).
 
+mod saved;
+mod startup;
+
 use crate::args::{StationCard as CardArguments, StationCommand, StationDevice, StationRun};
-use crate::failure::{Done, Failure, failed, said, unfit};
-use crate::governance::{read, record_key, write};
-use crate::output::{Output, open_source};
-use crate::submit::client_of;
+use crate::failure::{Done, Failure, failed, said};
+use crate::governance::{record_key, write};
+use crate::output::Output;
 use crate::trust::place_of;
+use crate::trust::servers::connect;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
+use startup::Startup;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::station::line::{RegistryLine, TlsIdentity};
 use tamga_client::station::pages::{Member, Pages, SitePlan};
-use tamga_client::station::{Attestor, Desk, DeskPlan, PACK_BYTES_MAX, PATIENCE, StationCard, StationPack};
-use tamga_client::verify::{Opened, definition};
+use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
 use tamga_ledger::record::UnitId;
 use tamga_platform::clock::SystemClock;
@@ -78,28 +81,28 @@ struct Serving {
     /// For an identification device on this machine.
     device: String,
     not_sent: usize,
+    /// The nodes that the station submits to, as `ID=HOST:PORT`, in the order in which it tries them.
+    nodes: Vec<String>,
+    /// Whether the ledger could not be read, so that the station started with what it had saved.
+    from_folder: bool,
+    /// Whether the pack is signed by the registry; `None` without a pack.
+    pack_signed: Option<bool>,
 }
 
 fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let StationRun { place, device, nodes, .. } = arguments;
-    let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?;
-    let definition = definition(&opened)?.ok_or_else(|| said!("the election's definition is not in the ledger yet"))?;
-    let (key, election) = (device.open(disk)?, *opened.trust.election_id());
-    let pack = match &arguments.pack {
-        None => None,
-        Some(path) => {
-            let pack = StationPack::open(&read(disk, path, PACK_BYTES_MAX)?, &key, &election, device.station);
-            Some(pack.map_err(|error| unfit(path, error))?)
-        }
-    };
+    let StationRun { place, device, .. } = arguments;
+    let election = place.pinned.genesis;
+    let key = device.open(disk)?;
+    let Startup { trust, nodes, pack, saved, from_folder } = startup::prepare(arguments, &key, disk, output)?;
+    let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
     let attestor: Option<Arc<dyn Attestor>> = match &arguments.registry {
         None => None,
         Some(registry) => {
             let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
             let (address, pin) =
                 known.ok_or_else(|| said!("{registry} is not HOST:PORT#KEY", registry = registry.clone()))?;
-            Some(Arc::new(RegistryLine::new(address, pin, &device.tls(disk)?).map_err(failed)?))
+            let line = RegistryLine::new(address, pin, &device.tls(disk)?).map_err(failed)?;
+            Some(Arc::new(line.with_signing_key(election, key.clone(), Arc::new(SystemClock))))
         }
     };
     // Where people find the ledger's site: the node that the station starts from, unless another address is given.
@@ -107,23 +110,25 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
         let place = place_of(&place.source, &**disk).ok().filter(|place| place.contains("://"))?;
         place.split('#').next().map(str::to_owned)
     });
-    let (rehearsal, quorum) = (opened.trust.election().real != 1, opened.trust.election().member_quorum);
+    let rehearsal = trust.election().real != 1;
+    let quorum = trust.election().member_quorum;
     let members = arguments.members.iter().map(|(name, key)| Member { name: name.clone(), key: key.clone() });
     let device_token = hex::encode(random_bytes::<32>(&OsEntropy));
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(failed)?;
     runtime.block_on(async {
         let plan = DeskPlan {
             unit: device.unit(),
-            definition,
-            key,
-            client: client_of(opened.trust.clone(), nodes, &*source, PATIENCE)?,
+            definition: saved.definition.clone(),
+            key: key.clone(),
+            client: connect(trust, &nodes, PATIENCE)?,
             attestor,
-            pack,
+            pack: pack.map(|pack| pack.voters),
             disk: Arc::clone(disk),
             clock: Arc::new(SystemClock),
             entropy: Arc::new(OsEntropy),
         };
         let desk = Arc::new(Desk::open(&device.folder, plan).map_err(failed)?);
+        saved.write(disk, &device.folder, &key, &election)?;
         write(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
         // Without a line, or an answer, it is read later.
         let _ = timeout(READ_WITHIN, desk.catch_up()).await;
@@ -139,7 +144,14 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
             rehearsal,
         };
         let pages = Pages::listen(plan, arguments.port).await.map_err(failed)?;
-        let serving = Serving { address: pages.address(), device: pages.device_address(), not_sent: desk.not_sent() };
+        let serving = Serving {
+            address: pages.address(),
+            device: pages.device_address(),
+            not_sent: desk.not_sent(),
+            nodes: nodes.iter().map(|(id, address)| format!("{id}={address}")).collect(),
+            from_folder,
+            pack_signed,
+        };
         output.print(NAME, "serving", &serving, || {
             let address = &serving.address;
             say!(

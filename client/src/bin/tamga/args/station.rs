@@ -3,7 +3,9 @@
 use super::{NodeAddresses, PassphraseArguments, Place, RollKeys, VotersOf};
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::path::PathBuf;
+use tamga_client::station::line::DEFAULT_REQUESTS_PER_MINUTE;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
@@ -58,6 +60,9 @@ pub(crate) struct StationRun {
     /// The station's own voters, for work without a line (tamga registry pack).
     #[arg(long, value_name = "FILE")]
     pub(crate) pack: Option<PathBuf>,
+    /// Refuse a pack that the registry has not signed.
+    #[arg(long)]
+    pub(crate) require_signed_pack: bool,
     /// https://host of the ledger's site, which stands as a QR code on the printed protocol. Without it, the node that the station
     /// starts from.
     #[arg(long, value_name = "URL")]
@@ -90,6 +95,11 @@ pub(crate) struct RegistryPack {
     /// A table with the columns `pin` and `name`, so that the station can print its voters' list.
     #[arg(long, value_name = "FILE")]
     pub(crate) names: Option<PathBuf>,
+    /// The registry's record.key, which signs the pack. Without it the pack is unsigned, as older stations need it.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArguments,
     /// Where to write the pack.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
@@ -99,7 +109,8 @@ pub(crate) struct RegistryPack {
 pub(crate) struct RegistryServe {
     /// What `tamga roll import` wrote.
     pub(crate) roll: PathBuf,
-    /// https://host:port or http://host:port of a node or mirror, or the folder of a copy: whether it is a rehearsal is read there.
+    /// A pinned election's name, the address of a node or mirror, or the folder of a copy. Revoked keys are read from
+    /// it while the server runs.
     #[arg(value_name = "URL|DIR")]
     pub(crate) source: String,
     #[command(flatten)]
@@ -118,6 +129,12 @@ pub(crate) struct RegistryServe {
     /// Where it listens.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
     pub(crate) listen: SocketAddr,
+    /// Refuse requests that the device has not signed. Older stations do not sign.
+    #[arg(long)]
+    pub(crate) require_signatures: bool,
+    /// How many voters one device may look up per minute.
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_REQUESTS_PER_MINUTE)]
+    pub(crate) requests_per_minute: NonZeroU32,
 }
 
 fn member(text: &str) -> Result<(String, PathBuf), String> {

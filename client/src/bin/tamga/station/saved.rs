@@ -1,0 +1,79 @@
+//! The copy of the election that a station keeps in its folder so that it can start offline.
+//!
+//! The file is replaced atomically and authenticated with a key derived from the device's key, so someone who has only
+//! the disk cannot change the definition or mark a forged pack as verified.
+
+use crate::failure::{Done, failed};
+use crate::governance::write;
+use ed25519_dalek::SigningKey;
+use minicbor::{Decode, Encode};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::history::History;
+use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::Disk;
+use zeroize::Zeroizing;
+
+pub(super) const FILE: &str = "election";
+const HEADER: &[u8] = b"tamga station election v1\n";
+const BYTES_MAX: u64 = 64 << 20;
+
+/// The data that the station has read and verified at earlier starts.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(super) struct SavedElection {
+    /// Entry 0.
+    #[n(0)]
+    #[cbor(with = "minicbor::bytes")]
+    pub(super) genesis: Vec<u8>,
+    /// The organisations' decisions with their proofs.
+    #[n(1)]
+    #[cbor(with = "minicbor::bytes")]
+    pub(super) history: Vec<u8>,
+    #[n(2)]
+    pub(super) definition: Definition,
+    /// The id and address of the node that the ledger was read from.
+    #[n(3)]
+    pub(super) node: Option<(u32, String)>,
+    /// BLAKE3 of the last pack whose signer was found in the ledger. Once it is set, unsigned packs are refused.
+    #[n(4)]
+    pub(super) verified_pack: Option<Digest>,
+}
+
+impl SavedElection {
+    /// Reads the file. A damaged file, or one of another device or election, gives [`io::ErrorKind::InvalidData`].
+    pub(super) fn read(disk: &dyn Disk, folder: &Path, key: &SigningKey, election: &ElectionId) -> io::Result<Self> {
+        let bytes = disk.read(&folder.join(FILE), BYTES_MAX)?;
+        let decode = || {
+            let (tag, body) = bytes.strip_prefix(HEADER)?.split_first_chunk::<32>()?;
+            (authenticate(key, election, body) == *tag).then(|| minicbor::decode(body).ok())?
+        };
+        decode().ok_or_else(|| io::ErrorKind::InvalidData.into())
+    }
+
+    pub(super) fn write(&self, disk: &Arc<dyn Disk>, folder: &Path, key: &SigningKey, election: &ElectionId) -> Done {
+        let body = minicbor::to_vec(self).map_err(failed)?;
+        write(disk, &folder.join(FILE), &[HEADER, authenticate(key, election, &body).as_bytes(), &body].concat())
+    }
+
+    /// Verifies the saved entries again, starting from the pinned digest.
+    pub(super) fn trust(&self, election: &ElectionId) -> Result<Trust, tamga_client::verify::VerifyError> {
+        Ok(Trust::from_entry(&self.genesis, election)?.follow(&History::from_bytes(&self.history)?)?)
+    }
+
+    /// Takes over these decisions unless the saved ones are newer, as they are when a node lags or a copy is old.
+    pub(super) fn update_history(&mut self, history: &History) {
+        let last_leaf = |history: &History| history.steps.last().map(|step| step.leaf);
+        if last_leaf(history) >= last_leaf(&History::from_bytes(&self.history).unwrap_or_default()) {
+            self.history = history.to_bytes();
+        }
+    }
+}
+
+fn authenticate(key: &SigningKey, election: &ElectionId, body: &[u8]) -> blake3::Hash {
+    let mac_key = Zeroizing::new(blake3::derive_key("tamga station election v1", key.as_bytes()));
+    blake3::Hasher::new_keyed(&mac_key).update(election.as_ref()).update(body).finalize()
+}

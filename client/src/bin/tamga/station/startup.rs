@@ -1,0 +1,270 @@
+//! Gathers what a station needs in order to start: from the ledger if it answers, otherwise from the station's folder.
+
+use super::saved::{FILE, SavedElection};
+use crate::args::StationRun;
+use crate::failure::{Failure, said, sentence, unfit};
+use crate::governance::read;
+use crate::output::{Output, advance, open_source};
+use crate::trust::place_of;
+use crate::trust::servers::{NodeAddress, Server, assign_nodes, not_a_node, pinned_nodes};
+use ed25519_dalek::SigningKey;
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, mpsc};
+use std::thread;
+use std::time::Duration;
+use tamga_client::source::SourceError;
+use tamga_client::station::{PACK_BYTES_MAX, PackFile, StationPack, is_registry_key};
+use tamga_client::verify::{Opened, VerifyError, definition};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::history::History;
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+/// How long a station that could start from its folder waits for the ledger. Voters may be queuing.
+const LEDGER_WITHIN: Duration = Duration::from_secs(5);
+
+/// Everything that the desk is opened with.
+pub(super) struct Startup {
+    pub(super) trust: Trust,
+    pub(super) nodes: Vec<NodeAddress>,
+    pub(super) pack: Option<LoadedPack>,
+    /// The caller writes this once it holds the folder's lock.
+    pub(super) saved: SavedElection,
+    /// The ledger could not be read, so everything comes from the folder.
+    pub(super) from_folder: bool,
+}
+
+/// A decrypted offline voter list.
+pub(super) struct LoadedPack {
+    pub(super) voters: StationPack,
+    pub(super) signer: Option<PublicKey>,
+    digest: Digest,
+}
+
+/// The data read from the ledger at this start.
+struct LedgerSnapshot {
+    source: String,
+    genesis: Vec<u8>,
+    history: History,
+    definition: Option<Definition>,
+    /// The source's node id, as it reports it.
+    node: Result<Option<u32>, SourceError>,
+    /// The new pack's signer is not a valid key of the registry.
+    rejects_signer: bool,
+}
+
+pub(super) fn prepare(
+    arguments: &StationRun,
+    key: &SigningKey,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Startup, Failure> {
+    let election = arguments.place.pinned.genesis;
+    let previous = read_saved(arguments, key, &**disk, output);
+    let verified_pack = previous.as_ref().and_then(|saved| saved.verified_pack);
+    let load = |path| load_pack(path, arguments, key, verified_pack.is_some(), disk, output);
+    let pack = arguments.pack.as_deref().map(load).transpose()?;
+    let new_pack = pack.as_ref().filter(|pack| pack.signer.is_some() && Some(pack.digest) != verified_pack);
+    let new_signer = new_pack.and_then(|pack| pack.signer);
+
+    let snapshot = match read_ledger(arguments, previous.is_some(), new_signer, disk, output) {
+        Ok(snapshot) => Some(snapshot),
+        Err(error) => {
+            explain_failure(&error, previous.is_some(), new_signer.is_some(), output);
+            if previous.is_none() || new_signer.is_some() {
+                return Err(error.into());
+            }
+            None
+        }
+    };
+    if let Some(path) = arguments.pack.as_deref().filter(|_| snapshot.as_ref().is_some_and(|read| read.rejects_signer))
+    {
+        return Err(said!(
+            "{path} is signed by a key that is not a valid registry key in the ledger. Ask the registry for a new pack",
+            path = path.display()
+        ));
+    }
+    let first = || {
+        let read = snapshot.as_ref()?;
+        let definition = read.definition.clone()?;
+        Some(SavedElection {
+            genesis: read.genesis.clone(),
+            history: Vec::new(),
+            definition,
+            node: None,
+            verified_pack,
+        })
+    };
+    let mut saved =
+        previous.or_else(first).ok_or_else(|| said!("the election's definition is not in the ledger yet"))?;
+    saved.verified_pack = new_pack.map(|pack| pack.digest).or(verified_pack);
+    if let Some(read) = &snapshot {
+        saved.update_history(&read.history);
+        if let Ok(node) = read.node {
+            saved.node = node.map(|id| (id, read.source.clone()));
+        }
+    }
+    let trust = saved.trust(&election)?;
+    let nodes = choose_nodes(arguments, &trust, &saved, snapshot.as_ref(), &**disk)?;
+    warn_of_missing_nodes(&trust, &nodes, output);
+    Ok(Startup { trust, nodes, pack, saved, from_folder: snapshot.is_none() })
+}
+
+fn read_saved(arguments: &StationRun, key: &SigningKey, disk: &dyn Disk, output: &Output) -> Option<SavedElection> {
+    let folder = &arguments.device.folder;
+    let saved = SavedElection::read(disk, folder, key, &arguments.place.pinned.genesis);
+    if saved.as_ref().is_err_and(|error| error.kind() != io::ErrorKind::NotFound) {
+        output.remark(&say!(
+            output.language(),
+            "{path} is damaged or belongs to another device or election, and is ignored.",
+            path = folder.join(FILE).display()
+        ));
+    }
+    saved.ok()
+}
+
+/// Decrypts the pack. An unsigned one is refused if signatures are required or this folder has used a signed one.
+fn load_pack(
+    path: &Path,
+    arguments: &StationRun,
+    key: &SigningKey,
+    has_used_signed: bool,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<LoadedPack, Failure> {
+    let election = &arguments.place.pinned.genesis;
+    let bytes = read(disk, path, PACK_BYTES_MAX)?;
+    let file = PackFile::from_bytes(&bytes, election).map_err(|error| unfit(path, error))?;
+    let voters = StationPack::open(file.encrypted(), key, election, arguments.device.station);
+    let voters = voters.map_err(|error| unfit(path, error))?;
+    if file.signer().is_none() {
+        let path = path.display();
+        if arguments.require_signed_pack || has_used_signed {
+            return Err(said!(
+                "{path} is not signed, and this station accepts only signed packs. Ask the registry for a signed one",
+                path
+            ));
+        }
+        output.remark(&say!(
+            output.language(),
+            "Warning: {path} is not signed. Anyone who has this device's card could have made it.",
+            path
+        ));
+    }
+    Ok(LoadedPack { voters, signer: file.signer(), digest: Digest(*blake3::hash(&bytes).as_bytes()) })
+}
+
+/// Reads the ledger on another thread, which is abandoned if it is slow and the folder has everything that is needed.
+fn read_ledger(
+    arguments: &StationRun,
+    has_saved: bool,
+    new_signer: Option<PublicKey>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<LedgerSnapshot, VerifyError> {
+    let place = arguments.place.source.clone();
+    let election = arguments.place.pinned.genesis;
+    let disk = Arc::clone(disk);
+    let output = *output;
+    let (sender, receiver) = mpsc::channel();
+    thread::spawn(move || sender.send(take_snapshot(&place, &election, has_saved, new_signer, &disk, &output)).is_ok());
+    let within = if has_saved && new_signer.is_none() { LEDGER_WITHIN } else { Duration::MAX };
+    receiver.recv_timeout(within).unwrap_or_else(|_| {
+        Err(SourceError::Unreadable { place: arguments.place.source.clone(), what: LedgerTimeout.to_string() }.into())
+    })
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("the ledger did not answer in time")]
+struct LedgerTimeout;
+
+fn take_snapshot(
+    place: &str,
+    election: &ElectionId,
+    has_definition: bool,
+    new_signer: Option<PublicKey>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<LedgerSnapshot, VerifyError> {
+    let source = open_source(place, disk)?;
+    let opened = Opened::open(&*source, election)?;
+    // The genesis record fixes the definition, so it is read only once.
+    let definition = if has_definition { None } else { definition(&opened)? };
+    let mut rejects_signer = false;
+    if let Some(signer) = new_signer {
+        let bar = output.progress("reading keys");
+        let is_valid = is_registry_key(&opened, &signer, |done, all| advance(&bar, done, all));
+        bar.finish_and_clear();
+        rejects_signer = !is_valid?;
+    }
+    let Opened { genesis, history, .. } = opened;
+    Ok(LedgerSnapshot {
+        node: source.node(),
+        source: source.name().to_owned(),
+        genesis,
+        history,
+        definition,
+        rejects_signer,
+    })
+}
+
+fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, output: &Output) {
+    let language = output.language();
+    if has_saved && !has_new_pack {
+        output.remark(&say!(
+            language,
+            "The ledger cannot be read now, so the station starts with what it saved earlier. Reason: {reason}",
+            reason = sentence(error, language)
+        ));
+    } else if has_saved {
+        output.remark(language.say(
+            "A new pack has to be checked against the ledger. Restore the connection, or start with the previous pack.",
+        ));
+    } else if error.is_out_of_reach() {
+        output.remark(language.say(
+            "This folder has no saved election yet. Start the station once with a connection, or from a copy of the ledger.",
+        ));
+    }
+}
+
+/// The nodes from `--node`, otherwise those of the pin, otherwise the one that the ledger is read from.
+fn choose_nodes(
+    arguments: &StationRun,
+    trust: &Trust,
+    saved: &SavedElection,
+    snapshot: Option<&LedgerSnapshot>,
+    disk: &dyn Disk,
+) -> Result<Vec<NodeAddress>, Failure> {
+    if !arguments.nodes.nodes.is_empty() {
+        return Ok(arguments.nodes.nodes.clone());
+    }
+    let source = match snapshot {
+        Some(read) => read.source.clone(),
+        None => place_of(&arguments.place.source, disk).map_err(SourceError::Missing)?,
+    };
+    let mut nodes = pinned_nodes(trust, &source, disk);
+    if nodes.is_empty() {
+        let server = Server::new(source);
+        let node = saved.node.as_ref().filter(|(_, name)| server.is_named(name)).map(|(id, _)| *id);
+        let read_only = snapshot.is_some_and(|read| read.node == Ok(None));
+        nodes = assign_nodes(trust, &[Server { node, read_only, ..server }]);
+    }
+    if nodes.is_empty() { Err(not_a_node()) } else { Ok(nodes) }
+}
+
+fn warn_of_missing_nodes(trust: &Trust, nodes: &[NodeAddress], output: &Output) {
+    let known = nodes.iter().map(|(_, address)| address).collect::<BTreeSet<_>>().len();
+    let total = trust.registry().voters().count();
+    if known < total {
+        output.remark(&say!(
+            output.language(),
+            "Warning: this station has the addresses of {known} of the {total} nodes. Pin them all with tamga trust add, so that it keeps working when a node fails.",
+            known,
+            total
+        ));
+    }
+}
