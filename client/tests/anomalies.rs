@@ -323,3 +323,23 @@ fn who_is_silent_is_named_and_long_lists_are_counted() {
     let group = &by_group(&of(&world, 2))["suspension"];
     assert_eq!((&group["count"], group["findings"].as_array().unwrap().len()), (&3.into(), 2));
 }
+
+#[test]
+fn every_step_back_in_time_is_named() {
+    let mut world = World::founded(0, common::Setting { rules: 3, ..common::Setting::default() });
+    world.seal_roll();
+    world.open_all();
+    let start_ms = world.time_ms;
+    let mut steps = Vec::new();
+    for _ in 0..2 {
+        for time_ms in [start_ms + 3_600_000, start_ms] {
+            world.time_ms = time_ms;
+            common::phase_filler(&mut world, 1);
+        }
+        steps.push((world.entries.len() as u64 - 1, 3_600_000));
+    }
+    let report = by_group(&of(&world, 9));
+    let findings = report["time-set-back"]["findings"].as_array().unwrap().iter();
+    let found: Vec<_> = findings.map(|one| (one["leaf"].as_u64().unwrap(), one["detail"].as_u64().unwrap())).collect();
+    assert_eq!(found, steps);
+}

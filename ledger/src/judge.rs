@@ -157,7 +157,7 @@ impl State {
         if let Some(entry) = entry {
             self.advance_time(entry.time_ms);
             self.remember_head(entry.time_ms);
-            self.time_ms = self.sequenced_ms(entry.time_ms);
+            self.set_time(self.sequenced_ms(entry.time_ms));
         }
         if self.frontier.push_entry(bytes).is_err() {
             return;
@@ -199,7 +199,7 @@ impl State {
         let confidential = authentic.confidential().to_vec();
 
         self.count(&authentic, &verdict);
-        self.time_ms = time_ms;
+        self.set_time(time_ms);
         self.ids.push(Some(id.short()));
         if let Some(effect) = effect {
             effect(self, index.get());

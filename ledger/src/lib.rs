@@ -14,7 +14,7 @@
 //! | layer | modules | what they decide |
 //! |---|---|---|
 //! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, relations of forms, which bytes are authentic |
-//! | rules | [`rules`] with [`kinds`], [`state`], [`balance`], [`tally`], [`judge`] | the kinds of records, the verdict on every record, the results |
+//! | rules | [`rules`] with [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | the kinds of records, the verdict on every record, the results |
 //! | messages | [`batch`], [`inquiry`], [`reservation`] | what nodes send each other, and what devices ask them |
 //! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | files on disk, the judging state in files, re-deriving everything |
 //! | files for a court | [`court`], [`evidence`] | what a unit's records prove; who signed what must not have been signed |
@@ -41,6 +41,7 @@ pub mod state_cache;
 pub mod store;
 pub mod submission;
 pub mod tally;
+pub mod time;
 mod together;
 
 pub use rules::{definition, summary};

@@ -401,6 +401,23 @@ fn one_late_cosignature_over_an_old_size_breaks_no_promise() {
     assert!(matches!(case.verify(claim), Err(EvidenceError::NotDue { .. })));
 }
 
+/// The author has made two records whose ids share the first half, and the rules dropped one as a duplicate.
+#[test]
+fn a_collision_on_half_a_record_id_breaks_no_promise() {
+    let case = Case::new();
+    let claim = |changed_byte: usize| {
+        let mut id = case.world.leaves[3].id;
+        id.0[changed_byte] ^= 1;
+        Claim::Promise {
+            promise: case.promise(2, id, NOON_MS, None),
+            checkpoint: case.note(case.head(case.size()), &[1, 2, 3], NOW_S + 3_600),
+            entries: Entries::Here(case.entries(case.size())),
+        }
+    };
+    assert_eq!(case.verify(claim(16)), Err(EvidenceError::Kept(LeafIndex::new(3).unwrap())));
+    assert_eq!(convicted(&case.verify(claim(15)).unwrap()), [(Some(2), KeyUse::Promise)]);
+}
+
 #[test]
 fn a_verdict_that_is_not_what_the_ledger_has_convicts_whoever_promised_it() {
     let case = Case::new();

@@ -34,6 +34,8 @@ pub enum Check {
     Duplicate = 104,
     /// 105: the rules give another verdict, or other bytes, than the entry has.
     VerdictDiffers = 105,
+    /// 106: an entry is dated well before a checkpoint that was cosigned without it.
+    Backdated = 106,
     /// 201: a checkpoint does not satisfy the trust policy.
     CheckpointInvalid = 201,
     /// 202: the entries do not hash to a published root.
@@ -50,6 +52,8 @@ pub enum Check {
     PolicyDiffers = 207,
     /// 208: a checkpoint that was published is not in the archive that the copy shows.
     CheckpointMissing = 208,
+    /// 209: the copy has confidential bodies, but not all of them.
+    BodyMissing = 209,
     /// 301: a tile differs from what the entries give.
     TileDiffers = 301,
     /// 302: an entry does not hash to the leaf that the tiles have.
@@ -60,12 +64,13 @@ pub enum Check {
 
 impl Check {
     /// All of them, ascending by number.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 18] = [
         Self::EntryMalformed,
         Self::RecordUnauthentic,
         Self::TimeReversed,
         Self::Duplicate,
         Self::VerdictDiffers,
+        Self::Backdated,
         Self::CheckpointInvalid,
         Self::RootDiffers,
         Self::SplitView,
@@ -74,6 +79,7 @@ impl Check {
         Self::OtherElection,
         Self::PolicyDiffers,
         Self::CheckpointMissing,
+        Self::BodyMissing,
         Self::TileDiffers,
         Self::LeafDiffers,
         Self::BundleLong,
@@ -89,7 +95,10 @@ impl Check {
     /// there for which nobody has signed.
     #[must_use]
     pub const fn refutes(self) -> bool {
-        !matches!(self, Self::NoCheckpoint | Self::EntriesMissing | Self::CheckpointMissing | Self::BundleLong)
+        !matches!(
+            self,
+            Self::NoCheckpoint | Self::EntriesMissing | Self::CheckpointMissing | Self::BodyMissing | Self::BundleLong
+        )
     }
 
     /// Whether a finding is about the files that a copy shows, so that another copy of the same ledger need not have it.
@@ -109,8 +118,10 @@ impl Check {
             Self::RecordUnauthentic | Self::CheckpointInvalid | Self::OtherElection | Self::PolicyDiffers => {
                 Class::Authenticity
             }
-            Self::TimeReversed | Self::Duplicate | Self::VerdictDiffers => Class::Consistency,
-            Self::NoCheckpoint | Self::EntriesMissing | Self::CheckpointMissing => Class::Completeness,
+            Self::TimeReversed | Self::Duplicate | Self::VerdictDiffers | Self::Backdated => Class::Consistency,
+            Self::NoCheckpoint | Self::EntriesMissing | Self::CheckpointMissing | Self::BodyMissing => {
+                Class::Completeness
+            }
             Self::SplitView => Class::Evidence,
         }
     }
@@ -178,6 +189,8 @@ pub enum NotProven {
     EarlierRun,
     /// What stands behind the last published checkpoint.
     Unpublished,
+    /// That the ledger's time went back only to correct a wrong clock.
+    TimeSetBack,
 }
 
 impl NotProven {
@@ -214,6 +227,9 @@ impl NotProven {
             }
             Self::Unpublished => {
                 "Anything about entries after the last published checkpoint: nobody has cosigned them yet."
+            }
+            Self::TimeSetBack => {
+                "That the ledger's time went back only to correct a wrong clock: ask the organisations to explain each step back."
             }
         }
     }

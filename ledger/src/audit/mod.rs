@@ -8,25 +8,29 @@
 //! |---|---|
 //! | `finding` | what an auditor reports: numbered checks, classes, plain words |
 //! | `report` | what it says in the end, and what a later run has to remember |
+//! | `unseen` | checks on stubs and on identifications without their confidential body |
 //! | `mod` | the walk over entries |
 
 mod finding;
 mod report;
+mod unseen;
 
 pub use finding::{Check, Class, Finding, NotProven};
 pub use report::{CheckCount, Progress, Report};
 
-use crate::entry::{Entry, EntryError, Payload};
+use crate::entry::{Entry, EntryError, Payload, Stub};
 use crate::ids::ElectionId;
 use crate::judge::NewLeaf;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::Scope;
+use crate::rules::seals::Stage;
 use crate::state::State;
 use crate::submission::{
-    Authentic, Chance, Confidential, KeyRing, Rejection, Submission, authenticate_all, authenticate_submission,
-    record_of,
+    Authentic, Chance, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_all,
+    authenticate_submission, record_of,
 };
 use crate::tally::{Tally, tally};
+use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
 use crate::trust::Trust;
 use rayon::prelude::*;
@@ -47,6 +51,10 @@ pub struct Auditor {
     state: State,
     /// What was published, by size; those of an earlier run are not here.
     checkpoints: BTreeMap<u64, TreeHead>,
+    /// When each of these checkpoints was cosigned, ms UTC.
+    cosigned_ms: BTreeMap<u64, u64>,
+    confirmed_time: ConfirmedTime,
+    bodies: BodyCount,
     progress: Progress,
     /// What the archive gave, by the size it is about: told once the entries have come there, so that a run that goes on from
     /// an earlier one looks at a checkpoint exactly once.
@@ -55,6 +63,14 @@ pub struct Auditor {
     kept: Option<Box<State>>,
     /// An entry was read that is not the published one. What the rules say of later ones is then no word about the ledger.
     astray: bool,
+}
+
+/// How many of the identifications in this run came with their confidential body.
+#[derive(Debug, Clone, Copy, Default)]
+struct BodyCount {
+    present: u64,
+    missing: u64,
+    first_missing: Option<u64>,
 }
 
 /// Some entries in leaf order, with what stands beside them.
@@ -127,6 +143,9 @@ impl Auditor {
             trust,
             state: State::empty(),
             checkpoints: BTreeMap::new(),
+            cosigned_ms: BTreeMap::new(),
+            confirmed_time: ConfirmedTime::default(),
+            bodies: BodyCount::default(),
             progress: Progress::default(),
             pending: BTreeMap::new(),
             keep_at: None,
@@ -141,6 +160,20 @@ impl Auditor {
     pub fn resumed(trust: Trust, state: State, mut progress: Progress) -> Self {
         progress.resumed_from = state.size().get();
         Self { state, progress, ..Self::new(trust) }
+    }
+
+    /// The time that the checkpoints so far confirm. Save it with the state, and give it to a resumed audit with
+    /// [`with_confirmed_time`](Self::with_confirmed_time).
+    #[must_use]
+    pub const fn confirmed_time(&self) -> ConfirmedTime {
+        self.confirmed_time
+    }
+
+    /// Sets the time that an earlier run had confirmed, so that a backdated entry at the start of this run is found.
+    #[must_use]
+    pub const fn with_confirmed_time(mut self, time: ConfirmedTime) -> Self {
+        self.confirmed_time = time;
+        self
     }
 
     /// Keeps the ids of records in a file: [`State::keep_ids_aside`].
@@ -237,7 +270,7 @@ impl Auditor {
                     Some((Check::CheckpointInvalid, text))
                 }
                 Ok(verified) => {
-                    self.published(verified.checkpoint().head());
+                    self.add_published(&verified);
                     None
                 }
                 Err(_) if is_cut_off(note) => {
@@ -271,7 +304,7 @@ impl Auditor {
     fn verified(&mut self, verified: Result<VerifiedCheckpoint, CheckpointVerifyError>) -> Option<VerifiedCheckpoint> {
         match verified {
             Ok(verified) => {
-                self.published(verified.checkpoint().head());
+                self.add_published(&verified);
                 Some(verified)
             }
             Err(error) => {
@@ -281,7 +314,11 @@ impl Auditor {
         }
     }
 
-    fn published(&mut self, head: TreeHead) {
+    fn add_published(&mut self, checkpoint: &VerifiedCheckpoint) {
+        let head = checkpoint.checkpoint().head();
+        if let Some(time_ms) = cosigned_ms(checkpoint) {
+            self.cosigned_ms.entry(head.size.get()).or_insert(time_ms);
+        }
         match self.checkpoints.insert(head.size.get(), head) {
             Some(other) if other != head => {
                 let size = head.size.get();
@@ -351,6 +388,7 @@ impl Auditor {
         for (offset, (bytes, checked)) in entries.iter().zip(checked).enumerate() {
             let body = confidential.get(offset).map_or(&[][..], Vec::as_slice);
             self.add_checked(bytes, checked, body);
+            self.check_step_back(bytes);
             self.keep();
             self.confirm();
         }
@@ -375,9 +413,9 @@ impl Auditor {
             let text = format!("entry {leaf} has sequenced time {} ms, before the entry in front of it", entry.time_ms);
             self.find_at(Check::TimeReversed, leaf, place(&entry), text);
         }
-        let Payload::Full(signed) = &entry.payload else {
-            self.progress.stubs += 1;
-            return self.state.replay_unread(Some(&entry), bytes);
+        let signed = match &entry.payload {
+            Payload::Full(signed) => signed,
+            Payload::Stub(stub) => return self.add_stub(leaf, &entry, bytes, stub),
         };
         let authentic = match checked.authentic {
             Some(Ok(authentic)) if !authentic.wants_key() => Ok(authentic),
@@ -388,15 +426,26 @@ impl Auditor {
                 authenticate_submission(submission, &self.state.election_id(), &self.state, Confidential::MayBeWithheld)
             }
         };
+        let without_body = |state: &State| {
+            let alone = Submission { signed: signed.clone(), confidential: Vec::new() };
+            authenticate_submission(alone, &state.election_id(), state, Confidential::MayBeWithheld)
+        };
         match authentic {
-            Ok(authentic) => self.rejudge(leaf, &entry, bytes, authentic),
+            Ok(mut authentic) => {
+                if matches!(authentic.content(), Content::Identification(..)) {
+                    self.count_body(leaf, body);
+                    if !body.is_empty() && self.state.admitted_unseen > 0 && unseen::refers_to_admission(&entry.verdict)
+                    {
+                        authentic = without_body(&self.state).unwrap_or(authentic);
+                    }
+                }
+                self.rejudge(leaf, &entry, bytes, authentic);
+            }
             Err(rejection) => {
                 let text = format!("the record in entry {leaf} is not authentic: {rejection}");
                 self.find_at(Check::RecordUnauthentic, leaf, place(&entry), text);
                 // A file with a false body says nothing against the record, which is judged as if the body were withheld.
-                let alone = Submission { signed: signed.clone(), confidential: Vec::new() };
-                let (election, policy) = (self.state.election_id(), Confidential::MayBeWithheld);
-                match authenticate_submission(alone, &election, &self.state, policy) {
+                match without_body(&self.state) {
                     Ok(authentic) if rejection == Rejection::ConfidentialDigest => {
                         self.rejudge(leaf, &entry, bytes, authentic);
                     }
@@ -406,20 +455,75 @@ impl Auditor {
         }
     }
 
+    fn add_stub(&mut self, leaf: u64, entry: &Entry, bytes: &[u8], stub: &Stub) {
+        self.progress.stubs += 1;
+        if self.state.leaf_of(&stub.id).is_some() {
+            let text = format!("entry {leaf} repeats a record that is in the ledger already");
+            self.find_at(Check::Duplicate, leaf, None, text);
+        } else if let Some(reason) = unseen::refute_stub(&self.state, entry, stub) {
+            let text = format!("entry {leaf} is a stub that states \"{}\", but {reason}", entry.verdict);
+            self.find_at(Check::VerdictDiffers, leaf, None, text);
+        }
+        self.state.replay_unread(Some(entry), bytes);
+    }
+
+    const fn count_body(&mut self, leaf: u64, body: &[u8]) {
+        if !body.is_empty() {
+            self.bodies.present += 1;
+            return;
+        }
+        self.bodies.missing += 1;
+        if self.bodies.first_missing.is_none() {
+            self.bodies.first_missing = Some(leaf);
+        }
+    }
+
+    /// Bodies become public together at the Voting seal, and may be erased after the Archive seal. A copy that leaves
+    /// out some of them in between could be hiding a false admission, and switches off the check of the admitted root.
+    fn check_bodies_complete(&mut self) {
+        let BodyCount { present, missing, first_missing } = self.bodies;
+        let are_due = self.state.seal(Stage::Voting).is_some() && self.state.seal(Stage::Archive).is_none();
+        if are_due && present > 0 && missing > 0 {
+            let text =
+                format!("the copy has the confidential bodies of {present} identifications, and lacks {missing}");
+            self.find(Check::BodyMissing, first_missing, text);
+        }
+    }
+
+    /// If the entry just added sets the time back, compares it with the cosignatures before and after it.
+    fn check_step_back(&mut self, bytes: &[u8]) {
+        let size = self.state.size().get();
+        let Some(step) = self.state.steps_back().last().copied().filter(|step| step.leaf + 1 == size) else { return };
+        let Some((_, cosigned_ms)) = self.cosigned_ms.range(size..).next() else { return };
+        if self.confirmed_time.refutes(&step, *cosigned_ms) {
+            let text = format!(
+                "entry {} is dated {} ms, but a checkpoint without it was cosigned at {} ms",
+                step.leaf,
+                step.to_ms,
+                self.confirmed_time.ms()
+            );
+            self.find_at(Check::Backdated, step.leaf, Entry::from_bytes(bytes).ok().as_ref().and_then(place), text);
+        }
+    }
+
     fn rejudge(&mut self, leaf: u64, entry: &Entry, bytes: &[u8], authentic: Authentic) {
         if self.state.leaf_of(authentic.id()).is_some() {
             let text = format!("entry {leaf} repeats a record that is in the ledger already");
             self.find_at(Check::Duplicate, leaf, place(entry), text);
             return self.state.replay_unread(Some(entry), bytes);
         }
-        let withheld = matches!(
-            authentic.content(),
-            crate::submission::Content::Identification(_, crate::submission::Secret::Withheld)
-        );
-        self.progress.withheld += u64::from(withheld);
         let scope = authentic.record().scope;
+        let mut refutation = None;
+        if matches!(authentic.content(), Content::Identification(_, Secret::Withheld)) {
+            self.progress.withheld += 1;
+            refutation = unseen::refute_identification(&self.state, entry, &authentic);
+        }
         let Some(NewLeaf { entry: due, verdict, .. }) = self.state.replay(entry, bytes, authentic) else { return };
-        if due != bytes {
+        if let Some(reason) = refutation {
+            let text =
+                format!("entry {leaf} states \"{}\", but whatever its confidential body is, {reason}", entry.verdict);
+            self.find_at(Check::VerdictDiffers, leaf, Some(scope), text);
+        } else if due != bytes {
             let text = format!(
                 "entry {leaf} states \"{}\", but the rules give \"{verdict}\", or its bytes are not the ones the rules give",
                 entry.verdict
@@ -438,6 +542,9 @@ impl Auditor {
             let already = self.progress.confirmed;
             self.progress.confirmed = already.max(head.size.get());
             self.progress.checkpoints += u64::from(head.size.get() > already);
+            if let Some(cosigned_ms) = self.cosigned_ms.get(&head.size.get()) {
+                self.confirmed_time.observe(self.state.time_ms(), *cosigned_ms);
+            }
         } else {
             let which = match (published.roots.sha256 == head.roots.sha256, published.roots.blake3 == head.roots.blake3)
             {
@@ -503,6 +610,7 @@ impl Auditor {
             self.find(Check::OtherElection, Some(0), text);
         }
         self.compare_policies();
+        self.check_bodies_complete();
         (Report::of(self.progress, &self.state), self.state)
     }
 }

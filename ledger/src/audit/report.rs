@@ -139,14 +139,14 @@ impl Report {
             verdicts_not_rederived: progress.withheld,
             stubs: progress.stubs,
             checks: Check::ALL.iter().map(count).collect(),
-            not_proven: not_proven(&progress, entries),
+            not_proven: not_proven(&progress, state),
             findings: progress.findings,
             findings_total: total,
         }
     }
 }
 
-fn not_proven(progress: &Progress, entries: u64) -> Vec<NotProven> {
+fn not_proven(progress: &Progress, state: &State) -> Vec<NotProven> {
     let always =
         [NotProven::Papers, NotProven::Devices, NotProven::ClosedCells, NotProven::Collusion, NotProven::Weightless];
     let sometimes = [
@@ -154,7 +154,8 @@ fn not_proven(progress: &Progress, entries: u64) -> Vec<NotProven> {
         (progress.stubs > 0, NotProven::Stubs),
         (progress.archived == 0, NotProven::Archive),
         (progress.resumed_from > 0, NotProven::EarlierRun),
-        (progress.confirmed < entries, NotProven::Unpublished),
+        (progress.confirmed < state.size().get(), NotProven::Unpublished),
+        (!state.steps_back().is_empty(), NotProven::TimeSetBack),
     ];
     always.into_iter().chain(sometimes.into_iter().filter_map(|(holds, what)| holds.then_some(what))).collect()
 }

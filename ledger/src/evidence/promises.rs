@@ -124,7 +124,9 @@ impl Scan<'_> {
     fn entry(&mut self, bytes: &[u8]) -> Result<(), EvidenceError> {
         let leaf = LeafIndex::new(self.frontier.size().get()).unwrap_or_default();
         // What cannot be read as an entry is not the record; whether it is the published one, the roots tell.
-        if Entry::from_bytes(bytes).is_ok_and(|entry| entry.record_id() == self.promised.record) {
+        // Half of the id decides, as it does for duplicates: the rules keep a record out of the ledger if its author
+        // has made another one with the same half, and the node that promised it could not know that.
+        if Entry::from_bytes(bytes).is_ok_and(|entry| entry.record_id().short() == self.promised.record.short()) {
             return Err(EvidenceError::Kept(leaf));
         }
         self.frontier.push_entry(bytes).map_err(|error| EvidenceError::Copy(error.to_string()))?;

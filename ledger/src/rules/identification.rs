@@ -262,17 +262,48 @@ pub(super) fn decide(
     secret: &Secret,
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
-    let device = state.check_single(record, HolderClass::Device)?;
+    let flags = public_flags(state, public, record, time_ms)?;
     let unit = unit_of(record)?;
+    let Secret::Known(secret, attestation) = secret else { return Err(Refusal::ContentInvalid) };
+    if public.online == 1 {
+        decide_online(state, public, secret, *attestation, unit, flags, time_ms)
+    } else {
+        decide_offline(state, secret, unit, flags, time_ms)
+    }
+}
+
+/// Applies the rules that need no confidential body. They come first, so a rejection here is the verdict. Otherwise it
+/// returns the flags, in ascending order, that the record gets if it is accepted.
+pub(crate) fn public_flags(
+    state: &State,
+    public: &Identification,
+    record: &Record,
+    time_ms: u64,
+) -> Result<Vec<Flag>, Refusal> {
+    let device = state.check_single(record, HolderClass::Device)?;
+    let unit_id = unit_of(record)?;
     if public.mode > 1 || public.online > 1 {
         return Err(Refusal::ContentInvalid);
     }
-    let Secret::Known(secret, attestation) = secret else { return Err(Refusal::ContentInvalid) };
     if public.online == 1 {
-        decide_online(state, public, secret, *attestation, unit, device, time_ms)
-    } else {
-        decide_offline(state, public, secret, unit, device, time_ms)
+        if state.units.get(&unit_id).map(|unit| unit.status) != Some(UnitStatus::Open) {
+            return Err(Refusal::UnitNotOpen);
+        }
+        return Ok(online_flags(state, public, unit_id, device, time_ms));
     }
+    let unit = state.unit_with_voters(unit_id)?;
+    let mut flags = Vec::new();
+    if !unit.offline {
+        flags.push(Flag::new(FlagCode::OfflineNotDeclared));
+    }
+    if public.device_counter != device.device_counter + 1 {
+        flags.push(Flag::with(FlagCode::CounterGap, device.device_counter));
+    }
+    let cap = state.election.as_ref().map_or(0, |election| election.offline_identifications_max);
+    if unit.identified_offline >= cap {
+        flags.push(Flag::new(FlagCode::LateIdentification));
+    }
+    Ok(flags)
 }
 
 /// Online: a permission. Every rule that is broken refuses.
@@ -282,12 +313,9 @@ fn decide_online(
     secret: &IdentificationSecret,
     check: AttestationCheck,
     unit: UnitId,
-    device: &KeyEntry,
+    flags: Vec<Flag>,
     time_ms: u64,
 ) -> Decision {
-    if state.units.get(&unit).map(|unit| unit.status) != Some(UnitStatus::Open) {
-        return Err(Refusal::UnitNotOpen);
-    }
     let attestation = check_attestation(state, secret, check, time_ms)?;
     let (position, first) = on_roll(state, secret).ok_or(Refusal::NotOnRoll)?;
     if first.is_some() {
@@ -305,37 +333,23 @@ fn decide_online(
         collision: None,
         attestation: Some(attestation),
     };
-    let flags = identification_flags(state, public, unit, device, time_ms);
     accept(flags, move |state, leaf| identify.apply(state, leaf, time_ms))
 }
 
 /// Offline: a fact. It is recorded, and flagged where a rule is broken.
 fn decide_offline(
     state: &State,
-    public: &Identification,
     secret: &IdentificationSecret,
     unit_id: UnitId,
-    device: &KeyEntry,
+    mut flags: Vec<Flag>,
     time_ms: u64,
 ) -> Decision {
-    let unit = state.unit_with_voters(unit_id)?;
     let (position, first) = on_roll(state, secret).ok_or(Refusal::NotOnRoll)?;
-    let mut flags = Vec::new();
     if let Some(leaf) = first {
         flags.push(Flag::with(FlagCode::OfflineCollision, leaf));
     }
-    if !unit.offline {
-        flags.push(Flag::new(FlagCode::OfflineNotDeclared));
-    }
     if secret.home_station != unit_id.station {
         flags.push(Flag::new(FlagCode::OfflineForeignVoter));
-    }
-    let cap = state.election.as_ref().map_or(0, |election| election.offline_identifications_max);
-    if unit.identified_offline >= cap {
-        flags.push(Flag::new(FlagCode::LateIdentification));
-    }
-    if public.device_counter != device.device_counter + 1 {
-        flags.push(Flag::with(FlagCode::CounterGap, device.device_counter));
     }
     let identify = Identify {
         unit: unit_id,
@@ -365,13 +379,7 @@ pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { r
     })
 }
 
-fn identification_flags(
-    state: &State,
-    public: &Identification,
-    unit: UnitId,
-    device: &KeyEntry,
-    time_ms: u64,
-) -> Vec<Flag> {
+fn online_flags(state: &State, public: &Identification, unit: UnitId, device: &KeyEntry, time_ms: u64) -> Vec<Flag> {
     let mut flags = Vec::new();
     if !state.within_hours(unit, time_ms) {
         flags.push(Flag::new(FlagCode::OutsideHours));

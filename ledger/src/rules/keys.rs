@@ -7,6 +7,7 @@ use minicbor::{Decode, Encode};
 use tamga_proof::governance::RotationReason;
 
 use crate::codec;
+use crate::entry::Stub;
 use crate::ids::{KeyId, PublicKey, Signature};
 use crate::record::{Kind, Record, Scope, UnitId};
 use crate::sign::{self, Domain};
@@ -311,11 +312,27 @@ impl State {
 impl State {
     pub(crate) fn check_authority(&self, time_ms: u64, authentic: &Authentic) -> Result<(), Refusal> {
         let (record, kind) = (authentic.record(), authentic.content().kind());
-        self.check_keys(time_ms, record, kind)?;
-        self.check_sequence(record)?;
+        self.check_keys(time_ms, &record.signers, Some(&record.scope), kind)?;
+        self.check_sequence(record.author_key(), record.sequence)?;
         if record.not_after_ms != 0 && time_ms > record.not_after_ms {
             return Err(Refusal::Expired);
         }
+        self.check_stage(kind)?;
+        let row = row(kind);
+        if record.supersedes.0.is_some() && !row.has(Special::Corrects) {
+            return Err(Refusal::SupersedesInvalid);
+        }
+        if self.exists(record.scope, row.about) { Ok(()) } else { Err(Refusal::ScopeInvalid) }
+    }
+
+    /// The part of [`check_authority`](Self::check_authority) for which a stub has the fields.
+    pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: Kind) -> Result<(), Refusal> {
+        self.check_keys(time_ms, &stub.signers, None, kind)?;
+        self.check_sequence(stub.signers.get(stub.author as usize).copied(), stub.sequence)?;
+        self.check_stage(kind)
+    }
+
+    fn check_stage(&self, kind: Kind) -> Result<(), Refusal> {
         let row = row(kind);
         let until = if self.has_rules_2() { row.until[1] } else { row.until[0] };
         if until.is_some_and(|stage| self.seals.contains_key(&stage)) {
@@ -324,16 +341,13 @@ impl State {
         if !row.has(Special::Early) && !self.is_defined() {
             return Err(Refusal::NotReady);
         }
-        if record.supersedes.0.is_some() && !row.has(Special::Corrects) {
-            return Err(Refusal::SupersedesInvalid);
-        }
-        if self.exists(record.scope, row.about) { Ok(()) } else { Err(Refusal::ScopeInvalid) }
+        Ok(())
     }
 
-    fn check_keys(&self, time_ms: u64, record: &Record, kind: Kind) -> Result<(), Refusal> {
-        for id in &record.signers {
+    fn check_keys(&self, time_ms: u64, signers: &[KeyId], scope: Option<&Scope>, kind: Kind) -> Result<(), Refusal> {
+        for id in signers {
             let key = self.keys.get(id).ok_or(Refusal::KeyNotAuthorised)?;
-            if !key.scope.covers(&record.scope) || key.kinds.binary_search(&(kind as u16)).is_err() {
+            if scope.is_some_and(|scope| !key.scope.covers(scope)) || key.kinds.binary_search(&(kind as u16)).is_err() {
                 return Err(Refusal::KeyNotAuthorised);
             }
             if key.revoked.is_some() {
@@ -346,9 +360,9 @@ impl State {
         Ok(())
     }
 
-    fn check_sequence(&self, record: &Record) -> Result<(), Refusal> {
-        let author = record.author_key().and_then(|id| self.keys.get(&id)).ok_or(Refusal::KeyNotAuthorised)?;
-        match author.sequences.usage(record.sequence) {
+    fn check_sequence(&self, author: Option<KeyId>, sequence: u64) -> Result<(), Refusal> {
+        let author = author.and_then(|id| self.keys.get(&id)).ok_or(Refusal::KeyNotAuthorised)?;
+        match author.sequences.usage(sequence) {
             SequenceUse::Free => Ok(()),
             SequenceUse::Used => Err(Refusal::SequenceUsed),
             SequenceUse::TooOld => Err(Refusal::SequenceTooOld),

@@ -39,6 +39,7 @@ pub(crate) mod protocols;
 pub(crate) mod refusals;
 pub(crate) mod rolls;
 pub(crate) mod seals;
+mod secrecy;
 pub(crate) mod statements;
 pub mod summary;
 

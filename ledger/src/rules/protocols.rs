@@ -301,7 +301,7 @@ fn comes_after_total(state: &State, unit: UnitId, body: &Protocol) -> bool {
 ///
 /// Only as many papers as may be shown are looked at. An honest recount may lead from fewer to more, or back: that is a
 /// fact, and recorded.
-fn moves_own_papers(state: &State, unit: UnitId, home: u32, body: &Protocol) -> bool {
+pub(super) fn moves_own_papers(state: &State, unit: UnitId, home: u32, body: &Protocol) -> bool {
     let total = state.remote_openings(Basis::Hand, home).last().filter(|_| state.has_rules_3());
     let Some(total) = total else { return false };
     let counted = total.own.get(&unit).copied().unwrap_or(0);

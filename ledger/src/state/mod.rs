@@ -21,6 +21,7 @@ use crate::shelf::Shelf;
 use crate::sign::VerificationKey;
 use crate::state_cache::packed;
 use crate::submission::KeySource;
+use crate::time::StepBack;
 use crate::tree::{Blake3Tree, Frontier, TreeHash as _, TreeHead, TreeSize, TwinFrontier};
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
@@ -127,6 +128,9 @@ pub struct State {
     /// In the order of recording.
     #[n(26)]
     pub(crate) collisions: Vec<Collision>,
+    /// In leaf order. No verdict depends on it. It is optional so that states saved without it still load.
+    #[n(27)]
+    pub(crate) steps_back: Option<Vec<StepBack>>,
 }
 
 /// A leaf's time may be later than the next batch's by so much: clocks of honest nodes differ, and time stands still
@@ -233,7 +237,25 @@ impl State {
         self.time_ms
     }
 
-    /// The leaf of a record, if it is in the ledger.
+    /// The entries that are dated before their predecessors, in leaf order.
+    #[must_use]
+    pub fn steps_back(&self) -> &[StepBack] {
+        self.steps_back.as_deref().unwrap_or_default()
+    }
+
+    /// Sets the ledger's time to that of the next leaf.
+    pub(crate) fn set_time(&mut self, time_ms: u64) {
+        if time_ms < self.time_ms {
+            let step = StepBack { leaf: self.size().get(), from_ms: self.time_ms, to_ms: time_ms };
+            self.steps_back.get_or_insert_default().push(step);
+        }
+        self.time_ms = time_ms;
+    }
+
+    /// The leaf whose record id begins with the same 16 bytes as `id`. The rules treat such a record as a duplicate.
+    ///
+    /// One author can find two records that share these bytes with about 2⁶⁴ hashes. Compare the entry's whole id
+    /// before you tell anyone that the record is in the ledger.
     #[must_use]
     pub fn leaf_of(&self, id: &RecordId) -> Option<u64> {
         self.leaf_with(&id.short()).map(u64::from)

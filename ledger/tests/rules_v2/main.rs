@@ -4,6 +4,9 @@
 //! |---|---|
 //! | `forms` | what only version 2 has is no record of a ledger of version 1 |
 //! | `time` | a clock that was wrong |
+//! | `backdated` | the audit tells a backdated entry from a corrected clock |
+//! | `secrecy` | rejected records that admission must keep out of the ledger |
+//! | `unseen` | what the audit checks of stubs and of identifications without a body |
 //! | `rolls` | the roll is sealed before voting; late additions; voters on several rolls |
 //! | `hours` | opening and closing hours, and acts that extend them |
 //! | `units` | a unit resumes after its close; the commission closes a unit |
@@ -20,17 +23,20 @@
 use tamga_test_election as kit;
 
 mod authors;
+mod backdated;
 mod corrections;
 mod forms;
 mod hours;
 mod majority;
 mod rolls;
 mod seals;
+mod secrecy;
 mod statements;
 mod tables;
 mod time;
 mod totals;
 mod units;
+mod unseen;
 
 use kit::World;
 use kit::audited::audited;

@@ -6,7 +6,7 @@
 use crate::chance::Chance;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use tamga_ledger::commitment::{Commitment, generator};
-use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::entry::{Entry, Payload, Stub};
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Scope, SignedRecord};
@@ -27,6 +27,9 @@ pub(crate) enum Lie {
     ForgedSignature,
     ForgedAttestation,
     SetBack,
+    Backdated,
+    Silenced,
+    AdmittedUnseen,
     Repeated,
     Unreadable,
     FewPolicySigners,
@@ -235,7 +238,44 @@ impl Day {
         } else {
             assert_eq!(self.world.submit(&again), Verdict::Refused(Refusal::AlreadyAdmitted));
         }
+        if self.lie == Some(Lie::Backdated) {
+            self.admit_at_night();
+        }
         papers
+    }
+
+    /// An hour after the closing, the time is set back and a voter is admitted as if the polls were open.
+    fn admit_at_night(&mut self) {
+        let daytime_ms = std::mem::replace(&mut self.world.time_ms, CLOSES_MS + 3_600_000);
+        assert!(!self.world.identify(1, 1, kit::voter(1, 0)).is_accepted());
+        self.publish();
+        self.world.time_ms = daytime_ms;
+        self.lies(Lie::Backdated);
+        assert_eq!(self.world.identify(self.liar, self.liar, kit::voter(self.liar, 28)), Verdict::Accepted(vec![]));
+    }
+
+    /// A member of another station admits a voter, and the confidential body is left out.
+    fn admit_unseen(&mut self) {
+        let member = kit::member_key(self.liar % 3 + 1, 1);
+        let mut record =
+            self.world.identification(self.liar, self.liar, kit::voter(self.liar, 28)).signed.parse().unwrap();
+        record.signers = vec![kit::id(&member)];
+        self.claim(&Submission::public(record.sign(&[&member]).unwrap()), Verdict::Accepted(vec![]));
+    }
+
+    /// Puts a stub in the record's place, as if it had shown counts before the embargo ended.
+    fn insert_stub(&mut self, submission: &Submission) {
+        let record = submission.signed.parse().unwrap();
+        let stub = Stub {
+            id: submission.signed.id(),
+            kind: record.kind,
+            signers: record.signers,
+            author: record.author,
+            sequence: record.sequence,
+        };
+        let entry = self.entry(submission.signed.clone(), Verdict::Refused(Refusal::Embargo));
+        // Without its confidential body the record is not judged.
+        self.insert(&Entry { payload: Payload::Stub(stub), ..entry }, &Submission::public(submission.signed.clone()));
     }
 
     fn identify(&mut self, station: u32, home: u32, voter: u32) {
@@ -269,6 +309,9 @@ impl Day {
             let mut entry = self.entry(submission.signed.clone(), Verdict::Accepted(vec![]));
             entry.time_ms -= 60_000;
             return self.insert(&entry, &submission);
+        }
+        if here && self.lies(Lie::Silenced) {
+            return self.insert_stub(&submission);
         }
         if here && self.lies(Lie::LeftOut) {
             return;
@@ -351,6 +394,11 @@ impl Day {
         let other = |body: &mut VotingSeal| body.seal.admitted_root = Maybe(Some(Digest([5; 32])));
         self.last(Lie::OtherAdmitted, seal, other)?;
         self.publish();
+        if self.lies(Lie::AdmittedUnseen) {
+            self.admit_unseen();
+            self.publish();
+            return None;
+        }
         self.world.time_ms = EMBARGO_MS;
         let sum = |stations: &[usize], constituency: usize| -> [u64; 5] {
             std::array::from_fn(|at| stations.iter().map(|station| papers[station - 1][constituency - 1][at]).sum())

@@ -69,7 +69,7 @@ const fn files(name: &'static str, class: &'static str, change: Change, check: C
 }
 
 /// All of them, by class.
-pub static ERRORS: [Error; 34] = [
+pub static ERRORS: [Error; 38] = [
     files(
         "entry-changed",
         "bytes",
@@ -98,6 +98,13 @@ pub static ERRORS: [Error; 34] = [
         Check::LeafDiffers,
         say("The file of the genesis record states another time than the ledger."),
     ),
+    files(
+        "body-left-out",
+        "bytes",
+        body_left_out,
+        Check::BodyMissing,
+        say("A server shows the confidential data of all voters but one."),
+    ),
     lie(
         "entry-unreadable",
         "bytes",
@@ -118,6 +125,15 @@ pub static ERRORS: [Error; 34] = [
         Lie::SetBack,
         Check::TimeReversed,
         say("A record is dated a minute back. All organisations have signed it so."),
+    ),
+    lie(
+        "entry-backdated",
+        "order",
+        Lie::Backdated,
+        Check::Backdated,
+        say(
+            "After the polls have closed, the time is set back and a voter is admitted. All organisations have signed it.",
+        ),
     ),
     lie(
         "entry-repeated",
@@ -160,6 +176,20 @@ pub static ERRORS: [Error; 34] = [
         Lie::TurnedAway,
         Check::VerdictDiffers,
         say("A voter who is on the roll is turned away. All organisations have signed it."),
+    ),
+    lie(
+        "voter-silenced",
+        "verdicts",
+        Lie::Silenced,
+        Check::VerdictDiffers,
+        say("A voter's record is hidden as if it contained secret counts. All organisations have signed it."),
+    ),
+    lie(
+        "admitted-unseen",
+        "verdicts",
+        Lie::AdmittedUnseen,
+        Check::VerdictDiffers,
+        say("After voting is sealed, a member of another station admits a voter. The confidential data is left out."),
     ),
     lie(
         "closing-report",
@@ -354,6 +384,12 @@ fn entries_swapped(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) 
 fn voter_changed(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
     let leaf = voter(honest, chance);
     shows(honest, files, |copy| copy.bodies[leaf][40] ^= 1);
+    Some(leaf as u64)
+}
+
+fn body_left_out(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, chance);
+    shows(honest, files, |copy| copy.bodies[leaf].clear());
     Some(leaf as u64)
 }
 

@@ -1,6 +1,7 @@
 //! Checkpoints with the signatures that somebody has keys for, and the copy that a node would hand out.
 
 use crate::day::Day;
+use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::receipt::Receipt;
@@ -30,6 +31,9 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
     let mut note =
         UnverifiedCheckpoint::unsigned(Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots })
             .unwrap();
+    // The cosigners' clocks are right, so they show the latest time that any entry has.
+    let readable = entries[..size as usize].iter().filter_map(|entry| Entry::from_bytes(entry).ok());
+    let time_s = readable.map(|entry| entry.time_ms).max().unwrap() / 1_000 + 1;
     let spare = size > day.published[0] && by != By::LostKey;
     for number in 1..=if by == By::Commission { 1 } else { 3 } {
         let (name, key) = match number {
@@ -37,7 +41,6 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
             _ => (cosigner_name(number), cosigner_key(number)),
         };
         let cosigner = CosignerKey::new(KeyName::new(&name).unwrap(), key).unwrap();
-        let time_s = tamga_test_election::NOON_MS / 1_000 + size;
         note.add(cosigner.cosign(note.note(), time_s).unwrap()).unwrap();
     }
     note.add(LogKey::new(origin, log_key(1)).unwrap().sign(note.note())).unwrap();

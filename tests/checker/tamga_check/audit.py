@@ -7,7 +7,9 @@ from .crypto import b3
 from .history import Trust
 from .note import Checkpoint
 from .record import Entry, admit_parts
+from .rules import unseen
 from .rules.state import Judge
+from .times import Times
 from .trees import BOTH, root_of
 
 
@@ -25,6 +27,9 @@ class Report:
     def __init__(self):
         self.findings, self.entries, self.withheld, self.stubs = [], 0, 0, 0
         self.organisations = []
+        # Identifications that came with their confidential body, and the leaves of those that did not.
+        self.bodies = 0
+        self.without_body: list[int] = []
 
     def find(self, number: int, leaf: int | None, text: str) -> None:
         self.findings.append((number, leaf, text))
@@ -100,7 +105,7 @@ def leaf_hashes(folder: Path, prefix: str, size: int) -> list[bytes]:
     return [data[at : at + 32] for at in range(0, len(data), 32)]
 
 
-def archived(report, folder, trust, latest, earlier):
+def archived(report, folder, trust, latest, earlier, times):
     """Every published checkpoint, each by all policies that were in force since the one before it."""
     index = folder / "checkpoints" / "index"
     if not index.exists():
@@ -128,6 +133,7 @@ def archived(report, folder, trust, latest, earlier):
         if one.size != size:
             report.find(201, size - 1, f"the archived checkpoint of size {size} is of size {one.size}")
         earlier.setdefault(size, set()).add(one.roots)
+        times.add(one, trust.policy_at(one.size))
         before = size
 
 
@@ -159,20 +165,30 @@ def audit(folder, pinned):
     false = tiles(report, folder, checkpoint, entries)
     # The checkpoints under which something was decided, now with the log keys, which are all known by now.
     earlier = {size: {checkpoint.roots}}
+    times = Times()
+    times.add(checkpoint, trust.policy_at(size))
     for note in trust.notes:
         step, _ = trust.verify(note)
         earlier.setdefault(step.size, set()).add(step.roots)
-    archived(report, folder, trust, checkpoint, earlier)
+        times.add(step, trust.policy_at(step.size))
+    archived(report, folder, trust, checkpoint, earlier, times)
     for contradicted in sorted(one for one, roots in earlier.items() if len(roots) > 1):
         report.find(203, contradicted - 1, "two published checkpoints contradict each other")
     state = Judge()
     for leaf, (data, body) in enumerate(zip(entries, bodies)):
         # Behind an entry that is not the published one nothing is known about what the rules have to say.
         if leaf < min(false, default=size):
+            before = state.time
             one_leaf(report, state, leaf, data, body)
+            if state.time < before and times.is_backdated(leaf, state.time):
+                report.find(106, leaf, "the entry is dated well before a checkpoint that was cosigned without it")
         state.push(data)
         if earlier.get(leaf + 1, {state.roots}) != {state.roots}:
             report.find(202, leaf, "the entries are not those of a published checkpoint: roots differ")
+        else:
+            times.reach(leaf + 1, state.time)
+    if 2 in state.seals and 4 not in state.seals and report.bodies and report.without_body:
+        report.find(209, report.without_body[0], "the copy has confidential bodies, but not this one")
     if not false:
         known, in_force = [leaf for leaf, _ in trust.policies[1:]], [leaf for leaf, _ in state.epochs]
         if known != in_force:
@@ -196,9 +212,19 @@ def one_leaf(report, state, leaf, data, body):
         return report.find(104, leaf, f"a record that is leaf {state.ids[entry.record_id[:16]]} already")
     if entry.stub is not None:
         report.stubs += 1
+        if not unseen.stub_is_possible(state, entry):
+            report.find(105, leaf, "the rules cannot give this stub")
         return state.take_stub(entry)
     try:
-        if state.take(entry.time, admitted(report, state, leaf, entry, body), stated=entry) != data:
+        record = admitted(report, state, leaf, entry, body)
+        possible = True
+        if record.kind == 8:
+            report.bodies += bool(body)
+            report.without_body += [] if body else [leaf]
+            if state.admitted_unseen and unseen.refers_to_admission(entry):
+                record = admitted(report, state, leaf, entry, b"")
+            possible = record.secret is not None or unseen.identification_is_possible(state, entry, record)
+        if state.take(entry.time, record, stated=entry) != data or not possible:
             report.find(105, leaf, "the rules give another verdict, or other bytes")
     except Fault as fault:
         report.find(102, leaf, f"not authentic: {fault}")

@@ -205,7 +205,7 @@ def broken(file, promise, text, here, entries):
         for frontier in frontiers:
             frontier.push(frontier.tree.leaf(data))
         try:
-            found = Entry(data).record_id == fields[2]
+            found = Entry(data).record_id[:16] == fields[2][:16]
         except Fault:
             found = False
         if found:

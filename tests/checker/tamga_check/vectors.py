@@ -7,7 +7,7 @@ from . import Fault, archive, cbor, crypto, history, note, ristretto, trees
 from .court import verify_court
 from .evidence import verify_file
 from .record import Entry, admit, admit_parts
-from .rules import Judge
+from .rules import Judge, unseen
 
 hex_ = bytes.fromhex
 
@@ -149,10 +149,14 @@ def without_bodies(run: Run, vectors: dict) -> None:
     for case in vectors["entries"]:
         entry = Entry(hex_(case["entry"]))
         if entry.stub is not None:
+            run.same(f"leaf {case['leaf']} is a possible stub", unseen.stub_is_possible(state, entry), True)
             state.take_stub(entry)
         else:
             election = state.election_id if state.genesis else bytes(32)
             record = admit_parts(*entry.signed, b"", election, state.public_keys, state.rules, withheld=True)
+            if record.kind == 8:
+                possible = unseen.identification_is_possible(state, entry, record)
+                run.same(f"leaf {case['leaf']} has a possible verdict", possible, True)
             made = state.take(entry.time, record, stated=entry)
             run.same(f"leaf {case['leaf']} without bodies: {case['what']}", made, hex_(case["entry"]))
         state.push(hex_(case["entry"]))

@@ -11,11 +11,14 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::evidence::Language;
-use tamga_client::report::audit::{Page, class_name, not_proven, page_with, program_word, sentence};
+use tamga_client::report::audit::{
+    Page, class_name, not_proven, page_with_steps, program_word, sentence, step_back_sentence,
+};
 use tamga_client::report::{Program, programs};
 use tamga_client::verify::{Opened, VerifyError, Weight};
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
+use tamga_ledger::time::StepBack;
 use tamga_platform::disk::Disk;
 
 #[derive(Serialize)]
@@ -28,6 +31,9 @@ struct Content {
     /// With what program each node says that it judges (version 2 of the rules).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     programs: Vec<Program>,
+    /// Every entry that is dated before the previous one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    steps_back: Vec<StepBack>,
     audit: Value,
 }
 
@@ -60,13 +66,14 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
             version: env!("CARGO_PKG_VERSION"),
             report,
         };
-        write(disk, path, page_with(&about, &programs).as_bytes())?;
+        write(disk, path, page_with_steps(&about, &programs, audited.state.steps_back()).as_bytes())?;
     }
     let content = Content {
         checkpoint,
         confidential: audited.confidential,
         memory_unused: audited.memory_unused,
         programs,
+        steps_back: audited.state.steps_back().to_vec(),
         audit: told(report),
     };
     let text = || text(&content, report, arguments.findings, output.language());
@@ -120,6 +127,7 @@ fn text(content: &Content, report: &Report, listed: usize, language: Language) -
     });
     lines.extend(content.memory_unused.as_ref().map(|why| language.fault(why)));
     lines.extend(found(report, listed, language));
+    lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
     if report.verdicts_not_rederived > 0 {
         let what = language.say(
             "verdicts on identifications that were taken as stated, because their confidential bodies are not public \

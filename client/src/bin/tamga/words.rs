@@ -108,6 +108,7 @@ pub(crate) const fn anomaly_word(kind: AnomalyKind, language: Language) -> &'sta
         AnomalyKind::ActFlagged => language.say("acts against computation, rank or deadline"),
         AnomalyKind::RollFlagged => language.say("late or double entries on rolls"),
         AnomalyKind::UnitFlagged => language.say("units closed by the commission, reopened or never opened"),
+        AnomalyKind::TimeSetBack => language.say("steps back in the ledger's time"),
         AnomalyKind::OtherRefused => language.say("other records refused"),
         AnomalyKind::OtherFlagged => language.say("other broken rules"),
     }

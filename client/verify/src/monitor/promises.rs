@@ -4,7 +4,9 @@ use super::{AlarmKind, Event, Monitor, happened};
 use crate::source::{Files, Source};
 use crate::verify::{Opened, VerifyError, Weight, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
+use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, INLINE_BYTES_MAX};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_ledger::trust::Trust;
@@ -63,7 +65,7 @@ fn status_of(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<Pro
     {
         return Ok(PromiseStatus::Kept);
     }
-    let entries = all_entries(opened)?;
+    let Some(entries) = entries_without(opened, &promise.record)? else { return Ok(PromiseStatus::Kept) };
     let checkpoint = opened.checkpoint.note().to_string();
     Ok(PromiseStatus::Broken(Claim::Promise { promise: bytes.to_vec(), checkpoint, entries }))
 }
@@ -78,21 +80,26 @@ fn is_due(opened: &Opened<'_>, promise: &Promise) -> bool {
     late.satisfied && late.organisations.iter().any(|name| Some(name.as_str()) == organisation)
 }
 
-/// All entries, held against the checkpoint: none may be missing or altered, or the claim would not hold.
-fn all_entries(opened: &Opened<'_>) -> Result<Entries, VerifyError> {
+/// Returns the entries that prove a record absent, or `None` if it is there. They are verified against the checkpoint.
+///
+/// The first half of the id decides, as it does for the rules: an author who has made two records that share it gets
+/// only one into the ledger, and the node is not to blame.
+fn entries_without(opened: &Opened<'_>, record: &RecordId) -> Result<Option<Entries>, VerifyError> {
     over_entries(
         opened,
         |_, _| {},
         |entries| {
             let (mut here, mut bytes) = (Vec::new(), 0);
             for (_, entry) in entries {
-                bytes += entry.len();
-                if bytes > INLINE_BYTES_MAX {
-                    return Entries::Copy;
+                if Entry::from_bytes(&entry).is_ok_and(|entry| entry.record_id().short() == record.short()) {
+                    return None;
                 }
-                here.push(entry);
+                bytes += entry.len();
+                if bytes <= INLINE_BYTES_MAX {
+                    here.push(entry);
+                }
             }
-            Entries::Here(here)
+            Some(if bytes > INLINE_BYTES_MAX { Entries::Copy } else { Entries::Here(here) })
         },
     )
 }

@@ -73,6 +73,8 @@ pub enum AnomalyKind {
     OtherRefused,
     /// Other broken rules.
     OtherFlagged,
+    /// An entry is dated before the previous one. The detail is the size of the step, ms.
+    TimeSetBack,
 }
 
 impl AnomalyKind {
@@ -190,9 +192,12 @@ pub fn anomalies<E: AsRef<[u8]>>(
 ) -> Anomalies {
     let legal = state.legal();
     let mut groups: BTreeMap<AnomalyKind, Group> = BTreeMap::new();
+    let mut previous_ms: u64 = 0;
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
-        for (anomaly, code, detail) in of_entry((state, &legal), &entry) {
+        let back_ms = std::mem::replace(&mut previous_ms, entry.time_ms).saturating_sub(entry.time_ms);
+        let step_back = (back_ms > 0).then_some((AnomalyKind::TimeSetBack, "time-set-back", back_ms));
+        for (anomaly, code, detail) in of_entry((state, &legal), &entry).into_iter().chain(step_back) {
             let scope = record_of(&entry).map(|record| record.scope);
             let group = groups.entry(anomaly).or_insert_with(|| Group { anomaly, count: 0, findings: Vec::new() });
             group.count += 1;

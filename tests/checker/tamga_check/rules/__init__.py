@@ -18,6 +18,7 @@
 | `closing` | 16: UnitClosure, a closed unit that goes on |
 | `majority` | 16: one seat by more than half of the votes |
 | `stating` | 16: Statement, releases |
+| `unseen` | FORMAT.md §17: stubs, and identifications without their confidential body |
 
 The genesis record says which version of the rules judges (`Judge.rules`). What sections 16 and 17 change stands beside what
 it replaces. Version 3 has all that is said of version 2.

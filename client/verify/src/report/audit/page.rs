@@ -1,12 +1,13 @@
 //! The audit's page: one HTML file without scripts, pictures or addresses, the same in three languages.
 
-use super::words::{check_name, class_name, not_proven, sentence};
+use super::words::{check_name, class_name, not_proven, sentence, step_back_sentence};
 use crate::evidence::Language;
 use crate::report::programs::Program;
 use crate::report::sheet::{again, details, facts, head, sheet};
 use maud::{Markup, html};
 use tamga_ledger::audit::Report;
 use tamga_ledger::kinds::Title;
+use tamga_ledger::time::StepBack;
 
 /// What the page says beside the report.
 #[derive(Debug, Clone, Copy)]
@@ -40,7 +41,13 @@ pub fn page(about: &Page<'_>) -> String {
 /// Makes the page, with the programs that the nodes say they judge with.
 #[must_use]
 pub fn page_with(about: &Page<'_>, programs: &[Program]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, language))
+    page_with_steps(about, programs, &[])
+}
+
+/// Makes the page, with the nodes' programs and the steps back in the ledger's time.
+#[must_use]
+pub fn page_with_steps(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
+    sheet(&about.title.ky, |language| section(about, programs, steps_back, language))
 }
 
 fn program_table(programs: &[Program], language: Language) -> Markup {
@@ -69,7 +76,7 @@ pub fn program_word(program: &Program, language: Language) -> String {
     }
 }
 
-fn section(about: &Page<'_>, programs: &[Program], language: Language) -> Markup {
+fn section(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack], language: Language) -> Markup {
     let report = about.report;
     html! {
         (head(language.say("Audit of the ledger"), about.title, about.rehearsal, language))
@@ -85,6 +92,7 @@ fn section(about: &Page<'_>, programs: &[Program], language: Language) -> Markup
         (facts(&ledger(about, language)))
         h2 { (language.say("What was found")) }
         (findings(report, language))
+        @for step in steps_back { p { (step_back_sentence(step, language)) } }
         h2 { (language.say("What was checked")) }
         @let names = ["№", language.say("Class"), language.say("Check"), language.say("Findings")];
         table.rows {

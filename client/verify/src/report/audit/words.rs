@@ -2,6 +2,8 @@
 
 use crate::evidence::Language;
 use tamga_ledger::audit::{Check, Class, Finding, NotProven};
+use tamga_ledger::time::StepBack;
+use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 /// What kind of promise is broken.
@@ -25,6 +27,7 @@ pub const fn check_name(check: Check, language: Language) -> &'static str {
         Check::TimeReversed => language.say("time does not go back"),
         Check::Duplicate => language.say("no record is there twice"),
         Check::VerdictDiffers => language.say("each verdict follows from the rules"),
+        Check::Backdated => language.say("no entry is dated before an earlier checkpoint"),
         Check::CheckpointInvalid => language.say("each checkpoint is signed by the organisations that were due"),
         Check::RootDiffers => language.say("the entries are those of the published checkpoints"),
         Check::SplitView => language.say("published checkpoints do not contradict each other"),
@@ -33,6 +36,7 @@ pub const fn check_name(check: Check, language: Language) -> &'static str {
         Check::OtherElection => language.say("it is the election that was asked for"),
         Check::PolicyDiffers => language.say("whom to trust is what the ledger itself put in force"),
         Check::CheckpointMissing => language.say("the archive has each published checkpoint"),
+        Check::BodyMissing => language.say("no confidential body is left out"),
         Check::TileDiffers => language.say("the hashes for checking are right"),
         Check::LeafDiffers => language.say("each entry has the hash that was published for it"),
         Check::BundleLong => language.say("the files of entries have nothing beyond what is due"),
@@ -69,6 +73,7 @@ const fn what(check: Check, language: Language) -> &'static str {
         Check::TimeReversed => language.say("its time is before that of the entry in front of it."),
         Check::Duplicate => language.say("the same record stands in the ledger already."),
         Check::VerdictDiffers => language.say("the verdict that is written there is not the one that the rules give."),
+        Check::Backdated => language.say("it is dated well before a checkpoint that was signed without it."),
         Check::CheckpointInvalid => language
             .say("the checkpoint lacks signatures of organisations that were due then, or a signature is false."),
         Check::RootDiffers => language.say("the entries up to here are not those that the organisations signed."),
@@ -79,6 +84,7 @@ const fn what(check: Check, language: Language) -> &'static str {
         Check::PolicyDiffers => language
             .say("the trust policies by which checkpoints were verified are not those that the ledger puts in force."),
         Check::CheckpointMissing => language.say("a published checkpoint is not in the archive."),
+        Check::BodyMissing => language.say("its confidential body is missing, although the copy has others."),
         Check::TileDiffers => language.say("a file of hashes for checking is damaged; that blames no entry."),
         Check::LeafDiffers => {
             language.say("this is not the entry that was published: it was changed or replaced afterwards.")
@@ -87,6 +93,15 @@ const fn what(check: Check, language: Language) -> &'static str {
             language.say("the file has more in it than its name says; nobody has signed for what is beyond.")
         }
     }
+}
+
+/// A step back in the ledger's time, as a sentence.
+#[must_use]
+pub fn step_back_sentence(step: &StepBack, language: Language) -> String {
+    let leaf = step.leaf;
+    let from = iso_utc(step.from_ms);
+    let to = iso_utc(step.to_ms);
+    say!(language, "Entry {leaf} sets the ledger's time back from {from} to {to}.", leaf, from, to)
 }
 
 /// What an audit cannot prove.

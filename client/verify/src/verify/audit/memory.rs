@@ -26,6 +26,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::saved::{self, FileReader, HEAD_BYTES_MAX, Mark};
 use tamga_ledger::state::State;
+use tamga_ledger::time::ConfirmedTime;
 use tamga_platform::disk::{Disk, Open};
 
 /// Longest `audit` file: a thousand findings of some hundred bytes.
@@ -50,6 +51,8 @@ pub struct Memory {
     /// The time that is put down, ms UTC.
     now_ms: Option<u64>,
     afresh: bool,
+    /// The time that the loaded run had confirmed.
+    pub(super) confirmed_time: ConfirmedTime,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,6 +88,8 @@ struct File {
     entries: u64,
     reading: Reading,
     progress: Progress,
+    #[serde(default)]
+    confirmed_time: ConfirmedTime,
     /// BLAKE3 of the head that counts; in sealed memories.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     head: Option<String>,
@@ -106,6 +111,7 @@ impl Memory {
             key: None,
             now_ms: None,
             afresh: false,
+            confirmed_time: ConfirmedTime::default(),
         }
     }
 
@@ -220,6 +226,7 @@ impl Memory {
             return Err(Unused::Contradictory);
         }
         (self.mark, self.slot) = (loaded.mark, file.slot);
+        self.confirmed_time = file.confirmed_time;
         Ok((loaded.state, file.progress, file.reading))
     }
 
@@ -275,6 +282,7 @@ impl Memory {
             entries: auditor.state().size().get(),
             reading: Reading { next: auditor.state().size().get(), ..*reading },
             progress: auditor.progress().of_ledger(),
+            confirmed_time: auditor.confirmed_time(),
             head: self.key.map(|_| blake3::hash(&head).to_hex().to_string()),
             time_ms: self.now_ms,
         };

@@ -146,7 +146,8 @@ fn go_on(
                 None
             }
             _ => {
-                let mut auditor = Auditor::resumed(opened.trust.clone(), state, found);
+                let mut auditor =
+                    Auditor::resumed(opened.trust.clone(), state, found).with_confirmed_time(memory.confirmed_time);
                 if let Some(size) = earlier {
                     auditor.keep_state_at(size);
                 }

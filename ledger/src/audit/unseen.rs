@@ -1,0 +1,79 @@
+//! Checks on entries whose content an auditor cannot see in full: stubs, and identifications without their
+//! confidential body. Their verdict cannot be computed again, but many false verdicts can still be refuted.
+
+use crate::entry::{Entry, Stub};
+use crate::record::Kind;
+use crate::rules::Content;
+use crate::rules::identification::public_flags;
+use crate::state::State;
+use crate::submission::Authentic;
+use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
+
+/// Rejections of an online identification that depend on its confidential body.
+const ONLINE_REFUSALS: [Refusal; 8] = [
+    Refusal::AttestationMissing,
+    Refusal::AttestationInvalid,
+    Refusal::AttestationExpired,
+    Refusal::AttestationReused,
+    Refusal::NotOnRoll,
+    Refusal::AlreadyAdmitted,
+    Refusal::WrongStation,
+    Refusal::ModeMismatch,
+];
+
+/// Flags of an offline identification that depend on its confidential body.
+const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
+
+/// Why the rules cannot have produced this stub as the next entry, or `None` if they may have.
+pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<String> {
+    let kind = Kind::from_number(stub.kind)
+        .filter(|kind| matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable));
+    let Some(kind) = kind else { return Some(format!("a record of kind {} is never a stub", stub.kind)) };
+    let time_ms = state.sequenced_ms(entry.time_ms);
+    let is_embargoed = state.election().is_some_and(|election| time_ms < election.embargo_ms);
+    let contradiction = match entry.verdict {
+        Verdict::Refused(Refusal::Embargo) if is_embargoed => None,
+        Verdict::Refused(Refusal::Embargo) => Some("the embargo had ended"),
+        // A table without counts passes the embargo, and may still differ from its sources.
+        Verdict::Refused(Refusal::SmallCell) if !is_embargoed || kind == Kind::SummaryTable => None,
+        Verdict::Refused(Refusal::SmallCell) => Some("the embargo comes first"),
+        _ => Some("only codes 170 and 171 give a stub"),
+    };
+    contradiction.map(str::to_owned).or_else(|| {
+        let refusal = state.check_stub_authority(time_ms, stub, kind).err()?;
+        Some(format!("the rules give \"{}\" first", Verdict::Refused(refusal)))
+    })
+}
+
+/// Why no confidential body could give this identification the entry's verdict, or `None` if one could.
+pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Authentic) -> Option<String> {
+    let Content::Identification(public, _) = authentic.content() else { return None };
+    let time_ms = state.sequenced_ms(entry.time_ms);
+    let expected = state
+        .check_authority(time_ms, authentic)
+        .and_then(|()| public_flags(state, public, authentic.record(), time_ms));
+    let is_online = public.online == 1;
+    match (expected, &entry.verdict) {
+        (Err(refusal), stated) => {
+            let verdict = Verdict::Refused(refusal);
+            (verdict != *stated).then(|| format!("the rules give \"{verdict}\""))
+        }
+        (Ok(_), Verdict::Refused(refusal)) => {
+            let is_possible =
+                if is_online { ONLINE_REFUSALS.contains(refusal) } else { *refusal == Refusal::NotOnRoll };
+            (!is_possible).then(|| "the record does not break that rule".to_owned())
+        }
+        (Ok(flags), Verdict::Accepted(stated)) => {
+            let is_public = |flag: &&Flag| is_online || !OFFLINE_FLAGS.contains(&flag.code);
+            let agree = stated.iter().filter(is_public).eq(&flags);
+            (!agree).then(|| format!("its public part gives \"{}\"", Verdict::Accepted(flags)))
+        }
+    }
+}
+
+/// Whether an identification's verdict refers to an earlier admission. If the auditor has not seen that admission's
+/// body, it would compute another verdict and accuse an honest ledger.
+pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
+    matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
+        || verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision as u16)
+}

@@ -1,0 +1,85 @@
+//! Steps back in the ledger's time, and how to tell a corrected clock from a backdated entry.
+//!
+//! From version 2 on, the rules accept any step back of more than ten minutes, so that a clock that was ahead does not
+//! stop the election. The rules cannot know why the time went back, but cosignatures can show it: if a checkpoint that
+//! ends at 23:00 was cosigned at 23:00, then it really was 23:00, and a later entry dated 19:59 is backdated.
+//!
+//! Cosigners and auditors apply the same test, [`ConfirmedTime`]. It has no effect on verdicts.
+
+use crate::note::VerifiedCheckpoint;
+use minicbor::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Two times agree if they differ by at most this much. It is well above the 60 seconds by which the clocks of honest
+/// nodes may differ, and well below the smallest step back.
+const TOLERANCE_MS: u64 = 300_000;
+
+/// An entry that is dated before the previous one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Encode, Decode)]
+#[cbor(array)]
+pub struct StepBack {
+    /// The entry's leaf index.
+    #[n(0)]
+    pub leaf: u64,
+    /// The time of the previous entry, ms UTC.
+    #[n(1)]
+    pub from_ms: u64,
+    /// The time of this entry, ms UTC.
+    #[n(2)]
+    pub to_ms: u64,
+}
+
+/// The latest time on which the ledger and a cosigner's clock have agreed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct ConfirmedTime(u64);
+
+impl ConfirmedTime {
+    /// Takes note of a checkpoint, in order of size: the time of its last entry, and when it was cosigned.
+    ///
+    /// A checkpoint confirms nothing if the two disagree. Either the entry's time is wrong, or the cosignature came
+    /// late, and then entries with earlier times may still be on their way.
+    pub fn observe(&mut self, last_entry_ms: u64, cosigned_ms: u64) {
+        if self.is_well_after(cosigned_ms) {
+            // The cosigners' clocks were corrected, so what they confirmed earlier is void.
+            self.0 = 0;
+        }
+        if last_entry_ms.abs_diff(cosigned_ms) <= TOLERANCE_MS {
+            self.0 = self.0.max(last_entry_ms.min(cosigned_ms));
+        }
+    }
+
+    /// Whether a step back that comes after the observed checkpoints is backdated. `cosigned_ms` is when the first
+    /// checkpoint that covers it is cosigned: if the cosigners' clocks went back too, they were all corrected.
+    #[must_use]
+    pub const fn refutes(self, step: &StepBack, cosigned_ms: u64) -> bool {
+        self.is_well_after(step.to_ms) && !self.is_well_after(cosigned_ms)
+    }
+
+    /// The confirmed time in ms UTC, or 0 if there is none.
+    #[must_use]
+    pub const fn ms(self) -> u64 {
+        self.0
+    }
+
+    const fn is_well_after(self, time_ms: u64) -> bool {
+        self.0.saturating_sub(time_ms) > TOLERANCE_MS
+    }
+}
+
+/// When a checkpoint was cosigned, in ms UTC: the lower median over the organisations, each with its earliest
+/// cosignature. With three or more organisations, one wrong clock or one liar cannot move it outside the others' times.
+#[must_use]
+pub fn cosigned_ms(checkpoint: &VerifiedCheckpoint) -> Option<u64> {
+    let mut earliest = BTreeMap::new();
+    for cosignature in checkpoint.cosignatures() {
+        if let Some(organisation) = &cosignature.organisation {
+            let time_s = earliest.entry(organisation.as_str()).or_insert(cosignature.time_s);
+            *time_s = cosignature.time_s.min(*time_s);
+        }
+    }
+    let mut times: Vec<u64> = earliest.into_values().collect();
+    times.sort_unstable();
+    times.get(times.len().checked_sub(1)? / 2).map(|time_s| time_s.saturating_mul(1_000))
+}

@@ -1,0 +1,54 @@
+"""FORMAT.md §17: what can be refuted of a stub, and of an identification without its confidential body."""
+
+from ..record import Entry, Record
+from .base import Refused, need
+from .hours import outside
+from .sealing import is_closed
+from .state import Judge
+
+
+def stub_is_possible(state: Judge, entry: Entry) -> bool:
+    """Whether the rules can give this stub as the next entry."""
+    _, kind, signers, author, sequence = entry.stub
+    if kind not in (11, 12, 13, 15) or not state.defined or is_closed(state, kind) or author >= len(signers):
+        return False
+    time = state.sequenced(entry.time)
+    keys = [state.keys.get(signer) for signer in signers]
+    if not all(key and kind in key.kinds and not key.revoked and key.since <= time <= key.until for key in keys):
+        return False
+    if sequence in keys[author].used or keys[author].highest - sequence >= 256:
+        return False
+    embargoed = time < state.genesis[9]
+    return embargoed if entry.code == 170 else entry.code == 171 and (not embargoed or kind == 15)
+
+
+def identification_is_possible(state: Judge, entry: Entry, record: Record) -> bool:
+    """Whether some confidential body gives this identification the entry's verdict."""
+    try:
+        flags = public_flags(state, record, state.sequenced(entry.time))
+    except Refused as refused:
+        return entry.code == refused.args[0]
+    online = record.body[1] == 1
+    if entry.code:
+        return 151 <= entry.code <= 158 if online else entry.code == 155
+    return flags == [(code, detail) for code, detail in entry.flags if online or code not in (10, 11)]
+
+
+def public_flags(state: Judge, record: Record, time: int) -> list[tuple[int, int]]:
+    """Applies the rules that need no confidential body, and returns the flags that they give."""
+    state.every_record(time, record)
+    device = state.one_of(record, 3)
+    mode, online, counter = record.body
+    need(mode <= 1 and online <= 1, 107)
+    if online:
+        unit = state.there(record.scope)
+        need(unit is not None and unit.status == "open", 150)
+        return [(8, 0)] * outside(state, record.scope, time) + [(12, device.counter)] * (counter <= device.counter)
+    unit = state.at_work(record.scope)
+    flags = [(9, 0)] * (not unit.offline) + [(12, device.counter)] * (counter != device.counter + 1)
+    return flags + [(16, 0)] * (unit.identified_offline >= state.genesis[15])
+
+
+def refers_to_admission(entry: Entry) -> bool:
+    """Whether the verdict depends on the confidential body of an earlier identification."""
+    return entry.code in (154, 156) or any(code == 10 for code, _ in entry.flags)
