@@ -55,24 +55,49 @@ impl std::fmt::Debug for Ledger {
     }
 }
 
+/// The result of looking up a record by its whole id.
+#[derive(Debug)]
+pub(crate) enum RecordStatus {
+    Absent,
+    Judged(Judged),
+    /// Another record has an id with the same first half. The rules treat this one as its duplicate, so it can never be
+    /// in the ledger.
+    Collides,
+}
+
 impl Ledger {
-    /// The verdict on a record that is in the ledger, from its entry.
-    pub(crate) async fn judged(self: &Arc<Self>, id: &RecordId) -> Result<Option<Judged>, StoreError> {
-        let Some(leaf) = self.lookup(id) else { return Ok(None) };
-        if leaf >= self.store.size().next_index().unwrap_or(LeafIndex::ZERO) {
-            // Judged and not stored yet. A waiting caller gets the verdict from apply.
-            return Ok(None);
-        }
+    /// Looks a record up by its whole id, and reads its verdict.
+    pub(crate) async fn record_status(self: &Arc<Self>, id: RecordId) -> Result<RecordStatus, StoreError> {
+        let Some(leaf) = self.stored_leaf(&id) else { return Ok(RecordStatus::Absent) };
         let this = Arc::clone(self);
-        let bytes = self.context.seams.blocking.run(move || this.store.entry(leaf)).await?;
-        // Entries were made by this node's own apply; one that cannot be read is damage, found by its hash before.
-        let entry = Entry::from_bytes(&bytes).ok();
-        Ok(entry.map(|entry| Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict }))
+        self.context.seams.blocking.run(move || this.read_status(&id, leaf)).await
     }
 
-    /// The leaf of a record that is applied.
+    /// The leaf of the record with this whole id, if it is applied. Reads the entry.
     pub(crate) fn lookup(&self, id: &RecordId) -> Option<LeafIndex> {
-        LeafIndex::new(self.state.read().leaf_of(id)?).ok()
+        let status = self.read_status(id, self.stored_leaf(id)?).inspect_err(|error| self.read_failed(error));
+        match status.ok()? {
+            RecordStatus::Judged(judged) => Some(judged.leaf),
+            RecordStatus::Absent | RecordStatus::Collides => None,
+        }
+    }
+
+    /// The leaf that the index has for the first half of an id. One that is judged but not yet stored does not count: a
+    /// waiting caller gets its verdict from apply.
+    fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
+        let leaf = self.state.read().leaf_of(id)?;
+        LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())
+    }
+
+    fn read_status(&self, id: &RecordId, leaf: LeafIndex) -> Result<RecordStatus, StoreError> {
+        // Entries were made by this node's own apply; one that cannot be read is damage, found by its hash before.
+        Ok(match Entry::from_bytes(&self.store.entry(leaf)?) {
+            Ok(entry) if entry.record_id() == *id => {
+                RecordStatus::Judged(Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict })
+            }
+            Ok(_) => RecordStatus::Collides,
+            Err(_) => RecordStatus::Absent,
+        })
     }
 
     /// A read of the ledger has failed. Damage is dealt with here; after anything else this node must stop.
@@ -93,7 +118,7 @@ impl Ledger {
         Err(why)
     }
 
-    /// Whether a record is in the ledger.
+    /// Whether a record needs no sequencing any more: it is in the ledger, or [collides](RecordStatus::Collides).
     pub(crate) fn is_applied(&self, id: &RecordId) -> bool {
         self.state.read().leaf_of(id).is_some()
     }

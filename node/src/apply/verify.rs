@@ -259,9 +259,9 @@ impl VerifiedCache {
         self.0.lock()
     }
 
-    /// Whether this submission is known to be authentic.
-    pub(crate) fn knows(&self, digest: &SubmissionDigest) -> bool {
-        self.lock().known.contains_key(digest)
+    /// Whether this submission is known to be authentic, and has no counts that admission must look at again.
+    pub(crate) fn is_admissible(&self, digest: &SubmissionDigest) -> bool {
+        self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }
 
     /// Keeps an authentic record of so many bytes, unless a key may still change what it is.

@@ -2,11 +2,15 @@
 //!
 //! ```text
 //! size, canonical ─► in the ledger? ─► authentic? ─► may it be recorded at all? ─► outbox ─┬─► verdict ─────────────────┐
-//!      │                  │ promise        │                    │ (embargo, small cell)    └─► time is up ─► durable ─► promise
+//!      │                  │ promise        │                    │ (secret counts)          └─► time is up ─► durable ─► promise
 //!      └──────────────────┴────────────────┴──► signed refusal ◄┘
 //! ```
 //!
 //! What is refused here is not logged, only counted. What the rules refuse later is a leaf like any other.
+//!
+//! A record with counts that must stay secret is turned away whichever rule it breaks. This node may lag behind, or
+//! still hold the record's predecessor, so it first brings its state up to date. If it cannot, it answers "unavailable"
+//! and the author tries again: an honest record that is merely early gets no refusal.
 
 use std::collections::HashMap;
 use std::future::ready;
@@ -18,6 +22,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
+use tamga_ledger::record::Scope;
 use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::{
     Authentic, Content, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate, submission_digest,
@@ -31,7 +36,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::outbox::{Outbox, Put};
 use super::refusals::RefusalCounts;
 use super::space::Room;
-use crate::apply::ledger::Ledger;
+use crate::apply::ledger::{Ledger, RecordStatus};
 use crate::apply::verify::{Verifier, digest};
 use crate::core::Answer;
 use crate::core::context::Context;
@@ -41,10 +46,40 @@ use crate::roster::members::Members;
 /// Submissions up to this length have a few signatures at most: a fraction of a millisecond.
 const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
+/// How often a submission that waits for earlier records looks at the outbox.
+const OUTBOX_POLL: Duration = Duration::from_millis(20);
+
 /// What admission thinks of bytes.
 enum Admitted {
     Authentic,
-    Refused { author: Option<KeyId>, code: &'static str, text: String },
+    /// A nationwide total that this node's state accepts. One correction of a protocol makes it secret.
+    Total,
+    /// This node's state rejects the record, and its entry would show counts that must stay secret.
+    Exposes {
+        author: Option<KeyId>,
+        refusal: Refusal,
+    },
+    Refused {
+        author: Option<KeyId>,
+        code: &'static str,
+        text: String,
+    },
+}
+
+impl Admitted {
+    /// Whether a node that lags behind may be wrong about this. The embargo depends on the time alone.
+    const fn needs_current_state(&self) -> bool {
+        match self {
+            Self::Total => true,
+            Self::Exposes { refusal, .. } => !matches!(refusal, Refusal::Embargo),
+            Self::Authentic | Self::Refused { .. } => false,
+        }
+    }
+}
+
+/// Whether a record opens the sum of a constituency's remote ballots.
+const fn is_nationwide_total(authentic: &Authentic) -> bool {
+    matches!((authentic.content(), authentic.record().scope), (Content::TotalOpening(_), Scope::Constituency(_)))
 }
 
 /// Takes submissions and questions from outside, and answers them. See the module.
@@ -102,9 +137,10 @@ impl Intake {
         };
         // Registered before the look into the ledger, so that no verdict is missed in between.
         let waiting = self.waiters.register(id);
-        match self.ledger.judged(&id).await {
-            Ok(Some(judged)) => self.promise(id, Some(judged), 0).await,
-            Ok(None) => self.admit(bytes, id, waiting, deadline).await,
+        match self.ledger.record_status(id).await {
+            Ok(RecordStatus::Judged(judged)) => self.promise(id, Some(judged), 0).await,
+            Ok(RecordStatus::Collides) => self.refuse_collision(&bytes).await,
+            Ok(RecordStatus::Absent) => self.admit(bytes, id, waiting, deadline).await,
             Err(error) => self.store_failed(&error),
         }
     }
@@ -161,14 +197,29 @@ impl Intake {
         if let Some(no_room) = self.no_room().filter(|_| !held) {
             return no_room;
         }
-        if let Admitted::Refused { author, code, text } = self.check_admission(&bytes).await {
-            return self.refuse(&bytes, author, code, text).await;
+        let mut admitted = self.check_admission(&bytes).await;
+        if admitted.needs_current_state() && !held {
+            if !self.wait_for_current_state().await {
+                return unavailable(
+                    "catching-up",
+                    "this node cannot check the record's counts now; ask again, or another node",
+                );
+            }
+            admitted = self.check_now(&bytes).await;
+        }
+        match admitted {
+            Admitted::Refused { author, code, text } => return self.refuse(&bytes, author, code, text).await,
+            Admitted::Exposes { author, refusal } if !held => {
+                let text = format!("{} The record was not taken, so that it does not become public.", refusal.text());
+                return self.refuse(&bytes, author, refusal.slug(), text).await;
+            }
+            Admitted::Authentic | Admitted::Total | Admitted::Exposes { .. } => {}
         }
         if !held && !self.room.space.take(bytes.len()) {
             return unavailable("disk-full", "the disk of this node is nearly full; submit to another node");
         }
         let foreseen = if planted::is("promise-before-commit") { self.foreseen_verdict(&bytes) } else { None };
-        let (number, accepted_ms) = match self.outbox.put(id, bytes, self.time.promised_ms()) {
+        let (number, accepted_ms) = match self.outbox.put(id, bytes.clone(), self.time.promised_ms()) {
             Put::Kept { number, accepted_ms } => (number, accepted_ms),
             Put::Full => return busy("this node's outbox is full; submit to another node, or ask again"),
         };
@@ -185,8 +236,10 @@ impl Intake {
         let judged = match verdict {
             Some(Ok(judged)) => Some(judged),
             // Time is up, or apply came between the look and the outbox.
-            Some(Err(_)) | None => match self.ledger.judged(&id).await {
-                Ok(judged) => judged,
+            Some(Err(_)) | None => match self.ledger.record_status(id).await {
+                Ok(RecordStatus::Judged(judged)) => Some(judged),
+                Ok(RecordStatus::Absent) => None,
+                Ok(RecordStatus::Collides) => return self.refuse_collision(&bytes).await,
                 Err(error) => return self.store_failed(&error),
             },
         };
@@ -219,6 +272,20 @@ impl Intake {
         }
     }
 
+    /// Waits until this node has applied the records that it took earlier, and everything that is committed. Returns
+    /// false if that does not happen in time.
+    async fn wait_for_current_state(&self) -> bool {
+        let arrived_ms = self.time.promised_ms();
+        let earlier_applied = async {
+            while self.outbox.usage().oldest_ms.is_some_and(|oldest_ms| oldest_ms <= arrived_ms) {
+                sleep(OUTBOX_POLL).await;
+            }
+        };
+        let Some(consensus) = self.context.consensus.get() else { return false };
+        timeout(self.context.tuning.wait_default, earlier_applied).await.is_ok()
+            && consensus.read_barrier().await.is_ok()
+    }
+
     /// Short records are checked on the spot: a thread for each costs more than it gives, and connections of the public
     /// have a runtime of their own.
     async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> Admitted {
@@ -231,14 +298,17 @@ impl Intake {
 
     fn check_blocking(&self, bytes: &[u8]) -> Admitted {
         let digest = digest(bytes);
-        if self.verifier.verified_cache.knows(&digest) {
+        if self.verifier.verified_cache.is_admissible(&digest) {
             return Admitted::Authentic;
         }
         match authenticate(bytes, self.context.trust.election_id(), &self.ledger.keys_known()) {
             Ok(authentic) => match self.may_be_recorded(&authentic) {
                 Ok(()) => {
-                    self.verifier.verified_cache.keep(digest, bytes.len(), Box::new(authentic));
-                    Admitted::Authentic
+                    let admitted = self.check_counts(&authentic);
+                    if !matches!(admitted, Admitted::Exposes { .. }) {
+                        self.verifier.verified_cache.keep(digest, bytes.len(), Box::new(authentic));
+                    }
+                    admitted
                 }
                 Err((refusal, why)) => Admitted::Refused {
                     author: authentic.record().author_key(),
@@ -253,11 +323,22 @@ impl Intake {
         }
     }
 
-    /// Content that must not become public is refused before it is in the log of any node. Everything else that the rules
-    /// refuse is recorded with its reason.
-    ///
-    /// Records of revoked keys are refused too, since their signer may not be the key's holder, and trust policies that
-    /// would not hold. Their author is told why.
+    /// Counts that must not become public are refused before they are in the log of any node.
+    fn check_counts(&self, authentic: &Authentic) -> Admitted {
+        if !authentic.content().can_show_counts() {
+            return Admitted::Authentic;
+        }
+        let now_ms = self.time.now_ms();
+        match self.ledger.state.read().exposes_counts(now_ms, authentic) {
+            Some(refusal) => Admitted::Exposes { author: authentic.record().author_key(), refusal },
+            None if is_nationwide_total(authentic) => Admitted::Total,
+            None => Admitted::Authentic,
+        }
+    }
+
+    /// Records of revoked keys are refused, since their signer may not be the key's holder, and so are trust policies
+    /// that would not hold. The refusal says why. Whatever else the rules reject is recorded with its reason,
+    /// unless [`check_counts`](Self::check_counts) objects.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
@@ -268,9 +349,6 @@ impl Intake {
             return Ok(());
         }
         match state.review(now_ms, authentic) {
-            Some(Verdict::Refused(refusal @ (Refusal::Embargo | Refusal::SmallCell))) => {
-                Err((refusal, "The record was not taken, so that it does not become public.".to_owned()))
-            }
             Some(Verdict::Refused(refusal @ Refusal::KeyRevoked)) => {
                 Err((refusal, "The record was not taken; sign it anew with a key that is in force.".to_owned()))
             }
@@ -319,6 +397,12 @@ impl Intake {
             Ok(signed) => Answer::Refusal { signed, code: code.to_owned(), text },
             Err(_) => unsigned(),
         }
+    }
+
+    async fn refuse_collision(&self, bytes: &[u8]) -> Answer {
+        let text =
+            "another record in the ledger has an id with the same first 16 bytes; sign it again with another nonce";
+        self.refuse(bytes, None, "id-collision", text.to_owned()).await
     }
 
     fn store_failed(&self, error: &StoreError) -> Answer {
