@@ -26,7 +26,6 @@ use tamga_ledger::promise::Judged;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{LogPosition as StorePosition, NewEntry};
 use tamga_ledger::submission::{Authentic, Content, Rejection, Submission, authenticate};
-use tamga_ledger::tree::TreeHead;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
 use tokio::sync::mpsc;
@@ -233,7 +232,7 @@ impl Apply {
         if let (Some(candidate), Some(before)) = (&passed, self.ledger.store.position()) {
             self.compaction.candidate(candidate.head.size, before);
         }
-        outcome.candidates.extend(passed.map(|candidate| self.candidate(candidate.head, timing)));
+        outcome.candidates.extend(passed.map(|candidate| self.candidate(candidate, timing)));
         {
             let mut state = self.state.write();
             for (number, (item, checked)) in items.into_iter().enumerate() {
@@ -248,7 +247,7 @@ impl Apply {
             if let Some(candidate) = &candidate {
                 self.compaction.candidate(candidate.head.size, to_store(position));
             }
-            outcome.candidates.extend(candidate.map(|candidate| self.candidate(candidate.head, timing)));
+            outcome.candidates.extend(candidate.map(|candidate| self.candidate(candidate, timing)));
         }
         self.ledger.last_batch_ms.fetch_max(batch.time_ms, Ordering::Relaxed);
         metrics::counter!("tamga_batches_applied_total").increment(1);
@@ -368,10 +367,10 @@ impl Apply {
         again.then(|| CandidateHead { head, time_ms: state.time_ms() })
     }
 
-    fn candidate(&self, head: TreeHead, timing: Timing) -> CheckpointCandidate {
+    fn candidate(&self, CandidateHead { head, time_ms }: CandidateHead, timing: Timing) -> CheckpointCandidate {
         // Only apply changes the state, and this is apply: it stays as it is meanwhile.
         let view = timing.near_tip.then(|| self.ledger.views.compute(&self.ledger.state.read()));
-        CheckpointCandidate { head, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
+        CheckpointCandidate { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
     }
 
     /// How this node's clock compares with the batch's, and whether that says something about the leader's clock.

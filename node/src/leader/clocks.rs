@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! each node's clock, with every Announce ─► the middle one = the time
-//!   own clock far from it ─► this node leads no more, stands for nothing, dates no batch; its status says how far
+//!   own clock far from it ─► this node does not lead, date batches or cosign; its status says how far
 //!   a leader's batch far from it ─► refused and the leader shunned: a majority refuses, so it is never committed
 //! ```
 //!
@@ -90,6 +90,40 @@ fn time_by(mut clocks: Vec<u64>, ledger_ms: impl Fn() -> u64, near_ms: u64) -> T
     Time { now_ms, agreed: agree > 1 }
 }
 
+fn peer_clocks(members: &Members) -> Vec<u64> {
+    let roster = members.roster.now();
+    members.peer_status.clocks(|node| node != members.context.node && roster.get(node).is_some())
+}
+
+fn cluster_time(members: &Members, own_ms: u64) -> Time {
+    let mut clocks = peer_clocks(members);
+    if clocks.is_empty() {
+        return Time { now_ms: own_ms, agreed: false };
+    }
+    clocks.push(own_ms);
+    time_by(clocks, || members.ledger.state.read().time_ms(), members.context.tuning.skew_withhold_ms)
+}
+
+/// Returns `own_ms`, a reading of this node's clock, or the cluster's time if the reading is far from it. Do not call
+/// it while the judging state is locked.
+pub(crate) fn corrected_ms(members: &Members, own_ms: u64) -> u64 {
+    let cluster_ms = cluster_time(members, own_ms).now_ms;
+    if own_ms.abs_diff(cluster_ms) > members.context.tuning.skew_withhold_ms { cluster_ms } else { own_ms }
+}
+
+/// Waits until another node has reported its clock, but no longer than [`HEAR_CLOCKS`] after `since`. Until then a
+/// node that has just started cannot know that its own clock is wrong.
+pub(crate) async fn wait_for_peer_clock(members: &Members, since: Instant) {
+    let context = &members.context;
+    // `recall` is off only where a node runs without peers.
+    while context.tuning.recall && since.elapsed() < HEAR_CLOCKS && peer_clocks(members).is_empty() {
+        if context.is_stopping() {
+            return;
+        }
+        sleep(HEAR_CLOCKS_EVERY).await;
+    }
+}
+
 /// Compares this node's clock with the others'. See the module.
 #[derive(Debug)]
 pub(crate) struct TimeKeeper {
@@ -103,22 +137,13 @@ pub(crate) struct TimeKeeper {
 
 impl TimeKeeper {
     fn time_with(&self, own_ms: u64) -> Time {
-        let roster = self.members.roster.now();
-        let mut clocks =
-            self.members.peer_status.clocks(|node| node != self.context.node && roster.get(node).is_some());
-        if clocks.is_empty() {
-            return Time { now_ms: own_ms, agreed: false };
-        }
-        clocks.push(own_ms);
-        time_by(clocks, || self.ledger.state.read().time_ms(), self.context.tuning.skew_withhold_ms)
+        cluster_time(&self.members, own_ms)
     }
 
     /// The time by which this node judges what it is sent: its own clock's, and the others' while its own is far off.
     /// Not to be asked while the judging state is locked.
     pub(crate) fn now_ms(&self) -> u64 {
-        let own_ms = self.context.now_ms();
-        let time = self.time_with(own_ms);
-        if self.is_far(own_ms, time) { time.now_ms } else { own_ms }
+        corrected_ms(&self.members, self.context.now_ms())
     }
 
     /// From when on the deadline of a promise counts: never from before the time by the others' clocks. Dated back by a

@@ -30,6 +30,8 @@ pub(super) enum Permission {
 #[derive(Debug)]
 pub(super) struct Candidate {
     pub(super) note: UnverifiedCheckpoint,
+    /// The time of its last entry, ms UTC.
+    pub(super) time_ms: u64,
     /// Until it is published.
     pub(super) view: Option<Arc<View>>,
     pub(super) permission: Permission,
@@ -42,8 +44,17 @@ pub(super) struct Candidate {
 }
 
 impl Candidate {
-    pub(super) const fn new(note: UnverifiedCheckpoint, view: Arc<View>, permission: Permission) -> Self {
-        Self { note, view: Some(view), permission, signed: false, published: false, archived_lines: 0, asked: 0 }
+    pub(super) const fn new(note: UnverifiedCheckpoint, time_ms: u64, view: Arc<View>, permission: Permission) -> Self {
+        Self {
+            note,
+            time_ms,
+            view: Some(view),
+            permission,
+            signed: false,
+            published: false,
+            archived_lines: 0,
+            asked: 0,
+        }
     }
 }
 

@@ -13,6 +13,7 @@
 //! | `memory` | what this key has signed, durable before a signature leaves |
 //! | `candidates` | the candidates and their notes, and notes of peers that are ahead |
 //! | `clocks` | whether a batch's time says that the leader's clock is wrong |
+//! | `backdating` | whether a candidate covers an entry that was dated back |
 //! | `sign` | whether to sign, and signing: as a cosigner, and as the log |
 //! | `confirm_last_signed` | what others have seen of this node's keys, asked before anything is signed |
 //! | `exchange` | offers to and from peers; divergence |
@@ -22,6 +23,7 @@
 //!
 //! All nodes have the same candidates, so all sign the same texts. If one is not published, a later one is.
 
+mod backdating;
 mod candidates;
 mod clocks;
 mod confirm_last_signed;
@@ -32,8 +34,8 @@ mod publisher;
 mod sign;
 pub mod witnesses;
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
 
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::note::{Checkpoint, UnverifiedCheckpoint};
@@ -42,8 +44,9 @@ use tamga_ledger::sign::Signer as _;
 use tamga_ledger::tree::TreeHead;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::{Mutex, mpsc};
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{Instant, MissedTickBehavior, interval};
 
+use self::backdating::SignedTime;
 use self::candidates::{Candidate, Candidates, Permission};
 pub(crate) use self::clocks::{PeerContact, record_skew};
 pub(crate) use self::memory::{Memory, cosigned_sizes};
@@ -56,6 +59,7 @@ use crate::core::MissingCosigner;
 use crate::core::context::Context;
 use crate::core::setup::NodeSigner;
 use crate::evidence::Evidence;
+use crate::leader::clocks::wait_for_peer_clock;
 use crate::roster::members::Members;
 use crate::view::View;
 
@@ -63,6 +67,8 @@ use crate::view::View;
 #[derive(Debug, Clone)]
 pub(crate) struct CheckpointCandidate {
     pub(crate) head: TreeHead,
+    /// The time of its last entry, ms UTC.
+    pub(crate) time_ms: u64,
     /// The public figures at that size. None far behind the end of the log: such candidates are not signed.
     pub(crate) view: Option<Arc<View>>,
     /// This clock less the batch's time.
@@ -81,6 +87,8 @@ pub(crate) struct Cosigning {
     /// One thing at a time: signing and publishing write files in order.
     inner: Mutex<Inner>,
     standing: Lock<CosigningStatus>,
+    /// When this process first needed to know the cluster's time.
+    time_first_needed: OnceLock<Instant>,
 }
 
 #[derive(Debug)]
@@ -88,6 +96,7 @@ struct Inner {
     candidates: Candidates,
     /// One a key, in their order.
     memories: Vec<Memory>,
+    signed_time: SignedTime,
     /// Size of the latest published checkpoint.
     published: u64,
     /// Why this node signs nothing any more.
@@ -127,10 +136,21 @@ impl Cosigning {
     ) -> Self {
         let (keys, memories): (Vec<_>, Vec<_>) =
             cosigners.into_iter().map(|(key, memory)| ((Arc::clone(&key), key.public_key()), memory)).unzip();
-        let inner = Inner { candidates: Candidates::default(), memories, published, stopped: None };
+        let inner = Inner {
+            candidates: Candidates::default(),
+            memories,
+            signed_time: SignedTime::default(),
+            published,
+            stopped: None,
+        };
         let standing = CosigningStatus { cosigned_size: inner.highest(), confirmed, ..CosigningStatus::default() };
         let (inner, standing) = (Mutex::new(inner), Lock::new(standing));
-        Self { keys, logs, inner, standing }
+        Self { keys, logs, inner, standing, time_first_needed: OnceLock::new() }
+    }
+
+    /// After a start, waits briefly until this node's clock can be compared with another one.
+    async fn wait_for_clocks(&self, members: &Members) {
+        wait_for_peer_clock(members, *self.time_first_needed.get_or_init(Instant::now)).await;
     }
 
     fn is_confirmed(&self) -> bool {
@@ -227,7 +247,7 @@ impl Checkpoints {
             Ok(note) => note,
             Err(error) => return self.context.fail(&format!("no note can be made for size {size}: {error}")),
         };
-        let state = Candidate::new(note, view, permission);
+        let state = Candidate::new(note, candidate.time_ms, view, permission);
         let early = {
             let mut inner = self.cosigning.inner.lock().await;
             if size < inner.published || (size == inner.published && size > 0 && inner.candidates.get(size).is_some()) {
@@ -262,20 +282,20 @@ impl Checkpoints {
     /// signed once a peer shows its own signature over it.
     pub(super) async fn register_tail(self: &Arc<Self>) {
         let this = Arc::clone(self);
-        let (head, view) = self
+        let (head, time_ms, view) = self
             .context
             .seams
             .blocking
             .run(move || {
                 // Apply waits meanwhile, so that head and view are of one size.
                 let state = this.ledger.state.read();
-                (state.head(), this.ledger.views.compute(&state))
+                (state.head(), state.time_ms(), this.ledger.views.compute(&state))
             })
             .await;
         if head.size.is_empty() {
             return;
         }
-        let candidate = CheckpointCandidate { head, view: None, skew_ms: 0, comparable: false };
+        let candidate = CheckpointCandidate { head, time_ms, view: None, skew_ms: 0, comparable: false };
         self.add_candidate(&candidate, view, Permission::WhenShown).await;
     }
 

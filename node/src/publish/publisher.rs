@@ -22,6 +22,7 @@ use crate::apply::ledger::Ledger;
 use crate::core::Published;
 use crate::core::ReceiptError;
 use crate::core::context::Context;
+use crate::leader::clocks::corrected_ms;
 use crate::roster::members::Members;
 use crate::view::View;
 
@@ -180,7 +181,10 @@ impl Publisher {
 
     /// Makes entries, tiles and the checkpoint durable, in this order, and then shows it.
     pub(super) async fn archive(self: &Arc<Self>, verified: VerifiedCheckpoint, published: Option<Published>) {
-        let (this, now_ms) = (Arc::clone(self), self.context.now_ms());
+        self.cosigning.wait_for_clocks(&self.members).await;
+        // Readers look checkpoints up by this time, so a wrong clock must not set it.
+        let now_ms = corrected_ms(&self.members, self.context.now_ms());
+        let this = Arc::clone(self);
         let started = Instant::now();
         let archived = self.context.seams.blocking.run(move || {
             let size = verified.checkpoint().size;

@@ -17,6 +17,7 @@ use crate::core::context::Context;
 use crate::core::setup::NodeSigner;
 use crate::evidence::Evidence;
 use crate::intake::outbox::Outbox;
+use crate::leader::clocks::corrected_ms;
 use crate::roster::members::Members;
 
 /// Signs checkpoints with this node's keys, as a cosigner and as the log, and remembers it first. See the module.
@@ -47,7 +48,13 @@ impl CheckpointSigner {
         if self.ledger.damage.is_known() || self.context.fatal.borrow().is_some() {
             return false;
         }
-        let lacks = self.outbox.is_missed_by(checkpoint.size, || self.ledger.store.size(), self.context.now_ms());
+        self.cosigning.wait_for_clocks(&self.members).await;
+        // One reading is checked and then signed, so that a clock that jumps in between dates no cosignature.
+        let now_ms = self.context.now_ms();
+        if !self.check_times(inner, size, now_ms).await {
+            return false;
+        }
+        let lacks = self.outbox.is_missed_by(checkpoint.size, || self.ledger.store.size(), now_ms);
         self.cosigning.standing.write().lacks_promised = lacks;
         if lacks {
             tracing::info!(size, "not cosigned: records that this node has promised come first");
@@ -60,14 +67,40 @@ impl CheckpointSigner {
         let due: Vec<&Policy> = trust.policies_due(published, checkpoint.size).collect();
         let mut signed = false;
         for place in 0..self.cosigning.keys.len() {
-            signed |= self.sign_with(inner, place, &checkpoint, &due).await;
+            signed |= self.sign_with(inner, place, &checkpoint, &due, now_ms / 1_000).await;
         }
         let Some(candidate) = inner.candidates.get_mut(size).filter(|_| signed) else { return false };
         candidate.signed = true;
+        inner.signed_time.observe(size, candidate.time_ms, now_ms);
         self.look_who_is_missing(inner);
         self.cosigning.standing.write().cosigned_size = inner.highest();
         metrics::counter!("tamga_cosignatures_total").increment(1);
         true
+    }
+
+    /// Whether this node's clock is right and the checkpoint covers no backdated entry. If not, the status says why.
+    async fn check_times(self: &Arc<Self>, inner: &Inner, size: u64, now_ms: u64) -> bool {
+        let off_ms = now_ms.abs_diff(corrected_ms(&self.members, now_ms));
+        let reason = if off_ms > 0 {
+            format!("this node's clock differs from the other nodes' by {off_ms} ms")
+        } else {
+            match self.find_backdated(inner, size, now_ms).await {
+                Ok(None) => return true,
+                Ok(Some(step)) => format!(
+                    "entry {} is backdated: it sets the time back by {} ms, to before a checkpoint that was cosigned without it",
+                    step.leaf,
+                    step.from_ms.saturating_sub(step.to_ms)
+                ),
+                Err(error) => {
+                    self.ledger.read_failed(&error);
+                    return false;
+                }
+            }
+        };
+        tracing::error!(size, reason, "the cosignature is withheld");
+        metrics::counter!("tamga_cosignatures_withheld_total").increment(1);
+        self.cosigning.standing.write().withheld = Some(reason);
+        false
     }
 
     /// Signs with one key, under the names that the policies have for it; false if they have none, or it must not sign.
@@ -77,6 +110,7 @@ impl CheckpointSigner {
         place: usize,
         checkpoint: &Checkpoint,
         due: &[&Policy],
+        time_s: u64,
     ) -> bool {
         let Some((signer, public)) = self.cosigning.keys.get(place) else { return false };
         let listed = due.iter().flat_map(|policy| policy.witnesses()).filter(|one| *one.key.key_bytes() == public.0);
@@ -100,7 +134,6 @@ impl CheckpointSigner {
             return false;
         }
         // Crash here: the memory says signed, no signature left. The same text may be signed again.
-        let time_s = self.context.now_ms() / 1_000;
         let Some(candidate) = inner.candidates.get_mut(size) else { return false };
         for name in names {
             let key = match CosignerKey::new(name.clone(), Arc::clone(signer)) {

@@ -147,3 +147,32 @@ async fn a_ledger_that_holds_a_future_time_goes_on_and_is_published() {
     }
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_starts_a_day_ahead_cosigns_nothing_and_archives_by_the_clusters_time() {
+    let folder = tempfile::tempdir().unwrap();
+    // Three of four organisations publish.
+    let mut cluster = Cluster::start(folder.path(), TestElection::new(4, 1, 60, now_ms())).await;
+    cluster.open_polls(1).await;
+    let wrong = cluster.follower();
+    cluster.stop_node(wrong).await;
+    set(&cluster, wrong, DAY_MS);
+    cluster.start_node(wrong).await;
+    cluster.wait_ready().await;
+    let judged = admitted(&cluster, wrong % 4 + 1, 10).await;
+    let core = cluster.core(wrong);
+    core.receipt(judged.leaf, Duration::from_secs(30)).await.unwrap();
+    let archived = core.store().checkpoint_covering(judged.leaf).unwrap().unwrap();
+    let checkpoint = core.trust().verify_checkpoint(archived.note.as_bytes()).unwrap();
+    let latest_ms = checkpoint.cosignatures().iter().map(|one| one.time_s * 1_000).max().unwrap();
+    assert!(latest_ms < now_ms() + MINUTE_MS, "a cosignature is dated tomorrow");
+    assert!(archived.time_ms < now_ms() + MINUTE_MS, "the archive is dated tomorrow");
+    eventually("it says why", || status(&cluster, wrong).cosigner.contains("clock")).await;
+    assert!(status(&cluster, wrong).cosigned_size <= judged.leaf.get());
+
+    set(&cluster, wrong, 0);
+    eventually("its clock is right again", || is_off(&status(&cluster, wrong), 0)).await;
+    let judged = admitted(&cluster, wrong, 11).await;
+    eventually("it cosigns again", || status(&cluster, wrong).cosigned_size > judged.leaf.get()).await;
+    cluster.stop().await;
+}

@@ -10,6 +10,7 @@ use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::Judged;
 use tamga_ledger::store::{LogPosition, NewEntry};
+use tamga_ledger::time::cosigned_ms;
 use tamga_ledger::tree::{TreeHead, TwinFrontier};
 use tamga_platform::blocking::BlockingExt as _;
 
@@ -161,12 +162,13 @@ impl CatchUp {
         Ok(())
     }
 
-    /// Archives a checkpoint that is not there yet; its time is that of its latest cosignature.
+    /// Archives a checkpoint that is not there yet; its time is that of its middle cosignature, which one wrong
+    /// clock cannot move.
     fn archive_published(&self, verified: &VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let size = verified.checkpoint().size;
         if self.ledger.store.checkpoint_at(size)?.is_none() {
-            let time_s = verified.cosignatures().iter().map(|cosignature| cosignature.time_s).max().unwrap_or(0);
-            self.ledger.store.archive_checkpoint(size, time_s.saturating_mul(1_000), &verified.note().to_string())?;
+            let time_ms = cosigned_ms(verified).unwrap_or(0);
+            self.ledger.store.archive_checkpoint(size, time_ms, &verified.note().to_string())?;
         }
         Ok(())
     }
