@@ -1,4 +1,4 @@
-//! What the audit refutes of entries whose content it cannot see.
+//! The audit refutes false entries even where it cannot see their content.
 
 use super::corrections::paper;
 use super::kit::audited::audited;

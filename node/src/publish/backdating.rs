@@ -17,7 +17,7 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::{CheckpointSigner, Inner};
 
-/// What this process has cosigned since it started.
+/// The largest size that this process has cosigned, and the time that its cosignatures confirm.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct SignedTime {
     size: u64,

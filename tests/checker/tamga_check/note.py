@@ -77,6 +77,8 @@ def liars(count):
 class Policy:
     """A trust policy. `groups` maps a name to (threshold, members)."""
 
+    organisations: dict[str, list[str]]
+
     def __init__(self, text):
         self.logs, self.witnesses, self.groups, self.quorum = [], {}, {}, None
         keys, taken = set(), set()

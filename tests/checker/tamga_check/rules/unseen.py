@@ -9,6 +9,8 @@ from .state import Judge
 
 def stub_is_possible(state: Judge, entry: Entry) -> bool:
     """Whether the rules can give this stub as the next entry."""
+    if entry.stub is None:
+        return False
     _, kind, signers, author, sequence = entry.stub
     if kind not in (11, 12, 13, 15) or not state.defined or is_closed(state, kind) or author >= len(signers):
         return False
@@ -19,7 +21,7 @@ def stub_is_possible(state: Judge, entry: Entry) -> bool:
     if sequence in keys[author].used or keys[author].highest - sequence >= 256:
         return False
     embargoed = time < state.genesis[9]
-    return embargoed if entry.code == 170 else entry.code == 171 and (not embargoed or kind == 15)
+    return bool(embargoed if entry.code == 170 else entry.code == 171 and (not embargoed or kind == 15))
 
 
 def identification_is_possible(state: Judge, entry: Entry, record: Record) -> bool:
@@ -27,10 +29,10 @@ def identification_is_possible(state: Judge, entry: Entry, record: Record) -> bo
     try:
         flags = public_flags(state, record, state.sequenced(entry.time))
     except Refused as refused:
-        return entry.code == refused.args[0]
+        return bool(entry.code == refused.args[0])
     online = record.body[1] == 1
     if entry.code:
-        return 151 <= entry.code <= 158 if online else entry.code == 155
+        return entry.code in (range(151, 159) if online else (155,))
     return flags == [(code, detail) for code, detail in entry.flags if online or code not in (10, 11)]
 
 
