@@ -103,6 +103,7 @@ const COUNTERS: &Described = &[
     ("tamga_refusals_total", Unit::Count, "Submissions refused at admission, by code."),
     ("tamga_relayed_total", Unit::Count, "Records sent through another node because the leader did not answer."),
     ("tamga_roots_differ_total", Unit::Count, "Cosignatures of others for other roots than this node's."),
+    ("tamga_outbox_files_lost_total", Unit::Count, "Outbox files that a start found deleted."),
     ("tamga_signer_failures_total", Unit::Count, "Signatures that a key or device did not make."),
     ("tamga_starved_total", Unit::Count, "Times that a leader held records back for too long."),
     ("tamga_state_save_failures_total", Unit::Count, "Failed attempts to save the judging state."),

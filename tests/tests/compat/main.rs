@@ -80,11 +80,13 @@ fn the_saved_state_and_index_of_79e1e5b_are_used_without_a_rebuild() {
 
 /// What commit 0c3142f reads, by the first bytes of each kind of file: magic, and the version where there is one. Where there
 /// are none the file holds hashes, a lock, or a cache that a version makes anew if another one wrote it.
-const FORMATS_OF_0C3142F: [(&str, &[u8]); 13] = [
+const FORMATS_OF_0C3142F: [(&str, &[u8]); 14] = [
     ("LOCK", b""),
     ("birth", b"TAMGABN1"),
     ("cosigning", b"TAMGACM1"),
     ("outbox/", b"TAMGAOB2"),
+    // Empty marker files in a folder that the earlier program never opens.
+    ("outbox.inventory/", b""),
     ("raft/wal/", b"TAMGAWAL\x01\0\0\0"),
     ("raft/membership", b"TAMGAMEM"),
     ("raft/snapshot", b"TAMGASNP"),

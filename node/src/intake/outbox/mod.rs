@@ -14,6 +14,7 @@
 //! - removing needs no sync: what a restart finds again is filtered by the ledger;
 //! - a promised record is never passed over: damage keeps the outbox from opening, a tear in the last write does not.
 
+mod inventory;
 mod overdue;
 mod repair;
 mod segment;
@@ -128,6 +129,15 @@ impl Outbox {
         is_applied: impl Fn(&RecordId) -> bool,
     ) -> Result<(Self, Writer), OpenError> {
         disk.create_dir_all(folder)?;
+        for number in inventory::missing_segments(disk.as_ref(), folder)? {
+            tracing::error!(
+                path = %segment::path(folder, number).display(),
+                "an outbox file was deleted, and any promised records in it are lost on this node: devices submit them \
+                 again, but records submitted by hand must be submitted again by hand"
+            );
+            metrics::counter!("tamga_outbox_files_lost_total").increment(1);
+            inventory::remove(disk.as_ref(), folder, number)?;
+        }
         let old = segment::numbers(disk.as_ref(), folder)?;
         let (mut inner, mut places) = (Inner::new(patience), BTreeMap::new());
         for number in &old {
@@ -167,7 +177,7 @@ impl Outbox {
         };
         // Crash here: old and new segments hold the same records, which is no harm.
         for number in old {
-            outbox.disk.remove(&segment::path(folder, number))?;
+            segment::remove(outbox.disk.as_ref(), folder, number)?;
         }
         outbox.disk.sync_dir(folder)?;
         Ok((outbox, writer))
@@ -190,7 +200,7 @@ impl Outbox {
             if old.contains(&number) {
                 segment::settle(self.disk.as_ref(), &path)?;
             } else {
-                self.disk.remove(&path)?;
+                segment::remove(self.disk.as_ref(), &self.folder, number)?;
             }
         }
         self.disk.sync_dir(&self.folder)?;
@@ -418,7 +428,7 @@ impl Outbox {
             }
             dead
         };
-        dead.iter().try_for_each(|number| self.disk.remove(&segment::path(&self.folder, *number)))
+        dead.iter().try_for_each(|number| segment::remove(self.disk.as_ref(), &self.folder, *number))
     }
 
     /// Writes until `stop` what a promise waits for, and what has waited long; an error is final.

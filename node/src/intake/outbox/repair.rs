@@ -57,7 +57,7 @@ pub(crate) fn mend(
         new.append(&contents.records)?;
         new.sync()?;
         // Crash here: the next repair does it again; records that are there twice are one.
-        disk.remove(&old)?;
+        segment::remove(disk, folder, number)?;
         disk.sync_dir(folder)?;
         mended.push(Mended { name, kept: contents.records.len(), lost: contents.damages.len() });
         next += 1;

@@ -23,6 +23,8 @@ use bytes::Bytes;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
+use super::inventory;
+
 const MAGIC: &[u8; 8] = b"TAMGAOB2";
 const MAGIC_1: &[u8; 8] = b"TAMGAOB1";
 const HEADER_BYTES: usize = 24;
@@ -87,6 +89,7 @@ impl Segment {
         file.write_all_at(&header, 0)?;
         file.sync_data()?;
         disk.sync_dir(folder)?;
+        inventory::add(disk, folder, number);
         Ok(Self { file, salt, end: HEADER_BYTES as u64, durable: HEADER_BYTES as u32 })
     }
 
@@ -118,6 +121,12 @@ impl Segment {
         self.durable = u32::try_from(self.end).map_err(io::Error::other)?;
         Ok(())
     }
+}
+
+/// Deletes a segment together with its marker.
+pub(super) fn remove(disk: &dyn Disk, folder: &Path, number: u64) -> io::Result<()> {
+    inventory::remove(disk, folder, number)?;
+    disk.remove(&path(folder, number))
 }
 
 /// Makes a segment of an earlier process durable as it is.

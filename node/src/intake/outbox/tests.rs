@@ -338,3 +338,29 @@ async fn on_a_full_disk_promised_records_stay_where_they_are() {
     disk.set_capacity(None);
     assert_eq!(ids(&open(&disk, |_| false).0), records.iter().map(|(id, _)| *id).collect::<Vec<_>>());
 }
+
+#[test]
+fn a_deleted_segment_is_noticed_once_and_no_crash_looks_like_one() {
+    let disk = SimDisk::new(1);
+    let folder = Path::new(FOLDER);
+    let reopen = || {
+        let entropy = Arc::new(SeededEntropy::new(1));
+        Outbox::open(Arc::new(disk.clone()), Arc::new(Inline), entropy, folder, 1 << 20, PATIENCE, |_| false).unwrap()
+    };
+    let (outbox, writer) = reopen();
+    let (id, bytes) = submission(1);
+    outbox.put(id, bytes, 7);
+    write(&outbox, writer);
+    // Opening moves the record to segment 1 and deletes segment 0.
+    disk.record();
+    reopen();
+    let crashes = disk.journal().each_crash(&Plan::default(), &[], |crash, disk| {
+        assert_eq!(inventory::missing_segments(&disk, folder).unwrap(), [0_u64; 0], "{crash}");
+    });
+    assert!(crashes > 0);
+
+    disk.remove(&segment::path(folder, 1)).unwrap();
+    assert_eq!(inventory::missing_segments(&disk, folder).unwrap(), [1]);
+    reopen();
+    assert_eq!(inventory::missing_segments(&disk, folder).unwrap(), [0_u64; 0]);
+}
