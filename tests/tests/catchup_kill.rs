@@ -23,7 +23,7 @@ const DEATHS_MIN: usize = 3;
 
 /// The log goes as soon as it may, so that whoever was away at all has to catch up.
 #[derive(Debug)]
-struct PurgesEarly;
+pub(crate) struct PurgesEarly;
 
 impl Ground for PurgesEarly {
     fn prepare(&self, _: u32, _: &Path, config: &mut Config) -> io::Result<()> {

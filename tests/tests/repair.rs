@@ -3,7 +3,9 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use crate::catchup_kill::PurgesEarly;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use tamga_tests::page::Reader;
 use tamga_tests::program::{self, Ran};
 use tamga_tests::wait::{GENEROUS, until};
@@ -98,11 +100,16 @@ async fn repair(rehearsal: &Rehearsal, id: u32, more: &[&str]) -> Ran {
 
 /// Starts a damaged node, which has to end by itself; returns what it logged.
 async fn refuses_to_start(rehearsal: &mut Rehearsal, id: u32) -> String {
+    exits_with(rehearsal, id, 1).await
+}
+
+/// Starts a node, which has to exit with this code; returns what it logged.
+async fn exits_with(rehearsal: &mut Rehearsal, id: u32, code: i32) -> String {
     let before = rehearsal.log(id).len();
     rehearsal.node_mut(id).restart().unwrap();
     let status = rehearsal.node_mut(id).ended_within(GENEROUS).await;
     let log = rehearsal.log(id)[before..].to_owned();
-    assert_eq!(status.expect("a damaged node goes on").code(), Some(1), "{log}");
+    assert_eq!(status.expect("a damaged node goes on").code(), Some(code), "{log}");
     log
 }
 
@@ -218,4 +225,74 @@ async fn a_running_node_is_not_repaired_and_without_peers_nothing_is_made_up() {
     assert_eq!(failed["outcome"], "failed", "{failed:#}");
     assert!(failed["error"].as_str().unwrap().contains("node 1"), "{failed:#}");
     assert!(std::fs::read(&entries).unwrap() == before, "no unproven byte was written");
+}
+
+fn copy_folder(from: &Path, to: &Path) {
+    let _ = std::fs::remove_dir_all(to);
+    assert!(std::process::Command::new("cp").arg("-a").arg(from).arg(to).status().unwrap().success());
+}
+
+/// Asserts that `repair`, with and without `--dry-run`, and `run` all exit with 3 and name the cause.
+async fn assert_needs_new_id(rehearsal: &mut Rehearsal, cause: &str) {
+    for options in [&["--json", "--dry-run"][..], &["--json"]] {
+        let report = repair(rehearsal, VICTIM, options).await.ended_with(3).json();
+        assert!(report["error"].as_str().unwrap().contains(cause), "{cause}: {report:#}");
+    }
+    let log = exits_with(rehearsal, VICTIM, 3).await;
+    assert!(log.contains(cause), "{cause}: {log}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn repair_and_run_agree_on_folders_that_need_a_new_id() {
+    let mut rehearsal = Rehearsal::open_on(Plan::of(3), Arc::new(PurgesEarly)).await;
+    let data = rehearsal.data(VICTIM);
+    let mut voter = 0;
+    // The first snapshot allows the log to be purged; the second shows that it was.
+    for _ in 0..2 {
+        let before = std::fs::read(data.join("raft/snapshot")).ok();
+        while std::fs::read(data.join("raft/snapshot")).ok() == before {
+            let leaf = admit_some(&rehearsal, voter, 1).await;
+            rehearsal.published(VICTIM, leaf + 1).await;
+            voter += 1;
+        }
+    }
+    rehearsal.agreed(rehearsal.ids()).await;
+    rehearsal.node_mut(VICTIM).kill().await;
+    let intact = rehearsal.folder().join("intact");
+    copy_folder(&data, &intact);
+    type Loss = (&'static str, fn(&Path));
+    let losses: [Loss; 5] = [
+        ("birth is damaged", |data| harm(&data.join("birth"), |bytes| flip_middle(bytes))),
+        ("cosigning is damaged", |data| harm(&data.join("cosigning"), |bytes| bytes.fill(1))),
+        ("catchup is damaged", |data| std::fs::write(data.join("catchup"), "torn").unwrap()),
+        ("ledger has lost entries", |data| std::fs::remove_dir_all(data.join("ledger")).unwrap()),
+        ("Raft log is gone", |data| std::fs::remove_dir_all(data.join("raft")).unwrap()),
+    ];
+    for (cause, lose) in losses {
+        lose(&data);
+        assert_needs_new_id(&mut rehearsal, cause).await;
+        copy_folder(&intact, &data);
+    }
+    repair(&rehearsal, VICTIM, &[]).await.ended_with(0);
+    rejoins(&mut rehearsal, &mut voter).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_restored_from_a_backup_stops_for_good() {
+    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let data = rehearsal.data(VICTIM);
+    let backup = rehearsal.folder().join("backup");
+    rehearsal.agreed(rehearsal.ids()).await;
+    rehearsal.node_mut(VICTIM).kill().await;
+    copy_folder(&data, &backup);
+    rejoins(&mut rehearsal, &mut 0).await;
+    rehearsal.agreed(rehearsal.ids()).await;
+    rehearsal.node_mut(VICTIM).kill().await;
+
+    copy_folder(&backup, &data);
+    assert_needs_new_id(&mut rehearsal, "an older copy").await;
+    // Once found out, it refuses without any peer's help, and so never votes.
+    rehearsal.power_cut().await;
+    let log = exits_with(&mut rehearsal, VICTIM, 3).await;
+    assert!(log.contains("an older copy") && !log.contains("node started"), "{log}");
 }

@@ -146,7 +146,8 @@ async fn a_tampered_node_halts_and_the_others_publish_without_it() {
         let status = rehearsal.node_mut(VICTIM).ended_within(GENEROUS).await;
         let log = rehearsal.log(VICTIM)[before..].to_owned();
         let status = status.unwrap_or_else(|| panic!("with {what} changed the node goes on:\n{log}"));
-        assert_eq!(status.code(), Some(1), "{what}: {log}");
+        // Only the last-signed state cannot be repaired from other nodes.
+        assert_eq!(status.code(), Some(if file == "cosigning" { 3 } else { 1 }), "{what}: {log}");
         for word in says {
             assert!(log.contains(word), "{what}: {word:?} is not in what the node says:\n{log}");
         }

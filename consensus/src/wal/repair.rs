@@ -133,6 +133,18 @@ impl LogReport {
         self.0.slots.last_key_value().map(|(index, _)| *index)
     }
 
+    /// Whether the log has no files at all.
+    #[must_use]
+    pub fn is_missing(&self) -> bool {
+        self.0.segments.is_empty() && self.0.damages.is_empty()
+    }
+
+    /// Returns the position of the last entry that compaction has removed.
+    #[must_use]
+    pub const fn purged(&self) -> Option<LogPosition> {
+        self.0.purged
+    }
+
     /// Whether every entry behind a position (`None`: every entry there ever was) is here, sound, and follows it.
     ///
     /// # Errors

@@ -128,6 +128,14 @@ pub enum CoreError {
         /// What is wrong, and what to do.
         what: String,
     },
+    /// A file that only this node could have written is unreadable, so the node must be replaced.
+    #[error("{path} is damaged: {what}")]
+    Irreparable {
+        /// The file.
+        path: PathBuf,
+        /// The loss and the remedy.
+        what: String,
+    },
     /// The ledger's files.
     #[error("ledger: {0}")]
     Store(#[from] StoreError),

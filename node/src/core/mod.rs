@@ -413,10 +413,11 @@ impl Core {
         self.parts.incarnation.witness(from, birth).await
     }
 
-    /// Whether this node must stop because its id has lived before: its disk was lost, or another process has its id.
+    /// Whether this node must stop because its id has lived before: its disk was lost or restored from a backup, or
+    /// another process has its id.
     #[must_use]
     pub fn lived_before(&self) -> bool {
-        self.parts.incarnation.known.is_stale()
+        self.parts.incarnation.known.is_stale() || self.parts.checkpoints.cosigning.standing().rolled_back
     }
 
     /// Hands leadership to another node, if this one leads, and waits until that one has it. Whether this node leads no

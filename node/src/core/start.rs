@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tamga_consensus::{Config, Consensus, Member, NodeId, Seams, StartError, WalError};
+use tamga_consensus::{Config, Consensus, LogPlace, Member, NodeId, Seams, StartError, WalError, examine_log};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::LockGuard;
@@ -19,6 +19,7 @@ use super::{Core, CoreError, CoreSeams, CoreSetup, tasks};
 use crate::apply::judge::Machine;
 use crate::apply::open::open_ledger;
 use crate::apply::verify::PrepareAhead;
+use crate::maintenance::startable::{check_log_covers_ledger, check_own_files, log_gone_error};
 use crate::roster::addresses::{Addresses, FindingDialer};
 use crate::roster::epoch::{self, NewEpoch};
 use crate::roster::incarnation::begin_log;
@@ -31,7 +32,7 @@ pub(super) async fn start(setup: CoreSetup, seams: CoreSeams, supervisor: Superv
     let addresses = Arc::new(Addresses::new(&setup.members));
     let dialer = FindingDialer { addresses: Arc::clone(&addresses), dialer: Arc::clone(&seams.dialer) };
     let seams = CoreSeams { dialer: Arc::new(dialer), ..seams };
-    refuse_half_recovered(&seams, &setup.data_dir)?;
+    check_own_files(seams.disk.as_ref(), &setup.data_dir, setup.node)?;
     let kept = NewEpoch::read(seams.disk.as_ref(), &setup.data_dir, &trust)?;
     let opened = open_ledger(&setup, &seams, &trust).await?;
     let known = setup.members.clone();
@@ -54,18 +55,6 @@ fn lock_folder(seams: &CoreSeams, folder: &Path) -> Result<LockGuard, CoreError>
         std::io::ErrorKind::WouldBlock => CoreError::Locked(folder.to_owned()),
         _ => io("lock")(error),
     })
-}
-
-/// A recovery that was interrupted while files changed places is finished by itself, not by running.
-fn refuse_half_recovered(seams: &CoreSeams, data_dir: &Path) -> Result<(), CoreError> {
-    match crate::maintenance::recovery::is_unfinished(seams.disk.as_ref(), data_dir) {
-        Ok(false) => Ok(()),
-        Ok(true) => {
-            let what = "a recovery was interrupted: run `tamga-node recover` with the same decision again".to_owned();
-            Err(CoreError::Damaged { path: data_dir.to_owned(), what })
-        }
-        Err(source) => Err(CoreError::Io { action: "look into", path: data_dir.to_owned(), source }),
-    }
 }
 
 /// The configuration does not contradict the genesis record. Of a node that joins later, the ledger tells later.
@@ -112,6 +101,7 @@ async fn start_consensus(
     let cluster = epoch::cluster_id(&parts.context.trust, background.sequencer.epoch.number());
     let tuning = &parts.context.tuning;
     let folder = parts.context.data_dir.join("raft");
+    let place = LogPlace { folder: folder.clone(), cluster, node: NodeId(u64::from(parts.context.node)) };
     let config = Config {
         heartbeat_ms: tuning.heartbeat_ms,
         election_ms_min: tuning.election_ms_min,
@@ -124,7 +114,7 @@ async fn start_consensus(
         log_must_exist: parts.incarnation.known.is_confirmed(),
         apart_while_new: !parts.incarnation.known.is_confirmed(),
         observer: Some(Arc::new(PrepareAhead { apply: Arc::downgrade(&background.apply), runtime: Handle::current() })),
-        ..Config::new(NodeId(u64::from(parts.context.node)), cluster, folder)
+        ..Config::new(place.node, cluster, folder)
     };
     let seams = Seams {
         disk: Arc::clone(&parts.context.seams.disk),
@@ -134,13 +124,10 @@ async fn start_consensus(
         dialer: Arc::clone(&parts.context.seams.dialer),
     };
     let started = Consensus::start(config, seams, Machine::new(Arc::clone(&background.apply))).await;
-    let consensus = started.map_err(|error| match error {
-        StartError::Log(WalError::Gone { path }) => {
-            let what = format!("its Raft log is gone from {}", path.display());
-            CoreError::LivedBefore { node: parts.context.node, what }
-        }
-        error => CoreError::Consensus(error.to_string()),
-    })?;
+    let consensus = match started {
+        Ok(consensus) => consensus,
+        Err(error) => return Err(explain_start_error(parts, place, &error).await),
+    };
     match begin(parts, &consensus, members).await {
         Ok(first) => Ok((consensus, first)),
         Err(error) => {
@@ -148,6 +135,20 @@ async fn start_consensus(
             Err(error)
         }
     }
+}
+
+/// Distinguishes a node that needs a new id from other reasons why consensus does not start.
+async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError) -> CoreError {
+    let node = parts.context.node;
+    if let StartError::Log(WalError::Gone { path }) = error {
+        return log_gone_error(node, path);
+    }
+    let disk = Arc::clone(&parts.context.seams.disk);
+    let log = parts.context.seams.blocking.run(move || examine_log(disk.as_ref(), &place)).await;
+    // A damaged log is for `repair` to judge.
+    let log = log.ok().filter(|log| log.damages().is_empty());
+    let gap = log.and_then(|log| check_log_covers_ledger(node, &log, parts.ledger.store.position()).err());
+    gap.unwrap_or_else(|| CoreError::Consensus(error.to_string()))
 }
 
 /// Begins the log, or says with which members it is to begin once this node is confirmed.

@@ -4,3 +4,4 @@
 pub mod erase;
 pub mod recovery;
 pub mod repair;
+pub(crate) mod startable;

@@ -7,6 +7,8 @@
 //!          may sign                                                    ▼ reached by my ledger with other roots: silent too
 //! ```
 //!
+//! A signature beyond the ledger as well means that the whole folder is a backup, and the node stops ([`rollback`]).
+//!
 //! A cosigning memory that was restored from a backup, or lost, is behind what its key has signed. Signing on from there
 //! could contradict a published checkpoint. Every published checkpoint was signed by a quorum. Once the organisations that
 //! have answered form a quorum together with this node's own, at least one honest organisation is in both, and it knows the
@@ -17,15 +19,20 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::note::{KeyName, KeyRole, UnverifiedCheckpoint, VerifierKey};
+use tamga_ledger::note::UnverifiedCheckpoint;
+use tamga_ledger::store::{Store, StoreError};
+use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::Checkpoints;
 use super::memory::Shown;
+use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 
 /// Longest note taken.
 const NOTE_BYTES_MAX: usize = 32 * 1024;
+/// Most archived checkpoints that one request may make this node read.
+const ARCHIVE_READS_MAX: usize = 2_048;
 
 impl Checkpoints {
     /// Asks all other nodes, each until it has answered once.
@@ -33,6 +40,8 @@ impl Checkpoints {
         if self.cosigning.keys.is_empty() {
             return;
         }
+        // Read before the leader can fill in what a backup lacks.
+        let size_at_start = self.ledger.store.size().get();
         let mut heard = BTreeSet::new();
         let mut tick = interval(self.context.tuning.cosign_retry);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -42,11 +51,14 @@ impl Checkpoints {
                 () = self.context.stopped() => return,
             }
             let asked = self.members.peers.ids().into_iter().filter(|peer| !heard.contains(peer)).collect::<Vec<_>>();
-            let answers = asked.iter().map(|peer| self.ask_last_signed(*peer));
+            let answers = asked.iter().map(|peer| self.ask_last_signed(*peer, size_at_start));
             for (peer, answered) in asked.iter().zip(futures::future::join_all(answers).await) {
                 if answered {
                     heard.insert(*peer);
                 }
+            }
+            if self.context.is_stopping() {
+                return;
             }
             if !self.cosigning.is_confirmed() && self.are_enough(&heard) {
                 self.cosigning.standing.write().confirmed = true;
@@ -68,13 +80,13 @@ impl Checkpoints {
     }
 
     /// Asks one node about every key of this one; whether it has answered about all.
-    async fn ask_last_signed(self: &Arc<Self>, peer: u32) -> bool {
+    async fn ask_last_signed(self: &Arc<Self>, peer: u32, size_at_start: u64) -> bool {
         for place in 0..self.cosigning.keys.len() {
             let Some(key) = self.cosigning.keys.get(place).map(|(_, key)| *key) else { continue };
             match self.members.peers.highest_cosigned(peer, &key).await {
                 Ok(note) if note.is_empty() => {}
                 Ok(note) if note.len() > NOTE_BYTES_MAX => return false,
-                Ok(note) => self.shown(peer, place, &key, &note).await,
+                Ok(note) => self.check_peer_note(peer, place, &key, &note, size_at_start).await,
                 Err(error) => {
                     tracing::debug!(peer, error, "not heard what a peer remembers of this node's cosignatures");
                     return false;
@@ -84,8 +96,15 @@ impl Checkpoints {
         true
     }
 
-    /// A peer shows what a key of this node has signed.
-    async fn shown(self: &Arc<Self>, peer: u32, place: usize, key: &PublicKey, note: &str) {
+    /// Compares a note that a key of this node has signed, as a peer shows it, with the key's last-signed state.
+    async fn check_peer_note(
+        self: &Arc<Self>,
+        peer: u32,
+        place: usize,
+        key: &PublicKey,
+        note: &str,
+        size_at_start: u64,
+    ) {
         let Ok(note) = UnverifiedCheckpoint::from_bytes(note.as_bytes()) else { return };
         if note.claimed().origin != *self.context.trust.origin() || !has_signed(&note, key) {
             tracing::warn!(peer, "a peer shows a note that this node's key has not signed");
@@ -94,11 +113,15 @@ impl Checkpoints {
         let mut inner = self.cosigning.inner.lock().await;
         let checkpoint = note.claimed().clone();
         let Some(memory) = inner.memories.get_mut(place) else { return };
+        let folder = FolderProgress { ledger_size: size_at_start, last_signed: memory.size() };
+        if folder.is_refuted_by(checkpoint.size.get(), key, self.context.node, &self.members.trust_now()) {
+            return self.stop_as_rolled_back().await;
+        }
         match memory.shown(&checkpoint) {
             Shown::Known => {}
             Shown::Higher(write) => {
                 let size = checkpoint.size;
-                tracing::warn!(peer, %size, "this node's key has signed more than its memory says (a backup?): adopted");
+                tracing::warn!(peer, %size, "this node's key has signed more than its last-signed state says: adopted");
                 metrics::counter!("tamga_cosigning_memory_adopted_total").increment(1);
                 // Crash before it is durable: nothing was signed, and the next start asks again.
                 if let Err(error) = self.context.seams.blocking.run(move || write.perform()).await {
@@ -119,6 +142,17 @@ impl Checkpoints {
         }
     }
 
+    /// Stops this node for good: its folder is older than what it has acknowledged.
+    async fn stop_as_rolled_back(&self) {
+        let context = Arc::clone(&self.context);
+        let mark = move || rollback::mark(context.seams.disk.as_ref(), &context.data_dir);
+        if let Err(error) = self.context.seams.blocking.run(mark).await {
+            tracing::error!(%error, "the data folder could not be marked as an older copy");
+        }
+        self.cosigning.standing.write().rolled_back = true;
+        self.context.fail(&rollback::rollback_error(self.context.node).to_string());
+    }
+
     /// Peer service: the highest note known here that a key has signed; empty for none.
     pub(crate) async fn highest_cosigned(self: &Arc<Self>, key: &PublicKey) -> String {
         let in_hand = {
@@ -128,24 +162,11 @@ impl Checkpoints {
                 .newest_of(|note| has_signed(note, key))
                 .map(|note| (note.claimed().size, note.note().to_string()))
         };
-        let this = Arc::clone(self);
-        let archived = self.context.seams.blocking.run(move || this.ledger.store.checkpoint_latest()).await;
-        let archived = match archived {
-            Ok(archived) => archived,
-            Err(error) => {
-                self.ledger.read_failed(&error);
-                None
-            }
-        };
-        let archived = archived.filter(|archived| {
-            UnverifiedCheckpoint::from_bytes(archived.note.as_bytes()).is_ok_and(|note| has_signed(&note, key))
-        });
-        match (in_hand, archived) {
-            (Some((size, _)), Some(archived)) if archived.size > size => archived.note,
-            (Some((_, note)), _) => note,
-            (None, Some(archived)) => archived.note,
-            (None, None) => String::new(),
-        }
+        let store = Arc::clone(&self.ledger.store);
+        let key = *key;
+        let archived = self.context.seams.blocking.run(move || find_last_cosigned(&store, &key)).await;
+        let archived = archived.inspect_err(|error| self.ledger.read_failed(error)).ok().flatten();
+        in_hand.into_iter().chain(archived).max_by_key(|(size, _)| *size).map(|(_, note)| note).unwrap_or_default()
     }
 
     /// The end of the ledger may be signed now, if a peer shows that it is a checkpoint candidate.
@@ -156,11 +177,21 @@ impl Checkpoints {
     }
 }
 
-/// Whether a cosigner key has signed a note, under whichever name.
-fn has_signed(note: &UnverifiedCheckpoint, key: &PublicKey) -> bool {
-    note.note().signatures().iter().any(|line| {
-        let name = KeyName::new(line.name().as_str()).ok();
-        let verifier = name.and_then(|name| VerifierKey::new(name, KeyRole::Cosigner, &key.0).ok());
-        verifier.is_some_and(|verifier| line.claims(&verifier) && verifier.verify(note.note().text(), line).is_ok())
-    })
+/// Searches the archive backwards for the newest checkpoint that `key` has cosigned.
+///
+/// A quorum publishes without a node that is down, so that node's last signature may be far back. The search takes
+/// single steps at first and then longer ones, and may so return an older signature than the newest.
+fn find_last_cosigned(store: &Store, key: &PublicKey) -> Result<Option<(TreeSize, String)>, StoreError> {
+    let mut next = store.checkpoint_latest()?;
+    for reads in 0..ARCHIVE_READS_MAX {
+        let Some(archived) = next else { break };
+        if UnverifiedCheckpoint::from_bytes(archived.note.as_bytes()).is_ok_and(|note| has_signed(&note, key)) {
+            return Ok(Some((archived.size, archived.note)));
+        }
+        // All steps together span at least eight days.
+        let step_ms = 1 + (reads as u64).pow(2) / 4;
+        let Some(earlier_ms) = archived.time_ms.checked_sub(step_ms) else { break };
+        next = store.checkpoint_before_time(earlier_ms)?;
+    }
+    Ok(None)
 }

@@ -111,10 +111,7 @@ impl Memory {
         let slots = [read_slot(file.as_ref(), 0), read_slot(file.as_ref(), 1)];
         let slots = [slots[0].as_ref(), slots[1].as_ref()].map(|slot| slot.ok().copied().flatten());
         let Some(newest) = slots.into_iter().flatten().max_by_key(|slot| slot.counter) else {
-            return Err(damaged(
-                "both slots of the cosigning memory are unreadable: what this key has signed is unknown; \
-                 let the organisation's standby key take its place",
-            ));
+            return Err(both_slots_unreadable(path));
         };
         if newest.key != key {
             return Err(damaged("the cosigning memory belongs to another cosigner key; keep it with that key"));
@@ -221,6 +218,30 @@ pub(crate) fn cosigned_sizes(
         sizes.push((*key, highest));
     }
     Ok(sizes)
+}
+
+/// Checks that every last-signed state in a stopped node's folder can be read. Writes nothing.
+pub(crate) fn check_last_signed(disk: &dyn Disk, folder: &Path) -> Result<(), CoreError> {
+    let read_error = |path: &Path, source| CoreError::Io { action: "read", path: path.to_owned(), source };
+    let is_key_id = |text: &str| text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let names = disk.list(folder).map_err(|source| read_error(folder, source))?;
+    for name in names {
+        if name != "cosigning" && !name.strip_prefix("cosigning-").is_some_and(is_key_id) {
+            continue;
+        }
+        let path = folder.join(name);
+        let absent = is_absent(disk, &path).map_err(|source| read_error(&path, source))?;
+        if !absent && owner(disk, &path).map_err(|source| read_error(&path, source))?.is_none() {
+            return Err(both_slots_unreadable(&path));
+        }
+    }
+    Ok(())
+}
+
+fn both_slots_unreadable(path: &Path) -> CoreError {
+    let what = "the record of what this key has cosigned is unreadable: replace this node by one with a new id, which \
+                cosigns with the organisation's standby key";
+    CoreError::Irreparable { path: path.to_owned(), what: what.to_owned() }
 }
 
 /// A slot to be written.

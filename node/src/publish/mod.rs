@@ -49,7 +49,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use self::backdating::SignedTime;
 use self::candidates::{Candidate, Candidates, Permission};
 pub(crate) use self::clocks::{PeerContact, record_skew};
-pub(crate) use self::memory::{Memory, cosigned_sizes};
+pub(crate) use self::memory::{Memory, check_last_signed, cosigned_sizes};
 pub(crate) use self::publisher::Publisher;
 pub(crate) use self::sign::CheckpointSigner;
 use crate::apply::catchup::CatchUp;
@@ -109,6 +109,8 @@ pub(crate) struct CosigningStatus {
     pub(crate) cosigned_size: u64,
     pub(crate) withheld: Option<String>,
     pub(crate) diverged: bool,
+    /// A peer has proven that the data folder is an older copy.
+    pub(crate) rolled_back: bool,
     /// Enough organisations have said what they remember of this node's keys; nothing is signed before.
     pub(crate) confirmed: bool,
     /// Why a key signs nothing any more.

@@ -65,13 +65,18 @@ pub(super) fn read(disk: &dyn Disk, data_dir: &Path) -> Result<Option<Marked>, C
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(source) => return Err(CoreError::Io { action: "read", path, source }),
     };
-    let marked = Marked::from_bytes(&bytes).ok_or_else(|| CoreError::Damaged {
+    let marked = Marked::from_bytes(&bytes).ok_or_else(|| CoreError::Irreparable {
         path,
         what: "it says how to finish an interrupted catch-up, without which the ledger's place in the log is unknown: \
                give this node a new id and an empty folder"
             .to_owned(),
     })?;
     Ok(Some(marked))
+}
+
+/// Whether a stopped node has an unfinished transfer.
+pub(crate) fn is_unfinished(disk: &dyn Disk, data_dir: &Path) -> Result<bool, CoreError> {
+    Ok(read(disk, data_dir)?.is_some())
 }
 
 /// Sets the mark, durably.

@@ -51,6 +51,7 @@ use tokio::time::Instant;
 
 use self::integrate::Checked;
 use self::marker::Marked;
+pub(crate) use self::marker::is_unfinished;
 pub(crate) use self::part::PART_MESSAGE_BYTES;
 use self::part::{Contradiction, Poison, Proven, prove};
 pub use self::serve::ServeError;

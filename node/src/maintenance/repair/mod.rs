@@ -16,8 +16,9 @@
 //! The order matters: what the log may leave out is what the ledger holds, and where the ledger has to be cut is where the
 //! log must begin. So the log is read first, the ledger repaired, and the log last.
 //!
-//! Of the outbox what can be read is kept, and what cannot is reported: no other node knows what stood there. Not repaired, for the
-//! same reason: the cosigning memory and keys. They say so at start-up; a new id is the way back.
+//! Readable outbox records are kept and unreadable ones are reported, because no other node has them. For the same
+//! reason, the last-signed state and the incarnation table cannot be repaired. They are checked as a start checks them
+//! (`startable.rs`), and damage there means that the node needs a new id.
 
 mod ask;
 mod known;
@@ -31,6 +32,7 @@ use std::sync::Arc;
 use tamga_consensus::{
     LogPlace, LogRemedy, LogRepair, LogRepairError, LogReport, NewIdentity, NodeId, WalError, examine_log, repair_log,
 };
+use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::store::repair::{self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, Step};
 use tamga_ledger::store::{LogPosition, Options, Store, StoreError, fsck};
 use tamga_ledger::tree::TreeSize;
@@ -42,8 +44,12 @@ use tokio::runtime::Handle;
 
 use crate::apply::damage;
 use crate::config::Config;
+use crate::core::CoreError;
 use crate::intake::outbox;
+use crate::maintenance::startable::{OwnFiles, check_own_files};
+use crate::publish::cosigned_sizes;
 use crate::roster::epoch::{NewEpoch, cluster_id};
+use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 use crate::run::{RunError, Seams};
 
 pub use ask::{AskedPeer, PeerAnswer, ask_peers};
@@ -162,6 +168,34 @@ impl Repair {
         Ok(examine_log(self.disk.as_ref(), &self.log_place())?)
     }
 
+    /// Checks the files that cannot be repaired, and reads the log.
+    fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), Failed> {
+        let own = check_own_files(self.disk.as_ref(), &self.data, self.node)?;
+        let log = self.examine_log()?;
+        own.check_log_exists(self.node, &log, &self.log_place().folder)?;
+        if self.disk.list(&self.ledger.join("entries")).is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+        {
+            own.check_no_gap(self.node, &log, None)?;
+        }
+        Ok((own, log))
+    }
+
+    /// Fails if a peer's newest checkpoint proves that this folder is an older copy.
+    fn refuse_backup(&self, ledger_size: TreeSize) -> Result<(), Failed> {
+        let Some(key) = self.trust.registry().get(self.node).map(|own| own.keys.cosigner_key) else { return Ok(()) };
+        let last_signed = cosigned_sizes(self.disk.as_ref(), &self.data, &[key])?.first().map_or(0, |(_, size)| *size);
+        let folder = FolderProgress { ledger_size: ledger_size.get(), last_signed };
+        let notes = (0..self.peers.names().len()).filter_map(|peer| self.peers.newest(peer).ok());
+        let mut notes = notes.filter_map(|note| UnverifiedCheckpoint::from_bytes(note.as_bytes()).ok());
+        let is_refuted = notes.any(|note| {
+            let signed = note.claimed();
+            signed.origin == *self.trust.origin()
+                && has_signed(&note, &key)
+                && folder.is_refuted_by(signed.size.get(), &key, self.node, &self.trust)
+        });
+        if is_refuted { Err(rollback::rollback_error(self.node).into()) } else { Ok(()) }
+    }
+
     fn job<'a>(&'a self, can_apply_again: CanApplyAgain<'a>) -> Job<'a> {
         Job {
             disk: &self.disk,
@@ -187,10 +221,15 @@ impl Repair {
     /// Says what is damaged and what would be done.
     fn look(&self, report: &mut Report) -> Result<(), Failed> {
         (self.progress)(Step::Checking);
+        let (own, log) = self.examine_own_files()?;
+        report.log.found(&log);
         let found = fsck(&self.disk, &self.ledger)?;
         report.ledger.found(&found);
-        let log = self.examine_log()?;
-        report.log.found(&log);
+        // A damaged ledger may show less than it held, so these checks wait for its repair.
+        if found.is_clean() {
+            own.check_no_gap(self.node, &log, found.position)?;
+            self.refuse_backup(found.head.size)?;
+        }
         let (proof, refusals) = ledger_repair::newest_proof(&self.job(&|_| Ok(())))?;
         report.ledger.proof(proof.map(|proof| proof.head), &refusals);
         report.log.remedy(&foreseen(log.remedy(found.position.map(of_ledger)), found.is_clean())?);
@@ -200,7 +239,7 @@ impl Repair {
     }
 
     fn mend(&self, report: &mut Report) -> Result<(), Failed> {
-        let log = self.examine_log()?;
+        let (own, log) = self.examine_own_files()?;
         report.log.found(&log);
         let can_apply_again = |position: Option<LogPosition>| log.holds_behind(position.map(of_ledger));
         let job = self.job(&can_apply_again);
@@ -208,6 +247,8 @@ impl Repair {
         report.ledger.found(&found);
         let done = ledger_repair::mend(&job, &found)?;
         report.ledger.repaired(&done);
+        own.check_no_gap(self.node, &log, done.report.position)?;
+        self.refuse_backup(done.report.head.size)?;
         if !log.damages().is_empty() {
             report.log.remedy(&self.mend_log()?);
             if let Some(left) = self.examine_log()?.damages().first() {
@@ -294,6 +335,8 @@ pub(crate) enum Failed {
     LogRepair(#[from] LogRepairError),
     #[error(transparent)]
     NewIdentity(#[from] NewIdentity),
+    #[error(transparent)]
+    Start(#[from] CoreError),
     #[error("after the repair the log is still damaged: {0}")]
     LogStill(String),
     #[error("the outbox: {0}")]
@@ -308,6 +351,7 @@ impl Failed {
             Self::NewIdentity(_)
                 | Self::LogRepair(LogRepairError::NewIdentity(_))
                 | Self::Ledger(RepairError::BeyondProof { .. })
+                | Self::Start(CoreError::LivedBefore { .. } | CoreError::Irreparable { .. })
         )
     }
 }

@@ -28,11 +28,12 @@
 //! that was used, without a number, is that of an older version: its disk was not wiped, so it is confirmed, and the other
 //! nodes learn its number from its announcements.
 //!
-//! What cannot be noticed: a folder that was copied whole, and run twice. Both have one number.
+//! A copy of a whole folder has the same number. An older copy is detected by its cosignatures instead ([`rollback`]).
 //!
 //! Files and messages call an incarnation *birth*, and a confirmed node *born*: their formats do not change.
 
 mod enough;
+pub(crate) mod rollback;
 mod table;
 
 use std::path::Path;
@@ -46,6 +47,7 @@ use parking_lot::Mutex;
 use tamga_consensus::{Consensus, Member, MembershipError};
 use tamga_ledger::nodes::NODES_MAX;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_platform::disk::Disk;
 use tamga_platform::entropy::random_bytes;
 use tokio::sync::Notify;
 use tokio::time::sleep;
@@ -100,6 +102,11 @@ impl Incarnations {
         };
         let (table, waits) = (Mutex::new(table), Mutex::default());
         Ok(Self { own, table, waits, asked: Notify::new(), stale: AtomicBool::new(false) })
+    }
+
+    /// Whether the folder of a stopped node has been confirmed by the other nodes.
+    pub(crate) fn was_confirmed(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<bool, CoreError> {
+        Ok(Table::read(disk, data_dir, node)?.is_some_and(|table| table.is_confirmed()))
     }
 
     /// Whether this node may take part; blocks while the table is written.

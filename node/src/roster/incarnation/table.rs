@@ -134,26 +134,25 @@ impl Table {
     /// The table in this folder, if there is one.
     pub(super) fn read(disk: &dyn Disk, data_dir: &Path, own: u32) -> Result<Option<Self>, CoreError> {
         let path = path(data_dir);
-        let damaged = |what: String| CoreError::Damaged { path: path.clone(), what };
+        let irreparable = || CoreError::Irreparable {
+            path: path.clone(),
+            what: "which incarnations this node has confirmed is unknown: give it a new id and an empty folder"
+                .to_owned(),
+        };
         // An earlier process may have died before the name was durable; others were told what stands under it.
         let synced = disk.sync_dir(data_dir);
         synced.map_err(|source| CoreError::Io { action: "sync", path: data_dir.to_owned(), source })?;
         let bytes = match disk.read(&path, FILE_BYTES_MAX as u64) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) if error.kind() == io::ErrorKind::InvalidData => return Err(damaged(error.to_string())),
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => return Err(irreparable()),
             Err(source) => return Err(CoreError::Io { action: "read", path, source }),
         };
-        let table = Self::from_bytes(&bytes).ok_or_else(|| {
-            damaged(
-                "which incarnations this node has confirmed is unknown: give it a new id and an empty folder"
-                    .to_owned(),
-            )
-        })?;
+        let table = Self::from_bytes(&bytes).ok_or_else(irreparable)?;
         if table.own != own {
             let what =
                 format!("this is the folder of node {}, not of node {own}; correct the configuration", table.own);
-            return Err(damaged(what));
+            return Err(CoreError::Damaged { path, what });
         }
         Ok(Some(table))
     }
@@ -214,7 +213,7 @@ mod tests {
             }
         }
         disk.open(&path(folder), Open::ReadWrite).unwrap().set_len(FILE_BYTES_MAX as u64 + 1).unwrap();
-        assert!(matches!(Table::read(&disk, folder, 3), Err(CoreError::Damaged { .. })));
+        assert!(matches!(Table::read(&disk, folder, 3), Err(CoreError::Irreparable { .. })));
     }
 
     /// With a good checksum too: it proves that nothing rotted, not that it was ever written.
