@@ -113,6 +113,9 @@ pub(crate) enum Command {
         /// A file whose first line is the new passphrase; without it somebody is asked.
         #[arg(long, value_name = "FILE")]
         new_passphrase_file: Option<PathBuf>,
+        /// A file with the device's PIN. The PIN is stored in the key files, encrypted with the passphrase.
+        #[arg(long, value_name = "FILE")]
+        pin_file: Option<PathBuf>,
     },
     /// Print the public half of a node's keys, made from its secret files: what the organisations decide on.
     ShowKeys {
@@ -262,9 +265,16 @@ pub(crate) struct InitArguments {
 /// The configuration file of the current folder.
 const CONFIG: &str = "node.toml";
 
+/// Whether `host` is a host name or an IP address, rather than a part of a URL.
+pub(crate) fn is_host(host: &str) -> bool {
+    !host.is_empty() && !host.contains(|letter: char| letter.is_whitespace() || "/@?#".contains(letter))
+}
+
 fn address_argument(text: &str) -> Result<String, String> {
-    let port =
-        text.rsplit_once(':').filter(|(host, _)| !host.is_empty()).and_then(|(_, port)| port.parse::<u16>().ok());
+    if text.contains("://") {
+        return Err("expected HOST:PORT without https:// or a path, for example node-3.example:7000".to_owned());
+    }
+    let port = text.rsplit_once(':').filter(|(host, _)| is_host(host)).and_then(|(_, port)| port.parse::<u16>().ok());
     match port {
         Some(1..) if text.len() <= 255 => Ok(text.to_owned()),
         _ => Err("expected HOST:PORT, for example node-3.example:7000".to_owned()),
@@ -278,7 +288,7 @@ fn peer_argument(text: &str) -> Result<(u32, String), String> {
 }
 
 /// Where the passphrase of key files comes from. Without either option: the environment variable TAMGA_PASSPHRASE, or whoever
-/// sits at the terminal. For keys in a device it is the PIN.
+/// sits at the terminal.
 #[derive(Debug, Args)]
 pub(crate) struct PassphraseArguments {
     /// A file whose first line is the passphrase; nobody else may be able to read it.
@@ -303,12 +313,16 @@ pub(crate) struct ProtectionArguments {
     /// Leave the secrets readable for whoever has the files: for tests and rehearsals. A node of a real election refuses them.
     #[arg(long, conflicts_with_all = ["passphrase_file", "passphrase_fd"])]
     pub(crate) plaintext: bool,
-    /// Make this key in a device: PURPOSE=pkcs11:token=LABEL;object=LABEL?module-path=FILE. The passphrase is the PIN.
+    /// Make this key in a device: PURPOSE=pkcs11:token=LABEL;object=LABEL?module-path=FILE. Without --pin-file, the
+    /// passphrase is the PIN.
     #[arg(long, value_name = "PURPOSE=URI", value_parser = device_argument)]
     pub(crate) device: Vec<(Purpose, TokenUri)>,
     /// Take a key that the device has already, for example one made with the vendor's own program. As --device otherwise.
     #[arg(long, value_name = "PURPOSE=URI", value_parser = device_argument)]
     pub(crate) device_key: Vec<(Purpose, TokenUri)>,
+    /// A file with the device's PIN. The PIN is stored in the key files, encrypted with the passphrase.
+    #[arg(long, value_name = "FILE", conflicts_with = "plaintext")]
+    pub(crate) pin_file: Option<PathBuf>,
 }
 
 fn device_argument(text: &str) -> Result<(Purpose, TokenUri), String> {
@@ -321,6 +335,16 @@ fn device_argument(text: &str) -> Result<(Purpose, TokenUri), String> {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
+
+    #[test]
+    fn an_address_is_not_a_url() {
+        for address in ["https://node-1.example:7000", "node-1.example/peers:7000", "me@node-1.example:7000", ":7000"] {
+            assert!(super::address_argument(address).is_err(), "{address}");
+        }
+        for address in ["node-1.example:7000", "[::1]:7000"] {
+            assert_eq!(super::address_argument(address).as_deref(), Ok(address));
+        }
+    }
 
     #[test]
     fn all_that_help_says_is_translated() {

@@ -305,8 +305,8 @@ pub(crate) fn load_tls(
     Ok((tls, clear))
 }
 
-/// Encrypts every key of a folder that is in the clear or under an older passphrase. Files that name devices stay. Returns
-/// what was rewritten.
+/// Encrypts every key of a folder that is in the clear or under an older passphrase. A device's stored PIN is
+/// encrypted again too. Returns the names of the rewritten files.
 ///
 /// # Errors
 /// [`KeyError`]; what was rewritten before stays so, and can be read with the new passphrase.
@@ -329,6 +329,9 @@ pub fn protect_folder(
         let key = file.unlock(old).or_else(|error| file.unlock(&renewed).map_err(|_| error))?;
         if let Key::Memory(key) = key {
             rewrite_key(disk, folder, purpose, &key, (passphrase, entropy))?;
+            done.push(purpose.file());
+        } else if let Some(pin) = old.get().ok().and_then(|old| file.decrypt_pin(&old).ok().flatten()) {
+            tamga_keys::store_device_pin(disk, folder, purpose, &pin, (passphrase, entropy))?;
             done.push(purpose.file());
         }
     }

@@ -21,12 +21,13 @@ use std::sync::{Arc, OnceLock};
 
 use arguments::{Arguments, Command, ProtectionArguments};
 use commands::join::Joining;
+use commands::protection::{KeyProtection, protect_keys};
 use ed25519_dalek::SigningKey;
 use indicatif::{ProgressBar, ProgressStyle};
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
 use sha2::{Digest as _, Sha256};
 use tamga_consensus::TcpDialer;
-use tamga_keys::{PASSPHRASE_VARIABLE, Passphrase, TokenUri};
+use tamga_keys::PASSPHRASE_VARIABLE;
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_ledger::store::fsck;
 use tamga_ledger::store::repair::Step;
@@ -35,9 +36,7 @@ use tamga_ledger::trust::Trust;
 use tamga_node::config::{Config, Log, LogFormat};
 use tamga_node::core::CoreError;
 use tamga_node::erase::{erase, not_erased};
-use tamga_node::keys::{
-    LoadedIdentity, Passphrases, Protection, PublicNode, Purpose, check_modes, protect_folder, read_key,
-};
+use tamga_node::keys::{LoadedIdentity, Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_node::listeners::TcpNetwork;
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation, read_genesis};
 use tamga_node::recovery::{StoppedNode, recover, standing};
@@ -51,65 +50,6 @@ use tamga_platform::open_files::raise_open_files;
 use tamga_words::Language;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
-
-/// What [`ProtectionArguments`] say, with the keys made in their devices.
-struct Protected {
-    passphrase: Option<Passphrase>,
-    devices: Vec<(Purpose, TokenUri, tamga_ledger::ids::PublicKey)>,
-}
-
-impl Protected {
-    fn of(arguments: &ProtectionArguments, purposes: &[Purpose], passphrases: &Passphrases) -> Result<Self, Failure> {
-        let passphrase = if arguments.plaintext {
-            eprintln!("tamga-node: WARNING: these keys are written in the clear, for tests and rehearsals only");
-            None
-        } else {
-            Some(passphrases.get_new().map_err(|error| failure(MISUSED)(&error))?)
-        };
-        let mut devices = Vec::new();
-        let made = arguments.device.iter().map(|one| (one, Held::Made));
-        for ((purpose, uri), held) in made.chain(arguments.device_key.iter().map(|one| (one, Held::There))) {
-            if !purposes.contains(purpose) {
-                return Err((MISUSED, format!("no {} key is made here", purpose.name())));
-            }
-            let Some(pin) = &passphrase else {
-                return Err((MISUSED, "a device needs its PIN as the passphrase".to_owned()));
-            };
-            devices.push((*purpose, uri.clone(), device_key(uri, pin, held)?));
-        }
-        Ok(Self { passphrase, devices })
-    }
-
-    fn as_protection(&self) -> Protection<'_> {
-        let passphrase = self.passphrase.as_ref().map(|passphrase| (passphrase, &OsEntropy as _));
-        Protection { passphrase, devices: &self.devices }
-    }
-
-    fn device(&self, purpose: Purpose) -> Option<tamga_ledger::ids::PublicKey> {
-        self.devices.iter().find(|(held, ..)| *held == purpose).map(|(.., public)| *public)
-    }
-}
-
-/// Whether a device makes the key now, or has it already.
-#[derive(Debug, Clone, Copy)]
-enum Held {
-    Made,
-    There,
-}
-
-#[cfg(feature = "pkcs11")]
-fn device_key(uri: &TokenUri, pin: &Passphrase, held: Held) -> Result<tamga_ledger::ids::PublicKey, Failure> {
-    let key = match held {
-        Held::Made => tamga_keys::make_device_key(uri, pin),
-        Held::There => tamga_keys::existing_device_key(uri, pin),
-    };
-    key.map_err(|error| failure(FAILED)(&error))
-}
-
-#[cfg(not(feature = "pkcs11"))]
-fn device_key(_: &TokenUri, _: &Passphrase, _: Held) -> Result<tamga_ledger::ids::PublicKey, Failure> {
-    Err((MISUSED, "this program was built without PKCS #11 (feature pkcs11)".to_owned()))
-}
 
 /// Something failed, or is not right.
 const FAILED: u8 = 1;
@@ -177,8 +117,8 @@ fn main() -> ExitCode {
                 cosigner_name.unwrap_or_else(|| cosigner_name_of(&organisation, node, standby.is_some()));
             keygen(node, &cosigner_name, names, standby.as_deref(), &out, &protection)
         }
-        Command::ProtectKeys { dir, passphrase, new_passphrase_file } => {
-            protect_keys(&dir, &passphrase.source(), new_passphrase_file.as_deref())
+        Command::ProtectKeys { dir, passphrase, new_passphrase_file, pin_file } => {
+            protect_keys(&dir, &passphrase.source(), new_passphrase_file.as_deref(), pin_file.as_deref())
         }
         Command::ShowKeys { dir, passphrase } => show_keys(&dir, &passphrase.source()),
         Command::Card { dir, out, address, passphrase } => {
@@ -275,7 +215,9 @@ fn own_sha256() -> std::io::Result<Digest> {
 
 const fn code_of(error: &RunError) -> u8 {
     match error {
-        RunError::LivedBefore(_) | RunError::Core(CoreError::LivedBefore { .. }) => NEW_ID,
+        RunError::LivedBefore(_) | RunError::Core(CoreError::LivedBefore { .. } | CoreError::Irreparable { .. }) => {
+            NEW_ID
+        }
         _ => FAILED,
     }
 }
@@ -458,7 +400,7 @@ fn keygen(
     use Purpose::{Batch, Cosigner, Log, Promise};
     let passphrases = protection.passphrase.source();
     let standby = standby.map(|folder| standby_key(folder, &passphrases)).transpose()?;
-    let protected = Protected::of(protection, &[Cosigner, Log, Promise, Batch], &passphrases)?;
+    let protected = KeyProtection::from_arguments(protection, &[Cosigner, Log, Promise, Batch], &passphrases)?;
     make_node_keys(node, cosigner, names, standby, out, &protected)?;
     println!("keys of node {node} are in {}; hand public.json to the other organisations", out.display());
     Ok(())
@@ -486,7 +428,7 @@ fn make_node_keys(
     mut names: Vec<String>,
     standby: Option<SigningKey>,
     out: &Path,
-    protected: &Protected,
+    protected: &KeyProtection,
 ) -> Result<(), Failure> {
     use Purpose::{Batch, Cosigner, Log, Promise};
     for local in ["localhost", "127.0.0.1", "::1"] {
@@ -510,22 +452,8 @@ fn make_node_keys(
     for (purpose, key) in keys {
         *key = protected.device(purpose).unwrap_or(*key);
     }
-    generated.write_protected(&OsDisk, out, protected.as_protection()).map_err(|error| failure(FAILED)(&error))
-}
-
-fn protect_keys(folder: &Path, old: &Passphrases, new: Option<&Path>) -> Result<(), Failure> {
-    let new = Passphrases::choose_new(new).get_new().map_err(|error| failure(MISUSED)(&error))?;
-    // The node opens keys to come and replaced ones with the same passphrase. They come first: where one does not open,
-    // the node's own keys stay as they are.
-    let mut more = Vec::new();
-    for name in ["next", "previous"].into_iter().filter(|name| folder.join(name).is_dir()) {
-        let beside = protect_folder(&OsDisk, &folder.join(name), old, (&new, &OsEntropy));
-        more.extend(beside.map_err(|error| failure(FAILED)(&error))?.into_iter().map(|file| format!("{name}/{file}")));
-    }
-    let mut done = protect_folder(&OsDisk, folder, old, (&new, &OsEntropy)).map_err(|error| failure(FAILED)(&error))?;
-    done.extend(more);
-    println!("encrypted: {}", done.join(", "));
-    Ok(())
+    generated.write_protected(&OsDisk, out, protected.as_protection()).map_err(|error| failure(FAILED)(&error))?;
+    protected.store_pin(out)
 }
 
 fn show_keys(folder: &Path, passphrases: &Passphrases) -> Result<(), Failure> {
@@ -566,7 +494,7 @@ fn check_genesis(config: &Path, id: &ElectionId, passphrases: &Passphrases) -> R
 
 fn keygen_organisation(out: &Path, protection: &ProtectionArguments) -> Result<(), Failure> {
     let purposes = [Purpose::Record, Purpose::Standby];
-    let protected = Protected::of(protection, &purposes, &protection.passphrase.source())?;
+    let protected = KeyProtection::from_arguments(protection, &purposes, &protection.passphrase.source())?;
     let organisation = make_organisation_keys(out, &protected)?;
     let public = [
         ("record_key", Purpose::Record, &organisation.record),
@@ -579,11 +507,12 @@ fn keygen_organisation(out: &Path, protection: &ProtectionArguments) -> Result<(
 }
 
 /// Writes an organisation's folder of keys.
-fn make_organisation_keys(out: &Path, protected: &Protected) -> Result<GeneratedOrganisation, Failure> {
+fn make_organisation_keys(out: &Path, protected: &KeyProtection) -> Result<GeneratedOrganisation, Failure> {
     let title = tamga_ledger::kinds::Title { ky: String::new(), ru: String::new(), en: String::new() };
     let organisation = generate_organisation(&OsEntropy, "organisation", title);
     let written = organisation.write_protected(&OsDisk, out, protected.as_protection());
     written.map_err(|error| failure(FAILED)(&error))?;
+    protected.store_pin(out)?;
     Ok(organisation)
 }
 

@@ -307,3 +307,52 @@ fn a_leader_that_reads_a_damaged_byte_gives_way_says_which_byte_and_is_repaired_
         assert_eq!(signalled(child, Signal::TERM).0, Some(0));
     }
 }
+
+/// A YubiKey's PIN has at most eight characters, too few for a passphrase. SoftHSM stands in for the device.
+#[test]
+fn a_device_has_its_own_short_pin() {
+    let module = ["/usr/lib/softhsm/libsofthsm2.so", "/usr/local/lib/softhsm/libsofthsm2.so"];
+    let Some(module) = module.into_iter().find(|path| Path::new(path).exists()) else {
+        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "softhsm2 is not installed");
+        return eprintln!("SKIPPED: softhsm2 is not installed (Debian: apt-get install softhsm2)");
+    };
+    let temporary = tempfile::tempdir().unwrap();
+    let folder = temporary.path();
+    std::fs::create_dir(folder.join("tokens")).unwrap();
+    let configuration = format!("directories.tokendir = {}", folder.join("tokens").display());
+    let files = [
+        ("softhsm2.conf", configuration.as_str()),
+        ("pin", "12345678"),
+        ("new-pin", "654321"),
+        ("first", "the first long passphrase"),
+        ("second", "the second long passphrase"),
+    ];
+    for (name, text) in files {
+        std::fs::write(folder.join(name), format!("{text}\n")).unwrap();
+        std::fs::set_permissions(folder.join(name), std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
+    }
+    let run = |program: &str, arguments: &str, succeeds: bool| {
+        let mut command = Command::new(program);
+        command.args(arguments.split(' ')).current_dir(folder).env("SOFTHSM2_CONF", folder.join("softhsm2.conf"));
+        let output = command.stdin(Stdio::null()).output().unwrap();
+        assert_eq!(output.status.success(), succeeds, "{arguments}: {output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    let node = env!("CARGO_BIN_EXE_tamga-node");
+    run("softhsm2-util", "--init-token --free --label tamga --so-pin 87654321 --pin 12345678", true);
+    let device = format!("--device cosigner=pkcs11:token=tamga;object=cosigner?module-path={module}");
+    let keygen = "keygen --node 1 --organisation cec --out keys --passphrase-file first --pin-file pin";
+    run(node, &format!("{keygen} {device}"), true);
+    let key_file = std::fs::read_to_string(folder.join("keys/cosigner.key")).unwrap();
+    assert!(key_file.contains("pkcs11:") && !key_file.contains("12345678"), "{key_file}");
+    run(node, "show-keys keys --passphrase-file first", true);
+
+    // A wrong passphrase fails before the device is asked, so it costs none of the device's tries.
+    let error = run(node, "show-keys keys --passphrase-file second", false);
+    assert!(error.contains("cosigner.key") && error.contains("the passphrase does not open it"), "{error}");
+    run(node, "protect-keys keys --passphrase-file first --new-passphrase-file second --pin-file new-pin", false);
+    assert_eq!(std::fs::read_to_string(folder.join("keys/cosigner.key")).unwrap(), key_file, "a wrong PIN was stored");
+
+    run(node, "protect-keys keys --passphrase-file first --new-passphrase-file second", true);
+    run(node, "show-keys keys --passphrase-file second", true);
+}

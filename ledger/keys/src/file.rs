@@ -3,7 +3,8 @@
 //! ```text
 //! tamga-key/v2 <purpose> <public key, 64 hexadecimal digits>      the public half is known without a passphrase
 //! -----BEGIN ENCRYPTED PRIVATE KEY-----                           PKCS #8 under a passphrase (pbes2.rs), or
-//! pkcs11:token=…;object=…?module-path=…                           a key that a device holds
+//! pkcs11:token=…;object=…?module-path=…                           a key that a device holds, and optionally its
+//! -----BEGIN ENCRYPTED PRIVATE KEY-----                           PIN under the passphrase (pin.rs)
 //! ```
 //! For tests and rehearsals there is a third form, in the clear: `tamga-key/v1 <purpose> <64 hexadecimal digits>`.
 //!
@@ -31,21 +32,21 @@ use crate::uri::TokenUri;
 /// First word of a file in the clear.
 const CLEAR: &str = "tamga-key/v1";
 /// First word of any other.
-const SEALED: &str = "tamga-key/v2";
+pub(crate) const SEALED: &str = "tamga-key/v2";
 /// Longest key or certificate file.
 pub const KEY_FILE_BYTES_MAX: u64 = 64 * 1024;
 
 /// A key file that was read. Nothing is unlocked.
 pub struct KeyFile {
-    path: PathBuf,
+    pub(crate) path: PathBuf,
     public: PublicKey,
-    form: Form,
+    pub(crate) form: Form,
 }
 
-enum Form {
+pub(crate) enum Form {
     Clear(SigningKey),
     Encrypted(String),
-    Device(TokenUri),
+    Device { uri: TokenUri, encrypted_pin: Option<String> },
 }
 
 impl fmt::Debug for KeyFile {
@@ -127,10 +128,14 @@ impl KeyFile {
         }
         let public = PublicKey(*bytes);
         let form = match rest.trim_start().starts_with("pkcs11:") {
-            true => Form::Device(rest.trim().parse().map_err(|error: crate::UriError| KeyFileError::Device {
-                path: path.clone(),
-                what: error.to_string(),
-            })?),
+            true => {
+                let (uri, pem) = rest.split_at(rest.find("-----BEGIN").unwrap_or(rest.len()));
+                let uri = uri.trim().parse().map_err(|error: crate::UriError| KeyFileError::Device {
+                    path: path.clone(),
+                    what: error.to_string(),
+                })?;
+                Form::Device { uri, encrypted_pin: (!pem.is_empty()).then(|| pem.to_owned()) }
+            }
             false if pbes2::is_encrypted(rest) => Form::Encrypted(rest.to_owned()),
             false => return Err(content()),
         };
@@ -163,7 +168,11 @@ impl KeyFile {
                     .map_err(|source| KeyFileError::Encryption { path: path(), source })?;
                 Key::Memory(Box::new(SigningKey::from_bytes(&seed)))
             }
-            Form::Device(uri) => Key::Device(device(uri, self.public, &passphrase()?, &self.path)?),
+            Form::Device { uri, .. } => {
+                let passphrase = passphrase()?;
+                let pin = self.decrypt_pin(&passphrase)?.unwrap_or(passphrase);
+                Key::Device(device(uri, self.public, &pin, &self.path)?)
+            }
         };
         if key.signer().public_key() != self.public {
             return Err(KeyFileError::OtherKey { path: path() });
@@ -173,7 +182,12 @@ impl KeyFile {
 }
 
 #[cfg(feature = "pkcs11")]
-fn device(uri: &TokenUri, public: PublicKey, pin: &Passphrase, path: &Path) -> Result<Arc<dyn Signer>, KeyFileError> {
+pub(crate) fn device(
+    uri: &TokenUri,
+    public: PublicKey,
+    pin: &Passphrase,
+    path: &Path,
+) -> Result<Arc<dyn Signer>, KeyFileError> {
     match crate::pkcs11::DeviceKey::open(uri.clone(), public, pin.clone()) {
         Ok(key) => Ok(Arc::new(key)),
         Err(error) => Err(KeyFileError::Device { path: path.to_owned(), what: error.to_string() }),
@@ -181,7 +195,7 @@ fn device(uri: &TokenUri, public: PublicKey, pin: &Passphrase, path: &Path) -> R
 }
 
 #[cfg(not(feature = "pkcs11"))]
-fn device(_: &TokenUri, _: PublicKey, _: &Passphrase, path: &Path) -> Result<Arc<dyn Signer>, KeyFileError> {
+pub(crate) fn device(_: &TokenUri, _: PublicKey, _: &Passphrase, path: &Path) -> Result<Arc<dyn Signer>, KeyFileError> {
     let what = "a device holds the key, and this program was built without PKCS #11 (feature pkcs11)".to_owned();
     Err(KeyFileError::Device { path: path.to_owned(), what })
 }

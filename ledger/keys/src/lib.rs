@@ -25,6 +25,7 @@ mod file;
 mod mode;
 mod passphrase;
 mod pbes2;
+mod pin;
 #[cfg(feature = "pkcs11")]
 mod pkcs11;
 mod purpose;
@@ -36,6 +37,7 @@ pub use file::{KEY_FILE_BYTES_MAX, Key, KeyFile, read_key, read_text, rewrite_ke
 pub use mode::check_mode;
 pub use passphrase::{PASSPHRASE_CHARACTERS_MIN, PASSPHRASE_VARIABLE, Passphrase, PassphraseError, Passphrases};
 pub use pbes2::{EncryptError, is_encrypted, protect_pem, unprotect_pem};
+pub use pin::store_device_pin;
 #[cfg(feature = "pkcs11")]
 pub use pkcs11::{DeviceKey, existing_device_key, make_device_key};
 pub use purpose::Purpose;

@@ -18,6 +18,8 @@ use crate::passphrase::Passphrase;
 
 /// Ed25519 (RFC 8410).
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
+/// Plain data (`id-data`, RFC 5652): marks a stored PIN.
+const DATA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.7.1");
 /// A 32-byte string inside the private key's string (RFC 8410 §7).
 const SEED_HEAD: [u8; 2] = [0x04, 0x20];
 const COST: u64 = 1 << 14;
@@ -64,8 +66,34 @@ pub(crate) fn seal_seed(
     let mut inner = Zeroizing::new([0; 34]);
     inner[..2].copy_from_slice(&SEED_HEAD);
     inner[2..].copy_from_slice(seed);
-    let algorithm = AlgorithmIdentifierRef { oid: ED25519, parameters: None };
-    let inner = pkcs8::der::asn1::OctetStringRef::new(&*inner).map_err(|_| EncryptError::Malformed)?;
+    encrypt_secret(ED25519, &*inner, passphrase, entropy)
+}
+
+/// Encrypts a device's PIN as a PEM block.
+pub(crate) fn encrypt_pin(
+    pin: &Passphrase,
+    passphrase: &Passphrase,
+    entropy: &dyn Entropy,
+) -> Result<String, EncryptError> {
+    encrypt_secret(DATA, pin.as_str().as_bytes(), passphrase, entropy)
+}
+
+/// Decrypts a PIN. A wrong passphrase fails here, on the DER structure, and so never uses up one of the device's tries.
+pub(crate) fn decrypt_pin(pem: &str, passphrase: &Passphrase) -> Result<Passphrase, EncryptError> {
+    let document = open(pem, passphrase)?;
+    let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
+    let pin = std::str::from_utf8(info.private_key.as_bytes()).ok().filter(|_| info.algorithm.oid == DATA);
+    pin.map(Passphrase::new).ok_or(EncryptError::Malformed)
+}
+
+fn encrypt_secret(
+    oid: ObjectIdentifier,
+    secret: &[u8],
+    passphrase: &Passphrase,
+    entropy: &dyn Entropy,
+) -> Result<String, EncryptError> {
+    let algorithm = AlgorithmIdentifierRef { oid, parameters: None };
+    let inner = pkcs8::der::asn1::OctetStringRef::new(secret).map_err(|_| EncryptError::Malformed)?;
     let info = PrivateKeyInfoRef::new(algorithm, inner);
     let document = SecretDocument::try_from(info).map_err(|_| EncryptError::Malformed)?;
     seal(document.as_bytes(), passphrase, entropy)

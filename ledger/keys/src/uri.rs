@@ -1,5 +1,5 @@
 //! Where a device holds a key: a PKCS #11 URI (RFC 7512) with the token's label, the object's label, and the path of the
-//! module that speaks to the device. It never holds a PIN: that is the passphrase.
+//! module that speaks to the device. It never holds a PIN.
 
 use std::fmt;
 use std::path::PathBuf;

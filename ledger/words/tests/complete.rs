@@ -313,12 +313,13 @@ const NODE: [&str; 7] =
     ["config.rs", "core/answer.rs", "keys.rs", "maintenance/", "provision.rs", "roster/epoch.rs", "run.rs"];
 /// Parts of `tamga-node` that print finished sentences, which are then known by their patterns. What is written into files is not
 /// among them.
-const OPERATOR: [&str; 8] = [
+const OPERATOR: [&str; 9] = [
     "commands/doctor/checks.rs",
     "commands/doctor/mod.rs",
     "commands/init.rs",
     "commands/join.rs",
     "commands/mod.rs",
+    "commands/protection.rs",
     "commands/several.rs",
     "main.rs",
     "maintenance/repair/report.rs",

@@ -18,10 +18,9 @@ use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_words::Language;
 
-use crate::arguments::{InitArguments, PassphraseArguments, ProtectionArguments};
-use crate::{
-    FAILED, Failure, MISUSED, Protected, cosigner_name_of, failure, make_node_keys, make_organisation_keys, standby_key,
-};
+use crate::arguments::{InitArguments, PassphraseArguments, ProtectionArguments, is_host};
+use crate::commands::protection::KeyProtection;
+use crate::{FAILED, Failure, MISUSED, cosigner_name_of, failure, make_node_keys, make_organisation_keys, standby_key};
 
 /// Port for readers and polling devices if none is stated.
 const PUBLIC_PORT: u16 = 8443;
@@ -79,6 +78,7 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
                 plaintext: true,
                 device: Vec::new(),
                 device_key: Vec::new(),
+                pin_file: None,
             },
         };
         let others = nodes.iter().filter(|(other, _)| *other != node);
@@ -122,7 +122,7 @@ fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Resu
     let passphrases = arguments.protection.passphrase.source();
     if there.is_none() || arguments.organisation_keys.as_ref().is_some_and(|folder| !folder.join("record.key").exists())
     {
-        let protected = Protected::of(&arguments.protection, &Purpose::ALL, &passphrases)?;
+        let protected = KeyProtection::from_arguments(&arguments.protection, &Purpose::ALL, &passphrases)?;
         if there.is_none() {
             let (host, _) = plan.address.rsplit_once(':').unwrap_or((&plan.address, ""));
             let name = host.trim_matches(['[', ']']).to_owned();
@@ -193,7 +193,7 @@ impl Plan {
         }
         Name::new(&organisation).map_err(|error| (MISUSED, format!("organisation {organisation:?}: {error}")))?;
         let (host, port) = address.rsplit_once(':').unwrap_or((&address, ""));
-        let Some(port) = port.parse::<u16>().ok().filter(|port| *port != 0 && !host.is_empty()) else {
+        let Some(port) = port.parse::<u16>().ok().filter(|port| *port != 0 && is_host(host)) else {
             return Err((MISUSED, format!("{address:?} is not HOST:PORT, for example node-3.example:7000")));
         };
         let host: Option<IpAddr> = host.trim_matches(['[', ']']).parse().ok();

@@ -4,4 +4,5 @@ pub(crate) mod doctor;
 pub(crate) mod init;
 pub(crate) mod join;
 pub(crate) mod pages;
+pub(crate) mod protection;
 pub(crate) mod several;
