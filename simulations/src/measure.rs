@@ -96,6 +96,8 @@ pub struct Measures {
     pub remote_openings: Counter,
     /// Admissions by interval, by the sequenced time that the promises state.
     pub hours: [Counter; INTERVALS],
+    /// Admissions by the interval of the simulated day in which the voter came, however late the machine was.
+    pub arrivals: [Counter; INTERVALS],
     pub verdict: Latencies,
     pub receipt: Latencies,
     problems: Mutex<(Vec<String>, u64)>,

@@ -1,9 +1,9 @@
 //! The report for people: plain text, one table a question.
 
 use crate::aftermath::DiskUse;
-use crate::measure::Measures;
+use crate::measure::{Counter, Measures};
 use crate::report::Report;
-use crate::schedule::{CURVE, cumulative};
+use crate::schedule::{CURVE, INTERVALS};
 use crate::truth::ledger_hours;
 use crate::world::World;
 use std::fmt::Write as _;
@@ -11,21 +11,37 @@ use tamga_client::evidence::Language;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{ConstituencyResult, Seats, share, tally};
+use tamga_ledger::tally::{ConstituencyResult, Elected, Seats, share, tally};
 
-/// Turnout at the official hours: the published curve, what the devices were told, what the ledger says.
+/// Turnout at each official hour of the simulated day.
 #[must_use]
 pub fn turnout(world: &World, measures: &Measures, state: &State) -> String {
-    let size = world.population.size();
-    let mut out = String::from("Turnout at the official hours\n");
-    let _ = writeln!(out, "  {:>7}  {:>10}  {:>10}  {:>10}  {:>8}", "hour", "curve", "simulated", "ledger", "of roll");
-    let (mut simulated, mut ledger) = (0, 0);
-    let hours = ledger_hours(state);
-    for (at, ((label, _), curve)) in CURVE.iter().zip(cumulative(size)).enumerate() {
-        simulated += measures.hours.get(at).map_or(0, crate::measure::Counter::get);
-        ledger += hours.get(at).copied().unwrap_or(0);
-        let (label, share) = (if *label == "abroad" { "final" } else { label }, percent(ledger, size.roll));
-        let _ = writeln!(out, "  {label:>7}  {curve:>10}  {simulated:>10}  {ledger:>10}  {share:>8}");
+    let arrivals = measures.arrivals.each_ref().map(Counter::get);
+    format_turnout(&arrivals, &ledger_hours(state), world.population.size().roll)
+}
+
+/// Formats admissions by simulated hour.
+///
+/// The ledger counts by the wall clock instead, and its hours are fixed in the genesis record before anyone knows how
+/// fast the machine is. A note says so if that moved more than a twentieth of the voters to a later hour.
+fn format_turnout(arrivals: &[u64; INTERVALS], by_wall_clock: &[u64; INTERVALS], roll: u64) -> String {
+    let mut out = String::from("Turnout by hour of the simulated day\n");
+    let _ = writeln!(out, "  {:>7}  {:>10}  {:>11}", "hour", "admitted", "of the roll");
+    let mut admitted = 0;
+    let mut recorded = 0;
+    let mut late = 0;
+    for (((label, _), arrived), on_time) in CURVE.iter().zip(arrivals).zip(by_wall_clock) {
+        admitted += arrived;
+        recorded += on_time;
+        late = late.max(admitted.saturating_sub(recorded));
+        let label = if *label == "abroad" { "final" } else { label };
+        let _ = writeln!(out, "  {label:>7}  {admitted:>10}  {:>11}", percent(admitted, roll));
+    }
+    if late > admitted / 20 {
+        let _ = writeln!(
+            out,
+            "  This machine ran behind the compressed day, so the site shows some voters at later hours."
+        );
     }
     out
 }
@@ -61,19 +77,24 @@ fn result_line(row: &ConstituencyResult, constituency: &Constituency) -> String 
     let coverage = format!("{} of {}", hand.coverage.n, hand.coverage.of);
     let remote = if hand.remote_opened { "in" } else { "closed" };
     let title = clip(constituency.title.en.trim_start_matches("Constituency "), 26);
-    let elected = match &row.seats {
-        Seats::Filled { elected } => {
-            let name = |position: u32| name_of(&constituency.candidates, position);
-            let names = elected.iter().map(|one| format!("{} {}", name(one.position), one.votes));
-            names.collect::<Vec<_>>().join(", ")
-        }
-        Seats::NeedsLot { tied, .. } => format!("a lot decides between positions {tied:?}"),
-        Seats::Incomplete => "not complete".to_owned(),
-        Seats::Annulled => "annulled".to_owned(),
-        Seats::Uncertain { papers } => format!("{papers} papers of annulled units may decide"),
-    };
+    let elected = format_seats(&row.seats, &constituency.candidates);
     let delta = moved / 2;
     format!("  {title:<26} {coverage:>9} {remote:>6} {votes:>9} {invalid:>7} {delta:>8}  {elected}")
+}
+
+fn format_seats(seats: &Seats, candidates: &[Candidate]) -> String {
+    let with_votes = |one: &Elected| format!("{} {}", name_of(candidates, one.position), one.votes);
+    match seats {
+        Seats::Filled { elected } => elected.iter().map(with_votes).collect::<Vec<_>>().join(", "),
+        Seats::NeedsLot { tied, elected } => {
+            let tied: Vec<&str> = tied.iter().map(|position| name_of(candidates, *position)).collect();
+            let lot = format!("tied, to be decided by lot: {}", tied.join(" / "));
+            elected.iter().map(with_votes).chain([lot]).collect::<Vec<_>>().join(", ")
+        }
+        Seats::Incomplete => "not complete".to_owned(),
+        Seats::Annulled => "annulled".to_owned(),
+        Seats::Uncertain { papers } => format!("{papers} ballots of annulled units may decide"),
+    }
 }
 
 fn name_of(candidates: &[Candidate], position: u32) -> &str {
@@ -144,6 +165,25 @@ fn mib(bytes: u64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn turnout_follows_the_simulated_day_however_slow_the_machine_is() {
+        let arrivals = [40, 80, 70, 60, 60, 30, 28, 1];
+        let on_time = format_turnout(&arrivals, &arrivals, 1_000);
+        let all_late = format_turnout(&arrivals, &[0, 0, 0, 0, 0, 0, 0, 369], 1_000);
+        assert!(on_time.lines().any(|line| line.contains("20:00") && line.ends_with("36.80\u{a0}%")), "{on_time}");
+        let note = all_late.strip_prefix(&on_time).unwrap();
+        assert!(note.contains("ran behind"), "{all_late}");
+    }
+
+    #[test]
+    fn a_tie_names_its_candidates() {
+        let candidates = &crate::definition::constituencies()[0].candidates;
+        let seats = Seats::NeedsLot { tied: vec![2, 3], elected: vec![Elected { position: 1, votes: 9 }] };
+        let [first, second, third] = [0, 1, 2].map(|index| &candidates[index].name_ru);
+        let expected = format!("{first} 9, tied, to be decided by lot: {second} / {third}");
+        assert_eq!(format_seats(&seats, candidates), expected);
+    }
 
     #[test]
     fn a_share_above_the_whole_is_not_shown() {

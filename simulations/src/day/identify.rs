@@ -12,16 +12,22 @@ use tokio::time::Instant;
 
 impl Day {
     /// Plays one event. `intended` is when the voter came, if voters come whether or not the cluster keeps up.
-    pub(super) async fn play(&self, event: Event, intended: Option<Instant>, sample: bool) -> Result<(), DayError> {
+    pub(super) async fn play(
+        &self,
+        interval: usize,
+        event: Event,
+        intended: Option<Instant>,
+        sample: bool,
+    ) -> Result<(), DayError> {
         match event {
             Event::Admission(visit) => {
                 let (began, record, judged) = self.attempt(&visit, intended).await?;
-                self.count_admitted(&visit, &judged);
+                self.count_admitted(interval, &visit, &judged);
                 if sample && judged.verdict.is_accepted() {
                     self.time_receipt(visit.station, record, judged, began);
                 }
             }
-            Event::Race(one, other) => self.race(&one, &other, intended).await?,
+            Event::Race(one, other) => self.race(interval, &one, &other, intended).await?,
             Event::SecondAttempt(visit) => {
                 let (_, _, judged) = self.attempt(&visit, intended).await?;
                 self.expect_refusal("a second attempt", &visit, &judged, Refusal::AlreadyAdmitted);
@@ -84,11 +90,12 @@ impl Day {
         Ok(())
     }
 
-    fn count_admitted(&self, visit: &Visit, judged: &Judged) {
+    fn count_admitted(&self, interval: usize, visit: &Visit, judged: &Judged) {
         match (&judged.verdict, self.world.desk(visit.station)) {
             (Verdict::Accepted(flags), Some(desk)) => {
                 self.world.cast(desk, visit);
                 self.measures.admitted.count();
+                self.measures.arrivals[interval].count();
                 if let Some(hour) = self.measures.hours.get(self.world.schedule.column(judged.time_ms)) {
                     hour.count();
                 }
@@ -123,7 +130,13 @@ impl Day {
     }
 
     /// Two stations, two nodes, one voter, at once. Exactly one admits.
-    async fn race(&self, one: &Visit, other: &Visit, intended: Option<Instant>) -> Result<(), DayError> {
+    async fn race(
+        &self,
+        interval: usize,
+        one: &Visit,
+        other: &Visit,
+        intended: Option<Instant>,
+    ) -> Result<(), DayError> {
         let (first, second) = if one.station < other.station { (one, other) } else { (other, one) };
         let (here, there) = (self.desk_of(first)?, self.desk_of(second)?);
         // In the order of station numbers, so that two races never wait for each other.
@@ -138,10 +151,10 @@ impl Day {
         drop((here_device, there_device));
         match (&here_judged.verdict, &there_judged.verdict) {
             (Verdict::Accepted(_), Verdict::Refused(Refusal::AlreadyAdmitted)) => {
-                self.count_admitted(first, &here_judged)
+                self.count_admitted(interval, first, &here_judged)
             }
             (Verdict::Refused(Refusal::AlreadyAdmitted), Verdict::Accepted(_)) => {
-                self.count_admitted(second, &there_judged)
+                self.count_admitted(interval, second, &there_judged)
             }
             (here, there) => {
                 let text = format!("one voter at stations {} and {} at once", first.station, second.station);
