@@ -3,6 +3,9 @@
 #![cfg(feature = "read")]
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+#[path = "read/formats.rs"]
+mod formats;
+
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::io::{Cursor, Write as _};

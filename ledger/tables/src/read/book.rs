@@ -1,221 +1,147 @@
-//! Workbooks: `.xlsx` and `.ods`, read by `calamine`, with bounds that it does not have.
+//! Workbooks: `.xlsx`, `.xlsb`, `.xls` and `.ods`. `calamine` reads the values, within limits that it lacks.
 //!
-//! Both are archives: a few kilobytes can unpack to gigabytes, and one cell can be repeated a billion times. So the
-//! parts are unpacked once to be measured, into nothing, before the reader of workbooks sees them.
+//! A few kilobytes of an archive can unpack to gigabytes, and one cell can be repeated a billion times. So each file is
+//! measured before `calamine` sees it. `calamine` does not report hidden rows either: `appearance` and `binary` do.
 
-use super::cut::{COLUMNS_MAX, Head};
-use super::encoding::Encoding;
+use super::appearance::{scan_ods, scan_xlsx};
+use super::binary::{scan_xls, scan_xlsb};
+use super::cut::Head;
 use super::error::{Measure, TableError};
+use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNPACKED_BYTES_MAX, too_large};
 use super::heading::listed;
 use super::names::same;
-use super::table::{Kind, Row};
-use calamine::{Data, Ods, Reader as _, SheetType, SheetVisible, Xlsx};
-use quick_xml::events::Event;
-use std::fmt::{Display, Write as _};
+use calamine::{Data, Ods, Range, Reader as _, SheetType, SheetVisible, Xls, XlsError, XlsOptions, Xlsb, Xlsx};
+use std::fmt::Display;
 use std::io::{BufRead, BufReader, Cursor, Read};
 use zip::ZipArchive;
 
 /// Most bytes of a workbook's file.
 pub const BOOK_BYTES_MAX: u64 = 64 << 20;
-/// Most bytes of all its parts, unpacked.
-pub const UNPACKED_BYTES_MAX: u64 = 512 << 20;
-/// Most cells of a sheet, empty ones between others included.
-pub const BOOK_CELLS_MAX: u64 = 8_000_000;
 /// Most marks of texts and styles: each is a few bytes in the file and some thirty in memory.
 const MARKS_MAX: u64 = 16_000_000;
+/// Sheets that are searched for the one with cells.
+const SHEETS_MAX: usize = 64;
 
-/// A sheet's cells as text.
-pub(super) struct Book {
-    text: Vec<u8>,
-    /// Where each cell ends in `text`.
-    cells: Vec<(u32, Kind)>,
-    /// The number of each row, and where its cells end in `cells`.
-    rows: Vec<(u32, u32)>,
-    /// Cells of the widest row. All rows have as many, as in a text that a spreadsheet saves.
-    width: usize,
-    next: usize,
-    /// The current row's.
-    ends: Vec<usize>,
-    kinds: Vec<Kind>,
-    pub(super) read_bytes: u64,
-}
+pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
-/// Whether an old container has a workbook of today inside, encrypted.
-pub(super) fn has_password(head: Head<impl Read>) -> Result<bool, TableError> {
+/// Reads the rest of a file that has to be in memory as a whole.
+pub(super) fn read_whole(head: Head<impl Read>) -> Result<Vec<u8>, TableError> {
     let Head { reader, mut bytes } = head;
-    reader.take(BOOK_BYTES_MAX).read_to_end(&mut bytes).map_err(|error| TableError::Read { line: 0, error })?;
-    let name: Vec<u8> = "EncryptedPackage".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    Ok(bytes.windows(name.len()).any(|part| part == name))
+    let rest = BOOK_BYTES_MAX + 1 - bytes.len() as u64;
+    reader.take(rest).read_to_end(&mut bytes).map_err(|error| TableError::Read { line: 0, error })?;
+    if bytes.len() as u64 > BOOK_BYTES_MAX {
+        return Err(too_large(BOOK_BYTES_MAX >> 20, Measure::Size));
+    }
+    Ok(bytes)
 }
 
-fn too_large(max: u64, what: Measure) -> TableError {
-    TableError::TooLarge { max, what }
-}
-
-fn broken(why: impl Display) -> TableError {
+pub(super) fn broken(why: impl Display) -> TableError {
     // One line, and not the whole of a damaged file.
     let why = why.to_string().chars().take(120).map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
     TableError::Book { why }
 }
 
-impl Book {
-    /// Without a name it is the only visible sheet that has cells.
-    pub(super) fn read(head: Head<impl Read>, sheet: Option<&str>) -> Result<Self, TableError> {
-        let Head { reader, mut bytes } = head;
-        let rest = BOOK_BYTES_MAX + 1 - bytes.len() as u64;
-        reader.take(rest).read_to_end(&mut bytes).map_err(|error| TableError::Read { line: 0, error })?;
-        if bytes.len() as u64 > BOOK_BYTES_MAX {
-            return Err(too_large(BOOK_BYTES_MAX >> 20, Measure::Size));
+/// Reads the named sheet, or else the only visible sheet that has cells.
+pub(super) fn read_workbook(mut bytes: Vec<u8>, sheet: Option<&str>) -> Result<Grid, TableError> {
+    // The parsers index into the file by offsets that it states, so a damaged file can make them panic.
+    let read = std::panic::catch_unwind(move || {
+        if !bytes.starts_with(b"PK") {
+            return read_xls(&bytes, sheet);
         }
-        let is_ods = measure(&bytes)?;
-        let read_bytes = bytes.len() as u64;
-        let mut book = Self {
-            text: Vec::new(),
-            cells: Vec::new(),
-            rows: Vec::new(),
-            width: 0,
-            next: 0,
-            ends: Vec::new(),
-            kinds: Vec::new(),
-            read_bytes,
-        };
-        let bytes = Cursor::new(bytes);
-        if is_ods {
-            book.read_ods(bytes, sheet)?
+        align_timestamps(&mut bytes)?;
+        let mut parts = ZipArchive::new(Cursor::new(&bytes[..])).map_err(broken)?;
+        measure(&mut parts)?;
+        if parts.index_for_name("content.xml").is_some() {
+            read_ods(&bytes, &mut parts, sheet)
+        } else if parts.index_for_name("xl/workbook.bin").is_some() {
+            read_xlsb(&bytes, &mut parts, sheet)
+        } else if parts.file_names().flatten().any(|name| name.ends_with(".rels")) {
+            read_xlsx(&bytes, &mut parts, sheet)
         } else {
-            book.read_xlsx(bytes, sheet)?
+            Err(TableError::Archive)
         }
-        Ok(book)
-    }
+    });
+    read.unwrap_or_else(|_| Err(broken("the file is damaged")))
+}
 
-    fn read_xlsx(&mut self, bytes: Cursor<Vec<u8>>, sheet: Option<&str>) -> Result<(), TableError> {
-        let mut book = Xlsx::new(bytes).map_err(broken)?;
-        let sheets = asked(book.sheets_metadata(), sheet)?;
-        let mut filled = Vec::new();
-        for name in sheets {
-            let before = (self.text.len(), self.cells.len(), self.rows.len());
-            let mut cells = book.worksheet_cells_reader(&name).map_err(broken)?;
-            while let Some(cell) = cells.next_cell().map_err(broken)? {
-                let (row, column) = cell.get_position();
-                self.add(row, column, &cell.get_value().clone().into())?;
+fn read_xlsx(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
+    let mut book = Xlsx::new(Cursor::new(bytes)).map_err(broken)?;
+    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+        let mut grid = Grid::with_appearance(scan_xlsx(parts, name)?);
+        let mut cells = book.worksheet_cells_reader(name).map_err(broken)?;
+        let is_struck = |style: &calamine::Style| style.font.as_ref().is_some_and(|font| font.strikethrough);
+        let struck: Vec<bool> = cells.styles().iter().map(is_struck).collect();
+        while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(broken)? {
+            let (row, column) = cell.get_position();
+            let value: Data = cell.get_value().clone().into();
+            if struck.get(style) == Some(&true) && value != Data::Empty {
+                grid.appearance.struck_rows.insert(row);
             }
-            if self.rows.len() > before.2 {
-                filled.push(name);
-            }
+            grid.push_value(row, column, &value)?;
         }
-        one(&filled)
-    }
+        Ok(grid)
+    })
+}
 
-    fn read_ods(&mut self, bytes: Cursor<Vec<u8>>, sheet: Option<&str>) -> Result<(), TableError> {
-        let mut book = Ods::new(bytes).map_err(broken)?;
-        let mut filled = Vec::new();
-        for name in asked(book.sheets_metadata(), sheet)? {
-            let cells = book.worksheet_range(&name).map_err(broken)?;
-            let (top, left) = cells.start().unwrap_or_default();
-            for (row, column, value) in cells.used_cells() {
-                // Fit: a sheet has a million rows.
-                self.add(top + row as u32, left + column as u32, value)?;
-            }
-            if !cells.is_empty() {
-                filled.push(name);
-            }
+fn read_xlsb(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
+    let mut book = Xlsb::new(Cursor::new(bytes)).map_err(broken)?;
+    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+        let mut grid = Grid::with_appearance(scan_xlsb(parts, name)?);
+        let mut cells = book.worksheet_cells_reader(name).map_err(broken)?;
+        while let Some(cell) = cells.next_cell().map_err(broken)? {
+            let (row, column) = cell.get_position();
+            grid.push_value(row, column, &cell.get_value().clone().into())?;
         }
-        one(&filled)
-    }
+        Ok(grid)
+    })
+}
 
-    /// Cells come row by row, and from left to right.
-    fn add(&mut self, row: u32, column: u32, value: &Data) -> Result<(), TableError> {
-        let before = self.text.len();
-        let kind = self.write(value);
-        if self.text.len() == before {
-            return Ok(());
-        }
-        // One long text can stand in every cell, and once in the file.
-        if self.text.len() as u64 > UNPACKED_BYTES_MAX {
-            return Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked));
-        }
-        if column as usize >= COLUMNS_MAX {
-            return Err(too_large(COLUMNS_MAX as u64, Measure::Columns));
-        }
-        if self.rows.last().is_none_or(|(last, _)| *last != row + 1) {
-            self.rows.push((row + 1, self.cells.len() as u32));
-        }
-        let begin = self.rows.len().checked_sub(2).map_or(0, |last| self.rows[last].1) as usize;
-        // Cells that were left out are empty.
-        while self.cells.len() - begin < column as usize {
-            self.cells.push((before as u32, Kind::Text));
-        }
-        self.cells.push((self.text.len() as u32, kind));
-        self.width = self.width.max(self.cells.len() - begin);
-        if let Some((_, end)) = self.rows.last_mut() {
-            *end = self.cells.len() as u32;
-        }
-        if self.cells.len() as u64 > BOOK_CELLS_MAX {
-            return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
-        }
-        Ok(())
-    }
+fn read_ods(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
+    let mut appearances = scan_ods(parts.by_name("content.xml").map_err(broken)?)?;
+    let mut book = Ods::new(Cursor::new(bytes)).map_err(broken)?;
+    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+        grid_from_range(&book.worksheet_range(name).map_err(broken)?, appearances.remove(name).unwrap_or_default())
+    })
+}
 
-    fn write(&mut self, value: &Data) -> Kind {
-        let mut text = String::new();
-        let kind = match value {
-            Data::Empty => Kind::Text,
-            Data::String(one) => {
-                text.push_str(one);
-                Kind::Text
-            }
-            Data::Int(number) => {
-                let _ = write!(text, "{number}");
-                Kind::Number
-            }
-            // Without an exponent, and without decimals where there are none.
-            Data::Float(number) => {
-                let _ = write!(text, "{number}");
-                Kind::Number
-            }
-            Data::Bool(value) => {
-                text.push_str(if *value { "TRUE" } else { "FALSE" });
-                Kind::Text
-            }
-            Data::DateTime(date) => {
-                let (year, month, day, hour, minute, second, _) = date.to_ymd_hms_milli();
-                let _ = write!(text, "{year:04}-{month:02}-{day:02}");
-                // Below 1 there is no day: it is a time, also at midnight.
-                if (hour, minute, second) != (0, 0, 0) || date.as_f64() < 1.0 {
-                    let _ = write!(text, "T{hour:02}:{minute:02}:{second:02}");
-                }
-                Kind::Date
-            }
-            Data::DateTimeIso(date) | Data::DurationIso(date) => {
-                text.push_str(date);
-                Kind::Date
-            }
-            Data::Error(error) => {
-                let _ = write!(text, "{error}");
-                Kind::Wrong
-            }
-        };
-        self.text.extend_from_slice(text.as_bytes());
-        kind
+fn read_xls(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
+    // An encrypted .xlsx file is stored in the same kind of container.
+    let encrypted: Vec<u8> = "EncryptedPackage".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    if bytes.windows(encrypted.len()).any(|part| part == encrypted) {
+        return Err(TableError::Locked);
     }
+    let mut appearances = scan_xls(bytes)?;
+    let mut options = XlsOptions::default();
+    options.max_cells = BOOK_CELLS_MAX as usize;
+    let mut book = Xls::new_with_options(Cursor::new(bytes), options).map_err(|error| match error {
+        XlsError::Password => TableError::Locked,
+        XlsError::CellLimitExceeded { .. } => too_large(BOOK_CELLS_MAX, Measure::Cells),
+        other => broken(other),
+    })?;
+    let names = book.sheet_names();
+    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+        let appearance = names.iter().zip(&mut appearances).find(|(other, _)| *other == name);
+        let appearance = appearance.map(|(_, appearance)| std::mem::take(appearance)).unwrap_or_default();
+        grid_from_range(&book.worksheet_range(name).map_err(broken)?, appearance)
+    })
+}
 
-    /// The next row that has a cell.
-    pub(super) fn next(&mut self) -> Option<Row<'_>> {
-        let (line, end) = *self.rows.get(self.next)?;
-        let begin = self.next.checked_sub(1).map_or(0, |last| self.rows[last].1) as usize;
-        self.next += 1;
-        let start = begin.checked_sub(1).map_or(0, |last| self.cells[last].0) as usize;
-        let cells = &self.cells[begin..end as usize];
-        self.ends.clear();
-        self.ends.extend(cells.iter().map(|(end, _)| *end as usize - start));
-        let length = self.ends.last().copied().unwrap_or_default();
-        self.ends.resize(self.width, length);
-        self.kinds.clear();
-        self.kinds.extend(cells.iter().map(|(_, kind)| *kind));
-        let bytes = &self.text[start..start + length];
-        let (ends, kinds) = (&self.ends, &self.kinds);
-        Some(Row { line: line.into(), lines: 1, too_long: false, bytes, ends, kinds, encoding: Encoding::Utf8 })
+fn grid_from_range(cells: &Range<Data>, appearance: Appearance) -> Result<Grid, TableError> {
+    let (top, left) = cells.start().unwrap_or_default();
+    // A formula without a value is not among the used cells.
+    let mut uncomputed = appearance.uncomputed.clone().into_iter().peekable();
+    let mut grid = Grid::with_appearance(appearance);
+    for (row, column, value) in cells.used_cells() {
+        // The casts fit: the sheet was measured.
+        let position = (top + row as u32, left + column as u32);
+        while let Some((row, column)) = uncomputed.next_if(|formula| *formula < position) {
+            grid.push_value(row, column, &Data::Empty)?;
+        }
+        uncomputed.next_if_eq(&position);
+        grid.push_value(position.0, position.1, value)?;
     }
+    uncomputed.try_for_each(|(row, column)| grid.push_value(row, column, &Data::Empty))?;
+    Ok(grid)
 }
 
 /// The sheet that was named, also a hidden one, or all that people see. Sheets of charts have no cells.
@@ -235,14 +161,49 @@ fn asked(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<String>, 
     })
 }
 
-/// Rows of two sheets under each other would be one table that nobody wrote.
-fn one(filled: &[String]) -> Result<(), TableError> {
-    if filled.len() > 1 { Err(TableError::Sheets { names: listed(filled) }) } else { Ok(()) }
+/// Reads each sheet and returns the one that has cells. Joining several would make a table that nobody wrote.
+fn only_filled(names: Vec<String>, mut read: impl FnMut(&str) -> Result<Grid, TableError>) -> Result<Grid, TableError> {
+    let mut found: Option<Grid> = None;
+    if names.len() > SHEETS_MAX {
+        return Err(TableError::Sheets { names: listed(&names) });
+    }
+    let mut filled = Vec::new();
+    let mut cells = 0;
+    for name in names {
+        // One sheet cannot have this many, so the error is certain.
+        if cells > BOOK_CELLS_MAX {
+            break;
+        }
+        let grid = read(&name)?;
+        cells += grid.cell_count();
+        if !grid.is_empty() {
+            filled.push(name);
+            found.get_or_insert(grid);
+        }
+    }
+    if filled.len() > 1 { Err(TableError::Sheets { names: listed(&filled) }) } else { Ok(found.unwrap_or_default()) }
 }
 
-/// Unpacks all parts into nothing, and says whether the workbook is an `.ods`.
-fn measure(bytes: &[u8]) -> Result<bool, TableError> {
-    let mut parts = ZipArchive::new(Cursor::new(bytes)).map_err(broken)?;
+/// Copies each part's modification time from the archive's directory to the part's own header.
+///
+/// Some report generators write two different times. Spreadsheets accept that, but the `zip` crate does not.
+fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
+    // Offsets of the time and date in the two headers (APPNOTE 4.3.7 and 4.3.12).
+    const LOCAL: u64 = 10;
+    const CENTRAL: u64 = 12;
+    let parts = ZipArchive::new(Cursor::new(&*bytes)).map_err(broken)?;
+    let entries = (0..parts.len()).filter_map(|number| parts.by_index_data(number).ok());
+    let offsets: Vec<(u64, u64)> = entries.map(|entry| (entry.header_start(), entry.central_header_start())).collect();
+    let field = |start: u64| usize::try_from(start).ok().filter(|start| start.saturating_add(4) <= bytes.len());
+    let fields = |(local, central): (u64, u64)| field(local.saturating_add(LOCAL)).zip(field(central + CENTRAL));
+    for (local, central) in offsets.into_iter().filter_map(fields).collect::<Vec<_>>() {
+        bytes.copy_within(central..central + 4, local);
+    }
+    Ok(())
+}
+
+/// Unpacks all parts without keeping them, and rejects an archive that is too large, encrypted or a text document.
+fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
     // What the archive says of itself, which costs nothing; it may say less than there is.
     if parts.decompressed_size().is_some_and(|size| size > u128::from(UNPACKED_BYTES_MAX)) {
         return Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked));
@@ -254,6 +215,13 @@ fn measure(bytes: &[u8]) -> Result<bool, TableError> {
     }
     if parts.index_for_name("word/document.xml").is_some() || kind.ends_with("opendocument.text") {
         return Err(TableError::NoTable);
+    }
+    let mut manifest = String::new();
+    if let Ok(part) = parts.by_name("META-INF/manifest.xml") {
+        let _ = part.take(1 << 20).read_to_string(&mut manifest);
+    }
+    if manifest.contains(":encryption-data") {
+        return Err(TableError::Locked);
     }
     let mut room = UNPACKED_BYTES_MAX;
     for number in 0..parts.len() {
@@ -272,51 +240,13 @@ fn measure(bytes: &[u8]) -> Result<bool, TableError> {
             part.consume(length);
         }
         room = room.checked_sub(size).ok_or_else(|| too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked))?;
+        // Each shared text of an .xlsb file takes at least seven bytes.
+        if name.ends_with("sharedStrings.bin") && size / 7 > MARKS_MAX {
+            return Err(too_large(MARKS_MAX, Measure::Texts));
+        }
         if marks > MARKS_MAX && name.ends_with(".xml") && !name.starts_with("xl/worksheets/") && !is_ods {
             return Err(too_large(MARKS_MAX, Measure::Texts));
         }
     }
-    if is_ods {
-        measure_repeats(parts.by_name("content.xml").map_err(broken)?)?;
-    }
-    Ok(is_ods)
-}
-
-/// Cells of an `.ods` that are repeated, which `calamine` writes out one by one.
-fn measure_repeats(content: impl Read) -> Result<(), TableError> {
-    let mut reader = quick_xml::Reader::from_reader(BufReader::new(content));
-    let mut buffer = Vec::new();
-    let (mut rows, mut last_row, mut widest) = (0_u64, 0_u64, 0_u64);
-    let mut columns = 0_u64;
-    loop {
-        buffer.clear();
-        let event = reader.read_event_into(&mut buffer).map_err(broken)?;
-        let (element, has_text) = match &event {
-            Event::Eof => return Ok(()),
-            Event::Start(element) => (element, true),
-            Event::Empty(element) => (element, false),
-            _ => continue,
-        };
-        let repeated = |name: &str| {
-            let value = element.try_get_attribute(name).ok().flatten();
-            value.and_then(|value| value.value.parse::<u64>().ok()).unwrap_or(1)
-        };
-        match element.name().as_ref() {
-            "table:table" => (rows, last_row, widest) = (0, 0, 0),
-            "table:table-row" => {
-                rows = rows.saturating_add(repeated("table:number-rows-repeated"));
-                columns = 0;
-            }
-            "table:table-cell" | "table:covered-table-cell" => {
-                columns = columns.saturating_add(repeated("table:number-columns-repeated"));
-                if has_text || element.attributes().flatten().any(|one| one.key.as_ref().starts_with("office:")) {
-                    (last_row, widest) = (rows, widest.max(columns));
-                }
-            }
-            _ => {}
-        }
-        if last_row.saturating_mul(widest) > BOOK_CELLS_MAX {
-            return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
-        }
-    }
+    Ok(())
 }

@@ -5,7 +5,7 @@
 //! is skipped to its end and told.
 
 use super::encoding::{Encoding, Input, utf16};
-use super::error::TableError;
+use super::error::{Defect, TableError};
 use super::table::{Format, Row};
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
 use std::io::{self, Read};
@@ -41,6 +41,8 @@ pub(super) struct Cut<R> {
     /// One that was never closed has taken rows into its cell: what closed it opens another cell.
     unclosed: bool,
     started: bool,
+    /// Cells of the previous row.
+    last_width: usize,
     output: Vec<u8>,
     ends: Vec<usize>,
 }
@@ -139,6 +141,7 @@ impl<R: Read> Cut<R> {
             opened: 0,
             unclosed: false,
             started: false,
+            last_width: 0,
             output: vec![0; ROW_BYTES_MAX],
             ends: vec![0; COLUMNS_MAX + 1],
         };
@@ -231,11 +234,35 @@ impl<R: Read> Cut<R> {
             }
         }
         too_long |= self.unclosed || (self.at == At::Quoted && self.line > self.opened);
-        // Ends count from the start of the row, except in one that was skipped.
-        let (bytes, ends) = if too_long { (&[][..], &[][..]) } else { (&self.output[..written], &self.ends[..cells]) };
         // The line end itself belongs to the row's last line; the LF of CR LF may still be to come.
         let lines = (self.line - first_line).max(1);
-        Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding }))
+        let is_multiline = lines > 1 || !matches!(self.buffer[..self.used].last(), Some(b'\r' | b'\n'));
+        let joined = if !too_long && is_multiline { self.joined_lines(&self.ends[..cells]) } else { None };
+        let defect = joined.map(|breaks| Defect::JoinedRows { last: first_line + breaks });
+        too_long |= defect.is_some();
+        if !too_long {
+            self.last_width = cells;
+        }
+        // Ends count from the start of the row, except in one that was skipped.
+        let (bytes, ends) = if too_long { (&[][..], &[][..]) } else { (&self.output[..written], &self.ends[..cells]) };
+        Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding, defect }))
+    }
+
+    /// Returns the number of line breaks in a quoted cell whose lines would be whole rows without the quotation marks.
+    ///
+    /// That happens when a stray mark opens a cell and another one, rows later, happens to close it.
+    fn joined_lines(&self, ends: &[usize]) -> Option<u64> {
+        let width = if self.last_width > 1 { self.last_width.min(ends.len()) } else { ends.len() };
+        let needed = width.checked_sub(1).filter(|needed| *needed > 0)?;
+        let starts = std::iter::once(0).chain(ends.iter().copied());
+        starts.zip(ends).enumerate().find_map(|(place, (start, end))| {
+            let lines = self.output[start..*end].split(|byte| matches!(byte, b'\r' | b'\n'));
+            let count = |line: &[u8]| line.iter().filter(|byte| **byte == self.separator).count();
+            let separators: Vec<usize> = lines.filter(|line| !line.is_empty()).map(count).collect();
+            let [first, middle @ .., last] = &separators[..] else { return None };
+            let ends_are_rows = place + first >= needed && last + (ends.len() - 1 - place) >= needed;
+            (ends_are_rows || middle.iter().any(|count| *count >= needed)).then_some(separators.len() as u64 - 1)
+        })
     }
 }
 

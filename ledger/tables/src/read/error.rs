@@ -23,6 +23,64 @@ pub enum Measure {
     Texts,
 }
 
+/// Why a row cannot be trusted. Messages never repeat a cell, which may hold a personal number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Defect {
+    /// Values may have slipped into other columns.
+    #[error(
+        "the row has {cells} cells, but the heading has {expected}: add the missing cell, or put quotation marks \
+         around a value that contains the separator"
+    )]
+    Width {
+        /// Cells of the row.
+        cells: usize,
+        /// Cells that each row should have.
+        expected: usize,
+    },
+    /// A value stands to the right of the last heading.
+    #[error("column {column} has a value but no heading: check whether the row's cells have shifted")]
+    NoHeading {
+        /// The column, from 1.
+        column: usize,
+    },
+    /// A stray quotation mark has joined several rows into one cell.
+    #[error("a quotation mark joins all rows up to line {last} into one cell: remove it or close it")]
+    JoinedRows {
+        /// The last line of the joined rows.
+        last: u64,
+    },
+    /// The row is hidden or filtered out, so a reader of the sheet does not see it.
+    #[error("the row is hidden: unhide it (or clear the filter) to keep it, or delete it")]
+    Hidden,
+    /// A value in the row is struck through.
+    #[error("the row has struck-through text: remove the formatting to keep the row, or delete it")]
+    StruckThrough,
+    /// A formula has no stored value.
+    #[error("the workbook has formulas that were never computed: open it in a spreadsheet, recalculate and save it")]
+    Uncomputed,
+    /// A cell has an error value such as `#N/A`.
+    #[error("column {column} has a spreadsheet error such as #N/A or #REF! instead of a value: fix the formula")]
+    ErrorValue {
+        /// The column, from 1.
+        column: usize,
+    },
+    /// A row of data is above the heading, as after sorting the heading with the data.
+    #[error("this row of data is above the heading: move the heading to the top")]
+    AboveHeading,
+    /// A total states another number of rows than the table has.
+    #[error("the total says {stated}, which does not match its rows (the table has {rows}): rows may be missing")]
+    WrongCount {
+        /// The number in the total.
+        stated: u32,
+        /// Data rows in the whole table.
+        rows: u64,
+    },
+    /// A total's figures are not the sums of its rows.
+    #[error("the total is not the sum of its rows: a row is missing or a figure is wrong")]
+    WrongTotal,
+}
+
 /// Why a table cannot be used as a whole.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -53,13 +111,13 @@ pub enum TableError {
         /// What the reader says.
         why: String,
     },
-    /// A workbook of the time before 2007.
+    /// An `.xls` file whose container is damaged.
     #[error("the file is an old spreadsheet (.xls): save it as .xlsx or as CSV")]
     OldBook,
     /// A workbook that asks for a password.
     #[error("the workbook has a password: save it without one")]
     Locked,
-    /// A letter, a PDF, a picture or a web page, also one that is called `.xls`.
+    /// A letter, a PDF, a picture, or a web page without a table.
     #[error("the file is no table: put the table into a spreadsheet, and save that as .xlsx")]
     NoTable,
     /// Several sheets have cells.
@@ -138,5 +196,40 @@ pub enum TableError {
         line: u64,
         /// The encoding of the rows before.
         encoding: &'static str,
+    },
+    /// A row that cannot be trusted.
+    #[error("line {line}: {defect}")]
+    Row {
+        /// Where the row begins.
+        line: u64,
+        /// The cause.
+        defect: Defect,
+    },
+    /// A ZIP archive that is not a workbook.
+    #[error("the file is a ZIP archive, not a workbook: unpack it and use the table inside")]
+    Archive,
+    /// The table ends exactly where a spreadsheet cuts off a longer file.
+    #[error(
+        "the table ends at row {rows}, the last row of a spreadsheet, so the rest was probably cut off. Use the \
+         original file. If the table is complete, confirm that by adding a total as the last line of the CSV file"
+    )]
+    CutOff {
+        /// The spreadsheet's row limit.
+        rows: u64,
+    },
+    /// More rows than the importer accepts.
+    #[error("the table has more than {max} rows, which is the limit for this kind of list")]
+    TooManyRows {
+        /// The limit.
+        max: usize,
+    },
+    /// Unread columns that could change the result.
+    #[error(
+        "these columns were not read, but could change the result: {columns}. Rename them as the manual describes, \
+         or confirm each with --ignore-column"
+    )]
+    Unconfirmed {
+        /// Their headings.
+        columns: String,
     },
 }

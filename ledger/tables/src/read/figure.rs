@@ -5,6 +5,7 @@
 //! | `8.0`, `8,00` | 8 |
 //! | `1 234`, `1'234`, `1,234`, `1.234` | 1234: a figure has no thousandths |
 //! | `1,000`, `1.000` | 1 or 1000: the other cells of the column decide ([`Marks::learn`]) |
+//! | `84.99999999999999` | 85: the error of floating-point arithmetic |
 //! | `20 0` | nothing: perhaps two figures in one cell |
 
 use super::names::trimmed;
@@ -83,7 +84,26 @@ fn mark(letter: char) -> Option<char> {
     }
 }
 
+/// Returns the whole number that a value misses only by the error of floating-point arithmetic.
+pub(super) fn nearly_whole(value: f64) -> Option<f64> {
+    // Adding zero turns -0 into 0.
+    ((value - value.round()).abs() < 1e-9).then(|| value.round() + 0.0)
+}
+
+/// Reads `84.99999999999999` or `2.8e-14`, which programs write when they do not round what they computed.
+fn unrounded(text: &str) -> Option<u64> {
+    let decimals = text.split_once(['.', ',']).map_or(0, |(_, decimals)| decimals.len());
+    if (decimals < 10 || text.contains(['E', 'e'])) && !text.contains("e-") && !text.contains("E-") {
+        return None;
+    }
+    let whole = nearly_whole(text.replacen(',', ".", 1).parse().ok()?)?;
+    (0.0..1e9).contains(&whole).then_some(whole as u64)
+}
+
 impl Marks {
+    /// The marks of a workbook's numeric cell, which never has a thousands separator: 1.512 is a fraction.
+    pub(super) const NUMERIC_CELL: Self = Self::said(None, Some('.'));
+
     /// What is known beforehand.
     #[must_use]
     pub const fn said(thousands: Option<char>, decimal: Option<char>) -> Self {
@@ -145,8 +165,12 @@ impl Marks {
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
             return number(&[text]);
         }
+        if let Some(whole) = unrounded(text) {
+            return Ok(whole);
+        }
         if let Some(rest) = text.strip_prefix(['-', '−']) {
-            return Err(if self.read(rest).is_ok() { NotWhole::Negative } else { NotWhole::Other });
+            let is_number = !rest.starts_with(['-', '−']) && self.read(rest).is_ok();
+            return Err(if is_number { NotWhole::Negative } else { NotWhole::Other });
         }
         let Some(Pieces { digits, marks }) = Pieces::of(text) else {
             if let Some(number) = exponent(text) {

@@ -140,6 +140,10 @@ impl<R: Read> Table<R> {
             }
             end += 1;
         }
+        // Rows that lend their names to a merged heading are part of it.
+        let is_title = |row: &&Sketch| row.cells.iter().zip(&names).all(|(cell, name)| cell.is_empty() || cell != name);
+        let titles = rows[..at].iter().filter(|row| row.filled() > 0 && !row.numbers_columns()).filter(is_title);
+        self.titles = titles.map(|row| (row.line, row.cells.clone())).collect();
         for _ in 0..end {
             self.next_row()?;
         }

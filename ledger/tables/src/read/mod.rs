@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! bytes ─► what is it? ─┬─ text: encoding, separator, quotation marks ─► rows, streamed ─┬─► heading ─► rows below it
-//!                       └─ .xlsx, .ods: bounded, then cells as text ─────────────────────┘
+//!                       └─ workbook, web page: bounded, then cells as text ──────────────┘
 //! ```
 //!
 //! A small table, read as a whole:
@@ -25,7 +25,7 @@
 //! # Ok::<(), tamga_tables::read::TableError>(())
 //! ```
 //!
-//! A large one, row by row: [`Table::open`], [`Table::heading`], [`Table::next_row`].
+//! A large one, row by row: [`Table::open`], [`Table::heading`], then [`Table::next_row`] through a [`Screen`].
 //!
 //! | what | who decides |
 //! |---|---|
@@ -33,28 +33,43 @@
 //! | title rows, merged headings, a row that only numbers the columns | [`Table::heading`] |
 //! | headings in another case, order or language, with invisible blanks | [`Column`] |
 //! | `8.0`, `1 234`, `1,234`; `1,000` by the other cells of its column | [`Marks`] |
-//! | sums, empty rows, headings that come again on each page | [`Table::records`] leaves them out and says so |
+//! | totals, subheadings, repeated headings, unread columns | [`Screen`] lists them in [`Omitted`] |
+//! | wrong widths, hidden rows, error values, totals that disagree | [`Screen`] reports a [`Defect`] |
+//! | `УИК № 5` is a station, `Округ № 5` is not | [`Marks::read_as`] |
+//! | one column for each station | [`Table::transpose_station_columns`] |
 //! | one name in two spellings (`011А` and `11A`) | [`same`] |
 //!
 //! What can be meant in one way only is read as a clean file is. Everything else is one [`TableError`], or one
 //! [`NotWhole`] of a cell, that names the cause.
 
+mod appearance;
+mod binary;
 mod book;
 mod cut;
 mod encoding;
 mod error;
 mod figure;
+mod grid;
 mod heading;
+mod labels;
+mod markup;
 mod names;
 mod records;
+mod screen;
 mod table;
+mod totals;
+mod transpose;
 
-pub use book::{BOOK_BYTES_MAX, BOOK_CELLS_MAX, UNPACKED_BYTES_MAX};
+pub use book::BOOK_BYTES_MAX;
 pub use cut::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
 pub use encoding::Encoding;
-pub use error::{Measure, TableError};
+pub use error::{Defect, Measure, TableError};
 pub use figure::{Marks, NotWhole, is_date};
+pub use grid::{BOOK_CELLS_MAX, UNPACKED_BYTES_MAX};
 pub use heading::{Column, Heading, fits, listed, places_of};
+pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, station_key, words};
 pub use names::{is_total, plain, same, same_heading};
-pub use records::{Cell, Record, Records};
-pub use table::{Format, Kind, Row, Table};
+pub use records::{Cell, Record, Records, TableContents};
+pub use screen::{Omitted, Role, Screen, UnreadColumn, Usage};
+pub use table::{Format, Kind, OwnedRow, Row, Table};
+pub use totals::{Position, Totals};

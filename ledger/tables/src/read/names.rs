@@ -1,5 +1,7 @@
 //! Names as people type them: blanks that nobody sees, other case, letters that only look alike.
 
+use super::labels::words;
+
 /// Letters that take no room, such as soft hyphens: exports and web pages leave them in cells, also within words.
 fn is_unseen(letter: char) -> bool {
     !letter.is_whitespace()
@@ -78,23 +80,36 @@ const fn alike(letter: char) -> char {
     }
 }
 
-/// What a spreadsheet shows where a formula has no value, in the language of who saved it.
+/// Returns whether a text is a spreadsheet's error value, or the `####` of a column that is too narrow.
 pub(super) fn is_failed(text: &str) -> bool {
-    text.strip_prefix('#').is_some_and(|rest| rest.ends_with(['!', '?']) || matches!(rest, "N/A" | "Н/Д"))
+    let is_error = |rest: &str| {
+        (rest.ends_with(['!', '?']) && !rest.contains(' '))
+            || matches!(rest, "N/A" | "Н/Д" | "NV" | "N/D")
+            || (rest.len() > 1 && rest.bytes().all(|byte| byte == b'#'))
+    };
+    let code = text.strip_prefix("Err:").or_else(|| text.strip_prefix("Ошибка:"));
+    text.strip_prefix('#').is_some_and(is_error) || code.is_some_and(|code| code.parse::<u16>().is_ok())
 }
 
-/// Words that begin the name of a sum.
+/// Words that begin or end the name of a sum.
 const TOTALS: [&str; 10] =
     ["всего", "итого", "итог", "итоги", "жыйынтыгы", "бардыгы", "баардыгы", "total", "totals", "subtotal"];
 /// Words that are the whole name of a sum: others begin with them, too, as schools do with "Жалпы".
 const WHOLE_TOTALS: [&str; 7] = ["жалпы", "жалпысынан", "баары", "жыйынтык", "сумма", "sum", "grand total"];
 
-/// Whether a cell names a sum: `Итого`, `Всего: 5`, `ИТОГО ПО ОКРУГУ`.
+/// Returns whether a cell names a sum: `Итого`, `Всего: 5`, `По округу № 1 всего`, `Округ боюнча бардыгы`.
 #[must_use]
 pub fn is_total(text: &str) -> bool {
-    let text = plain(text).to_lowercase();
-    let word = |letter: char| !letter.is_alphabetic();
-    let first = text.split(word).next().unwrap_or_default();
-    let whole = text.trim_end_matches(|letter: char| !letter.is_alphabetic());
-    TOTALS.contains(&first) || WHOLE_TOTALS.contains(&whole)
+    let words = words(&plain(text));
+    let (Some(first), Some(last)) = (words.first(), words.last()) else { return false };
+    let is_total_word = |word: &String| TOTALS.contains(&word.as_str());
+    // Kyrgyz puts the word after "боюнча" ("for"), and may go on to say what is counted.
+    let follows_for =
+        |pair: &[String]| pair[0] == "боюнча" && (is_total_word(&pair[1]) || WHOLE_TOTALS.contains(&pair[1].as_str()));
+    // In quotation marks the word is a name.
+    let is_quoted = text.contains(['«', '"', '“']);
+    is_total_word(first)
+        || (is_total_word(last) && !is_quoted)
+        || words.windows(2).any(follows_for)
+        || WHOLE_TOTALS.contains(&words.join(" ").as_str())
 }

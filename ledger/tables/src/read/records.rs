@@ -1,9 +1,11 @@
 //! A small table as a whole: the columns that were asked for, row by row, without sums and empty rows.
 
-use super::error::TableError;
+use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::heading::{Column, Heading};
-use super::names::{is_failed, is_total, plain};
+use super::labels::Noun;
+use super::names::plain;
+use super::screen::{Omitted, Role, Screen, Usage};
 use super::table::{Kind, Table};
 use std::io::Read;
 
@@ -38,7 +40,20 @@ impl Record {
     /// # Errors
     /// [`NotWhole`].
     pub fn figure_among_words(&self, column: usize) -> Result<u64, NotWhole> {
-        self.marks.get(column).copied().unwrap_or_default().read_among_words(self.text(column))
+        self.marks_of(column).read_among_words(self.text(column))
+    }
+
+    /// Reads a number that stands alone, or among words that all describe `noun`.
+    ///
+    /// # Errors
+    /// [`NotWhole`].
+    pub fn figure_as(&self, noun: Noun, column: usize) -> Result<u64, NotWhole> {
+        self.marks_of(column).read_as(noun, self.text(column))
+    }
+
+    fn marks_of(&self, column: usize) -> Marks {
+        let kind = self.cells.get(column).map(|cell| cell.kind).unwrap_or_default();
+        kind.marks(self.marks.get(column).copied().unwrap_or_default())
     }
 
     /// A cell as a whole number; the other cells of its column say what `1,000` is.
@@ -46,7 +61,7 @@ impl Record {
     /// # Errors
     /// [`NotWhole`].
     pub fn figure(&self, column: usize) -> Result<u64, NotWhole> {
-        self.marks.get(column).copied().unwrap_or_default().read(self.text(column))
+        self.marks_of(column).read(self.text(column))
     }
 }
 
@@ -63,56 +78,111 @@ pub struct Records {
     pub empty: u64,
 }
 
+/// A table that was read, with everything in it that is not plain data.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TableContents {
+    /// The heading and the data rows, including those that have a defect.
+    pub records: Records,
+    /// The text of each subheading, with its line.
+    pub subheadings: Vec<(u64, String)>,
+    /// The rows and columns that were left out.
+    pub omitted: Omitted,
+    /// Rows that cannot be trusted, by line. Nothing may be imported unless this is empty.
+    pub defects: Vec<(u64, Defect)>,
+}
+
 impl<R: Read> Table<R> {
-    /// Reads a table that fits into memory; rolls and protocols are taken row by row.
+    /// Reads a table that fits into memory. Totals are left out without being compared; [`Self::screen`] compares them.
     ///
     /// # Errors
     /// [`TableError`]: the one thing that keeps it from being used.
-    pub fn records(mut self, columns: &[Column<'_>]) -> Result<Records, TableError> {
+    pub fn records(self, columns: &[Column<'_>]) -> Result<Records, TableError> {
+        let TableContents { records, defects, .. } = self.screen(columns, columns.len(), usize::MAX)?;
+        match defects.into_iter().find(|(_, defect)| !matches!(defect, Defect::WrongCount { .. } | Defect::WrongTotal))
+        {
+            Some((line, defect)) => Err(TableError::Row { line, defect }),
+            None => Ok(records),
+        }
+    }
+
+    /// Reads a table of at most `rows_max` data rows, and accounts for all its rows and columns.
+    ///
+    /// Totals add up `columns[first_summed..]`, or count rows if that is empty.
+    ///
+    /// # Errors
+    /// [`TableError`] if the table cannot be used as a whole. Reading stops as soon as there are too many rows.
+    pub fn screen(
+        mut self,
+        columns: &[Column<'_>],
+        first_summed: usize,
+        rows_max: usize,
+    ) -> Result<TableContents, TableError> {
         let heading = self.heading(columns)?;
-        let (mut rows, mut totals, mut empty): (Vec<(u64, Vec<Cell>)>, _, _) = (Vec::new(), Vec::new(), 0);
+        let places = |due: bool| {
+            let found = columns.iter().zip(&heading.places).filter(|(column, _)| column.due == due);
+            found.filter_map(|(_, place)| *place).collect()
+        };
+        let summed = heading.places.iter().skip(first_summed).flatten().copied().collect();
+        let mut screen =
+            Screen::new(&mut self, &heading, Usage { required: places(true), optional: places(false), summed })?;
+        let mut rows: Vec<(u64, Vec<Cell>)> = Vec::new();
+        let mut subheadings = Vec::new();
+        let mut defects = Vec::new();
+        let mut empty = 0;
         let mut marks = vec![Marks::default(); columns.len()];
         while let Some(row) = self.next_row()? {
             let line = row.line;
             if row.too_long {
-                return Err(TableError::TooLong { line });
+                return Err(row
+                    .defect()
+                    .map_or(TableError::TooLong { line }, |defect| TableError::Row { line, defect }));
             }
             if row.undecodable().is_some() {
                 return Err(TableError::Undecodable { line, encoding: row.encoding().name() });
             }
-            let first = (0..row.width()).map(|place| row.text(place)).find(|text| !text.is_empty());
-            let Some(first) = first else {
-                empty += 1;
-                continue;
-            };
-            if is_total(&first) {
-                totals.push(line);
-                continue;
+            match screen.inspect(&row) {
+                Ok(Role::Data) => {}
+                Ok(role) => {
+                    empty += u64::from(role == Role::Empty);
+                    if role == Role::Subheading && subheadings.len() < rows_max {
+                        subheadings.push((line, (0..row.width()).map(|place| row.text(place)).collect()));
+                    }
+                    continue;
+                }
+                Err(Defect::ErrorValue { column }) => {
+                    return Err(TableError::Formula { line, text: row.text(column - 1).into_owned() });
+                }
+                Err(defect @ Defect::Uncomputed) => return Err(TableError::Row { line, defect }),
+                Err(defect) => defects.push((line, defect)),
             }
-            // Printed pages repeat the heading.
-            if (0..heading.names.len()).all(|place| plain(&row.text(place)) == heading.names[place]) {
-                continue;
+            if rows.len() == rows_max {
+                return Err(TableError::TooManyRows { max: rows_max });
             }
             let cell = |place: &Option<usize>| {
                 place.map_or_else(Cell::default, |place| Cell { text: plain(&row.text(place)), kind: row.kind(place) })
             };
             let mut cells: Vec<Cell> = heading.places.iter().map(cell).collect();
-            if let Some(failed) = cells.iter().find(|cell| cell.kind == Kind::Wrong || is_failed(&cell.text)) {
-                return Err(TableError::Formula { line, text: failed.text.clone() });
-            }
             for (place, cell) in cells.iter_mut().enumerate() {
                 if cell.text.is_empty() && columns[place].down {
                     *cell = rows.last().map(|(_, above)| above[place].clone()).unwrap_or_default();
                 }
-                marks[place].learn(&cell.text);
+                if cell.kind == Kind::Text {
+                    marks[place].learn(&cell.text);
+                }
             }
             rows.push((line, cells));
         }
+        let (omitted, late_defects) = screen.finish();
+        defects.extend(late_defects);
+        defects.sort_by_key(|(line, _)| *line);
         if rows.is_empty() {
-            return Err(TableError::NoRows);
+            let first = defects.first().map(|(line, defect)| TableError::Row { line: *line, defect: *defect });
+            return Err(first.unwrap_or(TableError::NoRows));
         }
         let marks: std::sync::Arc<[Marks]> = marks.into();
         let rows = rows.into_iter().map(|(line, cells)| Record { line, cells, marks: marks.clone() }).collect();
-        Ok(Records { heading, rows, totals, empty })
+        let records = Records { heading, rows, totals: omitted.totals.clone(), empty };
+        Ok(TableContents { records, subheadings, omitted, defects })
     }
 }

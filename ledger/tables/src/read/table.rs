@@ -1,10 +1,14 @@
 //! One table, whatever it was saved as: rows with their lines, cells as text.
 
-use super::book::{Book, has_password};
+use super::appearance::SHEET_ROWS_MAX;
+use super::book::{read_whole, read_workbook};
 use super::cut::{BetterSeparator, Cut, Head};
 use super::encoding::Encoding;
-use super::error::TableError;
-use super::names::trimmed;
+use super::error::{Defect, TableError};
+use super::figure::{Marks, NotWhole};
+use super::grid::{Grid, UNCOMPUTED};
+use super::markup::{is_markup, read_markup};
+use super::names::{is_failed, trimmed};
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::Read;
@@ -36,6 +40,14 @@ pub enum Kind {
     Wrong,
 }
 
+impl Kind {
+    /// Returns the marks with which to read a cell of this kind, in a column whose text cells have `marks`.
+    #[must_use]
+    pub const fn marks(self, marks: Marks) -> Marks {
+        if matches!(self, Self::Number) { Marks::NUMERIC_CELL } else { marks }
+    }
+}
+
 /// One row as it was read.
 #[derive(Debug, Clone, Copy)]
 pub struct Row<'a> {
@@ -52,6 +64,7 @@ pub struct Row<'a> {
     /// None for a text.
     pub(super) kinds: &'a [Kind],
     pub(super) encoding: Encoding,
+    pub(super) defect: Option<Defect>,
 }
 
 impl<'a> Row<'a> {
@@ -105,6 +118,40 @@ impl<'a> Row<'a> {
         self.kinds.get(place).copied().unwrap_or_default()
     }
 
+    /// Reads a cell as a whole number.
+    ///
+    /// # Errors
+    /// [`NotWhole`]: what the cell has instead.
+    pub fn figure(&self, place: usize) -> Result<u64, NotWhole> {
+        self.kind(place).marks(Marks::default()).read(&self.text(place))
+    }
+
+    /// Returns whether a cell is empty or has only a dash or a cross, which people write for "does not apply".
+    #[must_use]
+    pub fn is_blank(&self, place: usize) -> bool {
+        matches!(&*self.text(place), "" | "-" | "–" | "—" | "x" | "X" | "х" | "Х")
+    }
+
+    /// Returns the defect of a row that is hidden, struck through, or joined with others by a quotation mark.
+    #[must_use]
+    pub const fn defect(&self) -> Option<Defect> {
+        self.defect
+    }
+
+    /// Returns the defect of a cell that has an error value or a formula without a value.
+    #[must_use]
+    pub fn cell_defect(&self, place: usize) -> Option<Defect> {
+        let is_error = self.kind(place) == Kind::Wrong;
+        if !is_error && self.cell(place)?.first()?.is_ascii_digit() {
+            return None;
+        }
+        let text = self.text(place);
+        if is_error && text == UNCOMPUTED {
+            return Some(Defect::Uncomputed);
+        }
+        (is_error || is_failed(&text)).then_some(Defect::ErrorValue { column: place + 1 })
+    }
+
     /// How its bytes are letters.
     #[must_use]
     pub const fn encoding(&self) -> Encoding {
@@ -128,26 +175,32 @@ impl<'a> Row<'a> {
     }
 }
 
-/// A row that is kept.
-#[derive(Debug, Default)]
-struct Kept {
+/// A copy of a row that outlives the reading of the next one.
+#[derive(Debug)]
+pub struct OwnedRow {
     line: u64,
     lines: u64,
     too_long: bool,
     bytes: Vec<u8>,
     ends: Vec<usize>,
     kinds: Vec<Kind>,
+    encoding: Encoding,
+    defect: Option<Defect>,
 }
 
-impl Kept {
-    fn of(row: &Row<'_>) -> Self {
-        let Row { line, lines, too_long, .. } = *row;
-        Self { line, lines, too_long, bytes: row.bytes.to_vec(), ends: row.ends.to_vec(), kinds: row.kinds.to_vec() }
+impl From<&Row<'_>> for OwnedRow {
+    fn from(row: &Row<'_>) -> Self {
+        let Row { line, lines, too_long, bytes, ends, kinds, encoding, defect } = *row;
+        Self { line, lines, too_long, bytes: bytes.into(), ends: ends.into(), kinds: kinds.into(), encoding, defect }
     }
+}
 
-    fn row(&self, encoding: Encoding) -> Row<'_> {
-        let Self { line, lines, too_long, bytes, ends, kinds } = self;
-        Row { line: *line, lines: *lines, too_long: *too_long, bytes, ends, kinds, encoding }
+impl OwnedRow {
+    /// Borrows the row.
+    #[must_use]
+    pub fn row(&self) -> Row<'_> {
+        let Self { line, lines, too_long, ref bytes, ref ends, ref kinds, encoding, defect } = *self;
+        Row { line, lines, too_long, bytes, ends, kinds, encoding, defect }
     }
 }
 
@@ -156,17 +209,23 @@ pub struct Table<R> {
     source: Source<R>,
     encoding: Option<Encoding>,
     /// Read ahead and not given yet.
-    ahead: VecDeque<Kept>,
-    current: Kept,
+    ahead: VecDeque<OwnedRow>,
+    current: Option<OwnedRow>,
     /// The last line given.
     line: u64,
+    /// The number that a spreadsheet would give to the last row read, and whether that row had a value.
+    last_row: (u64, bool),
+    /// The rows above the heading, with their lines.
+    pub(super) titles: Vec<(u64, Vec<String>)>,
 }
 
 enum Source<R> {
     Text(Box<Cut<R>>),
-    Book(Book),
+    Book(Box<Grid>),
 }
 
+/// Rows at which spreadsheets cut off a longer file: before Excel 2007, and since.
+const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
 /// Most bytes that are looked at before the first row is given.
 const AHEAD_BYTES_MAX: usize = 1 << 20;
 
@@ -178,10 +237,14 @@ impl<R: Read> Table<R> {
     /// [`TableError`]: it cannot be read, or is nothing that can be read.
     pub fn open(reader: R, format: &Format) -> Result<Self, TableError> {
         let head = Head::read(reader).map_err(|error| TableError::Read { line: 0, error })?;
-        let (source, encoding) = if head.bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) {
-            return Err(if has_password(head)? { TableError::Locked } else { TableError::OldBook });
-        } else if head.bytes.starts_with(b"PK\x03\x04") {
-            (Source::Book(Book::read(head, format.sheet.as_deref())?), Some(Encoding::Utf8))
+        let is_workbook = head.bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) || head.bytes.starts_with(b"PK\x03\x04");
+        let (source, encoding) = if is_workbook || is_markup(&head.bytes) {
+            let bytes = read_whole(head)?;
+            let read_bytes = bytes.len() as u64;
+            let sheet = format.sheet.as_deref();
+            let mut grid = if is_workbook { read_workbook(bytes, sheet)? } else { read_markup(&bytes, sheet)? };
+            grid.read_bytes = read_bytes;
+            (Source::Book(Box::new(grid)), Some(Encoding::Utf8))
         } else if is_document(&head.bytes) {
             return Err(TableError::NoTable);
         } else if let Some(name) = &format.sheet {
@@ -190,18 +253,33 @@ impl<R: Read> Table<R> {
             let (cut, encoding) = Cut::new(head, format)?;
             (Source::Text(Box::new(cut)), encoding)
         };
-        Ok(Self { source, encoding, ahead: VecDeque::new(), current: Kept::default(), line: 0 })
+        Ok(Self {
+            source,
+            encoding,
+            ahead: VecDeque::new(),
+            current: None,
+            line: 0,
+            last_row: (0, false),
+            titles: Vec::new(),
+        })
+    }
+
+    /// Continues with the rows of `grid`. All rows of the file must have been read.
+    pub(super) fn replace_rows(&mut self, mut grid: Grid) {
+        grid.read_bytes = self.read_bytes();
+        self.source = Source::Book(Box::new(grid));
+        self.encoding = Some(Encoding::Utf8);
+        self.line = 0;
     }
 
     /// The next row, empty ones included; none at the end.
     ///
     /// # Errors
-    /// [`TableError::Read`].
+    /// [`TableError::Read`], or [`TableError::CutOff`] at the end of a table that fills a spreadsheet exactly.
     pub fn next_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         if let Some(kept) = self.ahead.pop_front() {
             self.line = kept.line;
-            self.current = kept;
-            return Ok(Some(self.current.row(self.encoding.unwrap_or(Encoding::Utf8))));
+            return Ok(Some(self.current.insert(kept).row()));
         }
         self.read_row()
     }
@@ -215,7 +293,18 @@ impl<R: Read> Table<R> {
                 row.map_err(|error| TableError::Read { line, error })?
             }
         };
-        let Some(mut row) = row else { return Ok(None) };
+        let Some(mut row) = row else {
+            return match std::mem::take(&mut self.last_row) {
+                (rows, true) if ROW_LIMITS.contains(&rows) => Err(TableError::CutOff { rows }),
+                _ => Ok(None),
+            };
+        };
+        let number = if row.kinds.is_empty() { self.last_row.0 + 1 } else { row.line };
+        // A total in the last row shows that nothing was cut off.
+        let may_be_cut = ROW_LIMITS.contains(&number)
+            && !row.is_empty()
+            && !(0..row.width()).any(|place| super::is_total(&row.text(place)));
+        self.last_row = (number, may_be_cut);
         // The first letter that is not ASCII tells the two encodings apart.
         if self.encoding.is_none() && !row.bytes.is_ascii() {
             let encoding = Encoding::of(row.bytes);
@@ -238,12 +327,12 @@ impl<R: Read> Table<R> {
                 if bytes > AHEAD_BYTES_MAX {
                     break;
                 }
-                let Some(kept) = self.read_row()?.map(|row| Kept::of(&row)) else { break };
+                let Some(kept) = self.read_row()?.map(|row| OwnedRow::from(&row)) else { break };
                 self.ahead.push_back(kept);
             }
             let Some(kept) = self.ahead.get(number) else { break };
-            bytes += kept.bytes.len() + size_of::<Kept>() + kept.ends.len() * size_of::<usize>();
-            if !look(kept.row(self.encoding.unwrap_or(Encoding::Utf8))) {
+            bytes += kept.bytes.len() + size_of::<OwnedRow>() + kept.ends.len() * size_of::<usize>();
+            if !look(kept.row()) {
                 break;
             }
         }
@@ -300,11 +389,10 @@ impl<R: Read> Table<R> {
     }
 }
 
-/// Whether a file that is no workbook is a letter, a picture or a page: registers on the web call their pages `.xls`.
+/// Returns whether a file is a PDF or RTF document or a picture.
 fn is_document(head: &[u8]) -> bool {
     let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head).trim_ascii_start();
-    let page = matches!(text, [b'<', b'!' | b'?' | b'a'..=b'z' | b'A'..=b'Z', ..]);
-    page || [&b"%PDF"[..], b"{\\rtf", b"\x89PNG", b"\xff\xd8\xff"].iter().any(|first| text.starts_with(first))
+    [&b"%PDF"[..], b"{\\rtf", b"\x89PNG", b"\xff\xd8\xff"].iter().any(|first| text.starts_with(first))
 }
 
 impl<R> std::fmt::Debug for Table<R> {

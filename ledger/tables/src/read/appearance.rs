@@ -1,0 +1,247 @@
+//! Finds hidden rows, struck-through rows and formulas without values in the XML of `.xlsx` and `.ods` files.
+
+use super::book::{Archive, broken};
+use super::error::{Measure, TableError};
+use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
+use quick_xml::events::{BytesStart, Event};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{BufReader, Read};
+
+/// Rows of a sheet in current spreadsheets.
+pub(super) const SHEET_ROWS_MAX: u64 = 1 << 20;
+
+/// Calls `visit` with each event of an XML document.
+fn for_each_event(
+    xml: impl Read,
+    mut visit: impl FnMut(&Event<'_>) -> Result<(), TableError>,
+) -> Result<(), TableError> {
+    let mut reader = quick_xml::Reader::from_reader(BufReader::new(xml));
+    reader.config_mut().expand_empty_elements = true;
+    reader.config_mut().check_end_names = false;
+    let mut buffer = Vec::new();
+    loop {
+        buffer.clear();
+        match reader.read_event_into(&mut buffer).map_err(broken)? {
+            Event::Eof => return Ok(()),
+            event => visit(&event)?,
+        }
+    }
+}
+
+/// Returns the attribute with this name, whatever its namespace prefix.
+fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
+    let mut attributes = element.attributes();
+    let found = attributes.with_checks(false).flatten().find(|one| one.key.local_name().as_ref() == name)?;
+    Some(quick_xml::escape::unescape(&found.value).map_or_else(|_| found.value.to_string(), |text| text.into_owned()))
+}
+
+fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
+    matches!(attribute(element, name).as_deref(), Some("1" | "true"))
+}
+
+/// Finds a part whose name ends with `path`. Some programs change the case of names or use backslashes.
+pub(super) fn find_part(parts: &Archive<'_>, path: &str) -> Result<usize, TableError> {
+    let path = format!("/{}", path.trim_start_matches(['/', '.']).to_lowercase());
+    let matches = |name: &str| format!("/{}", name.replace('\\', "/").to_lowercase()).ends_with(&path);
+    let found = parts.file_names().position(|name| name.is_ok_and(|name| matches(&name)));
+    found.ok_or_else(|| broken(format_args!("{path} is missing")))
+}
+
+/// Finds the part that the relationship `id` of a workbook points to.
+pub(super) fn related_part(parts: &mut Archive<'_>, relationships: &str, id: &str) -> Result<usize, TableError> {
+    let mut target = None;
+    for_each_event(parts.by_index(find_part(parts, relationships)?).map_err(broken)?, |event| {
+        if let Event::Start(element) = event
+            && attribute(element, "Id").as_deref() == Some(id)
+        {
+            target = attribute(element, "Target");
+        }
+        Ok(())
+    })?;
+    find_part(parts, &target.unwrap_or_else(|| id.to_owned()))
+}
+
+/// Scans one sheet of an `.xlsx` file.
+pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
+    let mut id = String::new();
+    let mut awaits_calculation = false;
+    for_each_event(parts.by_index(find_part(parts, "workbook.xml")?).map_err(broken)?, |event| {
+        if let Event::Start(element) = event {
+            match element.local_name().as_ref() {
+                "sheet" if attribute(element, "name").as_deref() == Some(sheet) => {
+                    id = attribute(element, "id").unwrap_or_default();
+                }
+                "calcPr" => awaits_calculation = is_set(element, "fullCalcOnLoad"),
+                _ => {}
+            }
+        }
+        Ok(())
+    })?;
+    let part = related_part(parts, "_rels/workbook.xml.rels", &id)?;
+    let mut scan = XlsxScan::default();
+    for_each_event(parts.by_index(part).map_err(broken)?, |event| scan.visit(event))?;
+    // Libraries that cannot compute formulas store 0 for all of them and ask the spreadsheet to recalculate.
+    if awaits_calculation && !scan.has_computed_value {
+        scan.appearance.uncomputed.extend(scan.zeros);
+    }
+    Ok(scan.appearance)
+}
+
+#[derive(Default)]
+struct XlsxScan {
+    appearance: Appearance,
+    /// Formulas whose stored value is 0.
+    zeros: Vec<(u32, u32)>,
+    /// Whether any formula has another value.
+    has_computed_value: bool,
+    row: u32,
+    column: u32,
+    cells: u64,
+    in_formula_cell: bool,
+    in_value: bool,
+    /// A formula that gives a text may give an empty one.
+    is_text: bool,
+    value: Option<String>,
+}
+
+impl XlsxScan {
+    fn visit(&mut self, event: &Event<'_>) -> Result<(), TableError> {
+        match event {
+            Event::Start(element) => match element.local_name().as_ref() {
+                "row" => {
+                    let number = attribute(element, "r").and_then(|number| number.parse::<u32>().ok());
+                    self.row = number.map_or(self.row, |number| number.saturating_sub(1));
+                    self.column = 0;
+                    let is_flat = attribute(element, "ht").is_some_and(|height| height.parse() == Ok(0.0_f64));
+                    if (is_set(element, "hidden") || is_flat) && u64::from(self.row) < SHEET_ROWS_MAX {
+                        self.appearance.hidden_rows.insert(self.row);
+                    }
+                }
+                "c" => {
+                    (self.in_formula_cell, self.is_text, self.value) = (false, false, None);
+                    for one in element.attributes().with_checks(false).flatten() {
+                        match one.key.as_ref() {
+                            "r" => self.column = column_number(&one.value),
+                            "t" => self.is_text = matches!(&*one.value, "str" | "inlineStr"),
+                            _ => {}
+                        }
+                    }
+                }
+                "f" => self.in_formula_cell = true,
+                "v" | "is" => {
+                    self.in_value = true;
+                    self.value = Some(String::new());
+                }
+                _ => {}
+            },
+            Event::Text(text) if self.in_value && self.in_formula_cell => self.value = Some(text.to_string()),
+            Event::End(element) => match element.local_name().as_ref() {
+                "row" => self.row = self.row.saturating_add(1),
+                "v" | "is" => self.in_value = false,
+                "c" => return self.finish_cell(),
+                _ => {}
+            },
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn finish_cell(&mut self) -> Result<(), TableError> {
+        let position = (self.row, self.column);
+        self.column = self.column.saturating_add(1);
+        self.cells += u64::from(self.in_formula_cell || self.value.is_some());
+        if self.cells > BOOK_CELLS_MAX {
+            return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
+        }
+        match self.value.as_deref() {
+            _ if !self.in_formula_cell => {}
+            Some("") if self.is_text => {}
+            None | Some("") => drop(self.appearance.uncomputed.insert(position)),
+            Some("0") => self.zeros.push(position),
+            Some(_) => self.has_computed_value = true,
+        }
+        Ok(())
+    }
+}
+
+/// Returns the column of a reference such as `K2`, from 0.
+fn column_number(reference: &str) -> u32 {
+    let letters = reference.bytes().take_while(u8::is_ascii_alphabetic).take(4);
+    letters.fold(0, |number, letter| number * 26 + u32::from(letter.to_ascii_uppercase() - b'A') + 1).saturating_sub(1)
+}
+
+/// Scans all sheets of an `.ods` file, and limits the repeated cells that `calamine` would write out one by one.
+pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance>, TableError> {
+    let mut sheets: Vec<(String, Appearance)> = Vec::new();
+    let mut struck_styles = BTreeSet::new();
+    let mut style = String::new();
+    let mut rows = 0..0_u64;
+    let (mut last_row, mut widest, mut columns, mut earlier_cells) = (0_u64, 0_u64, 0_u64, 0_u64);
+    let (mut is_hidden, mut is_struck) = (false, false);
+    for_each_event(content, |event| {
+        let Event::Start(element) = event else { return Ok(()) };
+        let repeated = |name: &str| attribute(element, name).and_then(|count| count.parse::<u64>().ok()).unwrap_or(1);
+        let has_struck_style =
+            |styles: &BTreeSet<String>| attribute(element, "style-name").is_some_and(|name| styles.contains(&name));
+        let mut has_value = false;
+        let mut uncomputed = 0..0;
+        match element.name().as_ref() {
+            "style:style" => style = attribute(element, "name").unwrap_or_default(),
+            "style:text-properties"
+                if attribute(element, "text-line-through-style").is_some_and(|line| line != "none") =>
+            {
+                struck_styles.insert(style.clone());
+            }
+            "table:table" => {
+                sheets.push((attribute(element, "name").unwrap_or_default(), Appearance::default()));
+                earlier_cells += last_row * widest;
+                (rows, last_row, widest) = (0..0, 0, 0);
+            }
+            "table:table-row" => {
+                rows = rows.end..rows.end.saturating_add(repeated("number-rows-repeated"));
+                columns = 0;
+                is_hidden = attribute(element, "visibility").is_some_and(|visibility| visibility != "visible");
+            }
+            "table:table-cell" | "table:covered-table-cell" => {
+                let first = columns;
+                columns = columns.saturating_add(repeated("number-columns-repeated"));
+                is_struck = has_struck_style(&struck_styles);
+                has_value = element.attributes().flatten().any(|one| one.key.as_ref().starts_with("office:"));
+                if !has_value && attribute(element, "formula").is_some() {
+                    uncomputed = first..columns;
+                }
+            }
+            "text:p" => has_value = true,
+            "text:span" => {
+                has_value = true;
+                is_struck |= has_struck_style(&struck_styles);
+            }
+            _ => {}
+        }
+        if !has_value && uncomputed.is_empty() {
+            return Ok(());
+        }
+        (last_row, widest) = (rows.end, widest.max(columns).max(1));
+        if last_row.saturating_mul(widest).saturating_add(earlier_cells) > BOOK_CELLS_MAX {
+            return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
+        }
+        let Some((_, sheet)) = sheets.last_mut() else { return Ok(()) };
+        // The casts fit: both numbers are below the limit on cells.
+        let lines = rows.start as u32..rows.end as u32;
+        if is_hidden && !sheet.hidden_rows.contains(&lines.start) {
+            sheet.hidden_rows.extend(lines.clone());
+        }
+        if is_struck && !sheet.struck_rows.contains(&lines.start) {
+            sheet.struck_rows.extend(lines.clone());
+        }
+        for column in uncomputed {
+            sheet.uncomputed.extend(lines.clone().map(|row| (row, column as u32)));
+        }
+        // A formula that gives an empty text has no value attribute, but it has a paragraph.
+        if element.name().as_ref() == "text:p" {
+            sheet.uncomputed.remove(&(lines.start, columns.saturating_sub(1) as u32));
+        }
+        Ok(())
+    })?;
+    Ok(sheets.into_iter().collect())
+}

@@ -1,0 +1,236 @@
+//! Finds hidden and struck-through rows in Excel's binary formats, and bounds what an `.xls` file expands to.
+//!
+//! Record names and numbers are those of Microsoft's specifications, MS-XLS and MS-XLSB.
+
+use super::appearance::{SHEET_ROWS_MAX, find_part, related_part};
+use super::book::{Archive, BOOK_BYTES_MAX, broken};
+use super::error::{Measure, TableError};
+use super::grid::{Appearance, UNPACKED_BYTES_MAX, too_large};
+use std::io::{BufReader, Cursor, Read};
+
+/// The `fStrikeOut` bit of a font, in both formats.
+const STRIKE_OUT: usize = 0x08;
+
+/// Reads a little-endian integer. Bytes beyond the record count as zero.
+fn integer(data: &[u8], offset: usize, bytes: usize) -> usize {
+    data.iter().skip(offset).take(bytes).rev().fold(0, |value, byte| value << 8 | usize::from(*byte))
+}
+
+mod xls {
+    pub(super) const FORMULA: usize = 0x0006;
+    pub(super) const EOF: usize = 0x000a;
+    pub(super) const FILE_PASS: usize = 0x002f;
+    pub(super) const FONT: usize = 0x0031;
+    pub(super) const CONTINUE: usize = 0x003c;
+    pub(super) const BOUND_SHEET: usize = 0x0085;
+    pub(super) const XF: usize = 0x00e0;
+    pub(super) const SST: usize = 0x00fc;
+    pub(super) const LABEL_SST: usize = 0x00fd;
+    pub(super) const ROW: usize = 0x0208;
+    pub(super) const BOF: usize = 0x0809;
+    /// `Array` and `ShrFmla`.
+    pub(super) const SHARED_FORMULAS: [usize; 2] = [0x0221, 0x04bc];
+    /// Records that start with a row, a column and a format, and hold a value.
+    pub(super) const CELLS: [usize; 8] = [FORMULA, 0x00bd, 0x00d6, LABEL_SST, 0x0203, 0x0204, 0x0205, 0x027e];
+}
+
+/// Iterates over the type and data of each record of an `.xls` stream.
+fn xls_records(mut stream: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
+    std::iter::from_fn(move || {
+        let (header, rest) = stream.split_at_checked(4)?;
+        let (data, rest) = rest.split_at_checked(integer(header, 2, 2))?;
+        stream = rest;
+        Some((integer(header, 0, 2), data))
+    })
+}
+
+/// Scans all sheets of an `.xls` file, in the order in which the workbook lists them.
+pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
+    // What a cell or a byte of a formula can take in memory once `calamine` has read it.
+    const RECORD_COST: u64 = 16;
+    const FORMULA_BYTE_COST: u64 = 32;
+    let mut container = cfb::CompoundFile::open(Cursor::new(file)).map_err(|_| TableError::OldBook)?;
+    let name = ["Workbook", "Book"].into_iter().find(|name| container.is_stream(name)).ok_or(TableError::NoTable)?;
+    let mut stream = Vec::new();
+    container.open_stream(name).map_err(broken)?.take(BOOK_BYTES_MAX).read_to_end(&mut stream).map_err(broken)?;
+    let (mut struck_fonts, mut struck_formats, mut starts) = (Vec::new(), Vec::new(), Vec::new());
+    let mut lengths = Vec::new();
+    let mut records = xls_records(&stream).take_while(|(kind, _)| *kind != xls::EOF).peekable();
+    while let Some((kind, data)) = records.next() {
+        match kind {
+            xls::FILE_PASS => return Err(TableError::Locked),
+            xls::FONT => {
+                // There is no font number 4.
+                if struck_fonts.len() == 4 {
+                    struck_fonts.push(false);
+                }
+                struck_fonts.push(integer(data, 2, 2) & STRIKE_OUT != 0);
+            }
+            xls::XF => struck_formats.push(struck_fonts.get(integer(data, 0, 2)) == Some(&true)),
+            xls::BOUND_SHEET => starts.push(integer(data, 0, 4)),
+            xls::SST => {
+                let continued = std::iter::from_fn(|| records.next_if(|(kind, _)| *kind == xls::CONTINUE));
+                lengths = string_lengths(data.get(8..).unwrap_or_default(), continued.map(|(_, data)| data));
+            }
+            _ => {}
+        }
+    }
+    let mut cost = 0_u64;
+    let scan_sheet = |start: usize| {
+        let mut appearance = Appearance::default();
+        let (mut depth, mut formulas, mut longest_shared) = (0, 0_u64, 0_u64);
+        for (kind, data) in xls_records(stream.get(start..).unwrap_or_default()) {
+            let row = integer(data, 0, 2) as u32;
+            cost += RECORD_COST + data.len() as u64;
+            match kind {
+                xls::BOF => depth += 1,
+                xls::EOF if depth <= 1 => break,
+                xls::EOF => depth -= 1,
+                xls::ROW if integer(data, 12, 1) & 0x20 != 0 => drop(appearance.hidden_rows.insert(row)),
+                xls::LABEL_SST => cost += 3 * lengths.get(integer(data, 6, 4)).map_or(0, |length| u64::from(*length)),
+                xls::FORMULA => {
+                    formulas += 1;
+                    cost += FORMULA_BYTE_COST * data.len() as u64;
+                }
+                _ if xls::SHARED_FORMULAS.contains(&kind) => longest_shared = longest_shared.max(data.len() as u64),
+                _ => {}
+            }
+            if depth <= 1 && xls::CELLS.contains(&kind) && struck_formats.get(integer(data, 4, 2)) == Some(&true) {
+                appearance.struck_rows.insert(row);
+            }
+        }
+        cost += formulas * longest_shared * FORMULA_BYTE_COST;
+        if cost > UNPACKED_BYTES_MAX {
+            Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked))
+        } else {
+            Ok(appearance)
+        }
+    };
+    starts.into_iter().map(scan_sheet).collect()
+}
+
+/// Returns the number of characters of each shared string. A string may continue in the next record.
+fn string_lengths<'a>(mut data: &'a [u8], mut continued: impl Iterator<Item = &'a [u8]>) -> Vec<u16> {
+    let mut lengths = Vec::new();
+    loop {
+        while data.is_empty() {
+            let Some(next) = continued.next() else { return lengths };
+            data = next;
+        }
+        let (mut characters, mut flags) = (integer(data, 0, 2), integer(data, 2, 1));
+        lengths.push(characters as u16);
+        let runs_field = if flags & 0x08 == 0 { 0 } else { 2 };
+        let extra_field = if flags & 0x04 == 0 { 0 } else { 4 };
+        let mut trailer = (4 * integer(data, 3, runs_field)).saturating_add(integer(data, 3 + runs_field, extra_field));
+        data = data.get(3 + runs_field + extra_field..).unwrap_or_default();
+        loop {
+            let width = 1 + (flags & 1);
+            let here = characters.min(data.len() / width);
+            characters -= here;
+            data = &data[here * width..];
+            if characters == 0 {
+                break;
+            }
+            // The continuation starts with flags of its own.
+            let Some(next) = continued.next() else { return lengths };
+            flags = integer(next, 0, 1);
+            data = next.get(1..).unwrap_or_default();
+        }
+        while trailer > data.len() {
+            trailer -= data.len();
+            let Some(next) = continued.next() else { return lengths };
+            data = next;
+        }
+        data = &data[trailer..];
+    }
+}
+
+mod xlsb {
+    pub(super) const ROW_HDR: usize = 0;
+    pub(super) const FONT: usize = 43;
+    pub(super) const XF: usize = 47;
+    pub(super) const BUNDLE_SH: usize = 156;
+    pub(super) const BEGIN_CELL_XFS: usize = 617;
+    pub(super) const END_CELL_XFS: usize = 618;
+}
+
+/// Calls `visit` with the type and data of each record of a part of an `.xlsb` file.
+fn for_each_xlsb_record(
+    parts: &mut Archive<'_>,
+    part: usize,
+    mut visit: impl FnMut(usize, &[u8]),
+) -> Result<(), TableError> {
+    /// Reads an integer of seven bits a byte. Returns `None` at the end of the part.
+    fn variable_integer(part: &mut impl Read) -> Option<usize> {
+        let mut value = 0;
+        for shift in [0, 7, 14, 21] {
+            let mut byte = [0];
+            part.read_exact(&mut byte).ok()?;
+            value |= usize::from(byte[0] & 0x7f) << shift;
+            if byte[0] & 0x80 == 0 {
+                break;
+            }
+        }
+        Some(value)
+    }
+    let mut part = BufReader::new(parts.by_index(part).map_err(broken)?);
+    let mut data = Vec::new();
+    while let Some((kind, length)) = variable_integer(&mut part).zip(variable_integer(&mut part)) {
+        data.clear();
+        part.by_ref().take(length as u64).read_to_end(&mut data).map_err(broken)?;
+        visit(kind, &data);
+    }
+    Ok(())
+}
+
+/// Reads a length-prefixed UTF-16 string, and returns it with the data that follows.
+fn wide_string(data: &[u8]) -> Option<(String, &[u8])> {
+    let (text, rest) = data.get(4..)?.split_at_checked(integer(data, 0, 4).checked_mul(2)?)?;
+    Some((encoding_rs::UTF_16LE.decode_without_bom_handling(text).0.into_owned(), rest))
+}
+
+/// Scans one sheet of an `.xlsb` file.
+pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
+    let mut id = String::new();
+    for_each_xlsb_record(parts, find_part(parts, "xl/workbook.bin")?, |kind, data| {
+        if kind == xlsb::BUNDLE_SH
+            && let Some((relationship, rest)) = data.get(8..).and_then(wide_string)
+            && wide_string(rest).is_some_and(|(name, _)| name == sheet)
+        {
+            id = relationship;
+        }
+    })?;
+    let (mut struck_fonts, mut struck_formats) = (Vec::new(), Vec::new());
+    if let Ok(styles) = find_part(parts, "xl/styles.bin") {
+        let mut in_cell_formats = false;
+        for_each_xlsb_record(parts, styles, |kind, data| match kind {
+            xlsb::FONT => struck_fonts.push(integer(data, 2, 2) & STRIKE_OUT != 0),
+            xlsb::BEGIN_CELL_XFS | xlsb::END_CELL_XFS => in_cell_formats = kind == xlsb::BEGIN_CELL_XFS,
+            xlsb::XF if in_cell_formats => struck_formats.push(struck_fonts.get(integer(data, 4, 2)) == Some(&true)),
+            _ => {}
+        })?;
+    }
+    let mut appearance = Appearance::default();
+    let mut row = 0;
+    let part = related_part(parts, "_rels/workbook.bin.rels", &id)?;
+    for_each_xlsb_record(parts, part, |kind, data| {
+        let format = match kind {
+            xlsb::ROW_HDR => {
+                row = integer(data, 0, 4).min(SHEET_ROWS_MAX as usize) as u32;
+                // `fDyZero`.
+                if integer(data, 11, 1) & 0x10 != 0 {
+                    appearance.hidden_rows.insert(row);
+                }
+                return;
+            }
+            // Cells with a value, and their short forms, which have no column.
+            2..=11 => integer(data, 4, 3),
+            13..=18 => integer(data, 0, 3),
+            _ => return,
+        };
+        if struck_formats.get(format) == Some(&true) {
+            appearance.struck_rows.insert(row);
+        }
+    })?;
+    Ok(appearance)
+}

@@ -1,0 +1,176 @@
+//! The cells of one sheet as text, stored compactly and within fixed limits.
+
+use super::cut::COLUMNS_MAX;
+use super::encoding::Encoding;
+use super::error::{Defect, Measure, TableError};
+use super::figure::nearly_whole;
+use super::table::{Kind, Row};
+use calamine::Data;
+use std::collections::BTreeSet;
+
+/// Most bytes of all parts of a workbook, unpacked.
+pub const UNPACKED_BYTES_MAX: u64 = 512 << 20;
+/// Most cells of a sheet, empty ones between others included.
+pub const BOOK_CELLS_MAX: u64 = 8_000_000;
+/// The text of a cell whose formula has no stored value.
+pub(super) const UNCOMPUTED: &str = "#FORMULA?";
+
+pub(super) const fn too_large(max: u64, what: Measure) -> TableError {
+    TableError::TooLarge { max, what }
+}
+
+/// How a sheet looks on screen, beyond its values. Rows and columns are counted from 0.
+#[derive(Debug, Default)]
+pub(super) struct Appearance {
+    pub(super) hidden_rows: BTreeSet<u32>,
+    /// Rows in which a value is struck through.
+    pub(super) struck_rows: BTreeSet<u32>,
+    /// Cells with a formula that was never computed.
+    pub(super) uncomputed: BTreeSet<(u32, u32)>,
+}
+
+/// A sheet's cells as text.
+#[derive(Default)]
+pub(super) struct Grid {
+    text: String,
+    /// Where each cell ends in `text`.
+    cells: Vec<(u32, Kind)>,
+    /// The number of each row, from 1, and where its cells end in `cells`.
+    rows: Vec<(u32, u32)>,
+    /// Cells of the widest row. All rows have as many, as in a CSV file that a spreadsheet saves.
+    width: usize,
+    next: usize,
+    /// Cell ends and kinds of the current row.
+    ends: Vec<usize>,
+    kinds: Vec<Kind>,
+    pub(super) appearance: Appearance,
+    pub(super) read_bytes: u64,
+}
+
+impl Grid {
+    pub(super) fn with_appearance(appearance: Appearance) -> Self {
+        Self { appearance, ..Self::default() }
+    }
+
+    pub(super) const fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
+    pub(super) const fn cell_count(&self) -> u64 {
+        self.cells.len() as u64
+    }
+
+    /// Returns whether it has at least two rows and two columns.
+    pub(super) const fn is_tabular(&self) -> bool {
+        self.rows.len() > 1 && self.width > 1
+    }
+
+    /// Adds a workbook's cell, written as a spreadsheet displays it.
+    pub(super) fn push_value(&mut self, row: u32, column: u32, value: &Data) -> Result<(), TableError> {
+        if self.appearance.uncomputed.contains(&(row, column)) {
+            return self.push(row, column, UNCOMPUTED, Kind::Wrong);
+        }
+        let (text, kind) = match value {
+            Data::Empty => return Ok(()),
+            Data::String(text) => return self.push(row, column, text, Kind::Text),
+            Data::Int(number) => (number.to_string(), Kind::Number),
+            // Written without an exponent, and without decimals where there are none.
+            Data::Float(number) => (nearly_whole(*number).unwrap_or(*number).to_string(), Kind::Number),
+            Data::Bool(value) => (if *value { "TRUE" } else { "FALSE" }.to_owned(), Kind::Text),
+            Data::DateTime(date) => {
+                let (year, month, day, hour, minute, second, _) = date.to_ymd_hms_milli();
+                let mut text = format!("{year:04}-{month:02}-{day:02}");
+                // Below 1 there is no day: it is a time, also at midnight.
+                if (hour, minute, second) != (0, 0, 0) || date.as_f64() < 1.0 {
+                    text += &format!("T{hour:02}:{minute:02}:{second:02}");
+                }
+                (text, Kind::Date)
+            }
+            Data::DateTimeIso(date) | Data::DurationIso(date) => (date.clone(), Kind::Date),
+            Data::Error(error) => (error.to_string(), Kind::Wrong),
+        };
+        self.push(row, column, &text, kind)
+    }
+
+    /// Adds a cell. Cells must come row by row, and from left to right.
+    pub(super) fn push(&mut self, row: u32, column: u32, text: &str, kind: Kind) -> Result<(), TableError> {
+        if text.is_empty() {
+            return Ok(());
+        }
+        // A file can store one long text once and show it in every cell.
+        if (self.text.len() + text.len()) as u64 > UNPACKED_BYTES_MAX {
+            return Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked));
+        }
+        if column as usize >= COLUMNS_MAX {
+            return Err(too_large(COLUMNS_MAX as u64, Measure::Columns));
+        }
+        let line = row.saturating_add(1);
+        if self.rows.last().is_none_or(|(last, _)| *last != line) {
+            self.rows.push((line, self.cells.len() as u32));
+        }
+        let begin = self.rows.len().checked_sub(2).map_or(0, |last| self.rows[last].1) as usize;
+        if self.cells.len() - begin > column as usize {
+            return Err(TableError::Book { why: format!("row {line}: cells overlap") });
+        }
+        // Cells that the file leaves out are empty.
+        self.cells.resize(begin + column as usize, (self.text.len() as u32, Kind::Text));
+        self.text.push_str(text);
+        self.cells.push((self.text.len() as u32, kind));
+        self.width = self.width.max(self.cells.len() - begin);
+        if let Some((_, end)) = self.rows.last_mut() {
+            *end = self.cells.len() as u32;
+        }
+        if self.cells.len() as u64 > BOOK_CELLS_MAX {
+            return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
+        }
+        Ok(())
+    }
+
+    /// Returns the grid with rows and columns swapped.
+    pub(super) fn transposed(&self) -> Result<Self, TableError> {
+        let mut result = Self::default();
+        for column in 0..self.width {
+            let mut begin = 0;
+            for (line, end) in &self.rows {
+                let cell = begin + column;
+                begin = *end as usize;
+                if cell < begin {
+                    let (end, kind) = self.cells[cell];
+                    result.push(column as u32, line - 1, &self.text[self.start_of(cell)..end as usize], kind)?;
+                }
+            }
+        }
+        Ok(result)
+    }
+
+    fn start_of(&self, cell: usize) -> usize {
+        cell.checked_sub(1).map_or(0, |last| self.cells[last].0) as usize
+    }
+
+    /// Returns the next row that has a cell.
+    pub(super) fn next(&mut self) -> Option<Row<'_>> {
+        let (line, end) = *self.rows.get(self.next)?;
+        let begin = self.next.checked_sub(1).map_or(0, |last| self.rows[last].1) as usize;
+        self.next += 1;
+        let start = self.start_of(begin);
+        let cells = &self.cells[begin..end as usize];
+        self.ends.clear();
+        self.ends.extend(cells.iter().map(|(end, _)| *end as usize - start));
+        let length = self.ends.last().copied().unwrap_or_default();
+        self.ends.resize(self.width, length);
+        self.kinds.clear();
+        self.kinds.extend(cells.iter().map(|(_, kind)| *kind));
+        let hidden = self.appearance.hidden_rows.contains(&(line - 1)).then_some(Defect::Hidden);
+        let defect = hidden.or(self.appearance.struck_rows.contains(&(line - 1)).then_some(Defect::StruckThrough));
+        Some(Row {
+            line: line.into(),
+            lines: 1,
+            too_long: false,
+            bytes: &self.text.as_bytes()[start..start + length],
+            ends: &self.ends,
+            kinds: &self.kinds,
+            encoding: Encoding::Utf8,
+            defect,
+        })
+    }
+}

@@ -1,0 +1,161 @@
+//! The words around numbers: `УИК № 5` is a station, `Округ № 5` is not, and `По округу № 5 всего` is a total.
+
+use super::figure::{Marks, NotWhole};
+use super::names::{is_total, same};
+
+/// Words that can accompany any number: `No 5`, `5-й`, `5th`.
+const NEUTRAL: &[&str] =
+    &["no", "n", "nr", "number", "номер*", "й", "ый", "ой", "ий", "е", "чи", "чү", "чы", "чу", "th", "st", "nd", "rd"];
+const ELECTORAL: &[&str] = &["избирательн*", "шайлоо", "electoral", "polling", "комисси*", "commission"];
+const STATION: &[&str] = &["уик", "шук", "ушк", "уч", "участ*", "uik", "pec", "station", "precinct"];
+const CONSTITUENCY: &[&str] = &["округ*", "окр", "constituency", "district"];
+const AREA: &[&str] = &[
+    "район",
+    "району",
+    "области",
+    "область",
+    "облусу",
+    "областы",
+    "город",
+    "шаары",
+    "тик",
+    "ашк",
+    "республика",
+    "республикасы",
+    "region",
+    "province",
+    "city",
+];
+const QUANTITY: &[&str] = &["мандат*", "мест*", "орун", "seat*", "бирдик", "единиц*", "unit*", "position"];
+const STATUS: &[&str] = &[
+    "выбыл",
+    "выбыла",
+    "умер",
+    "умерла",
+    "исключен",
+    "исключена",
+    "исключён",
+    "снят",
+    "снята",
+    "снялся",
+    "снялась",
+    "отказано",
+    "отменена",
+    "закрыт",
+    "чыкты",
+    "чыгарылды",
+    "чыгарылган",
+    "withdrawn",
+    "refused",
+    "deceased",
+    "removed",
+    "closed",
+];
+
+/// What a number in a cell counts or identifies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Noun {
+    /// A polling station: `УИК № 5`, `5-участок`.
+    Station,
+    /// A constituency, which may also carry its name: `Округ № 5 Северный`.
+    Constituency,
+    /// Seats, a ballot position or a unit: `2 мандата`.
+    Quantity,
+}
+
+/// Splits a text into lower-case words, dropping digits and punctuation.
+#[must_use]
+pub fn words(text: &str) -> Vec<String> {
+    text.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
+/// Returns whether a lower-case word is in the list. An entry that ends in `*` matches any ending.
+#[must_use]
+pub fn is_one_of(word: &str, list: &[&str]) -> bool {
+    list.iter().any(|entry| entry.strip_suffix('*').map_or(word == *entry, |stem| word.starts_with(stem)))
+}
+
+fn has_any(words: &[String], list: &[&str]) -> bool {
+    words.iter().any(|word| is_one_of(word, list))
+}
+
+fn has_only(words: &[String], lists: &[&[&str]]) -> bool {
+    words.iter().all(|word| lists.iter().any(|list| is_one_of(word, list)))
+}
+
+impl Marks {
+    /// Reads a number that stands alone, or among words that all describe `noun`.
+    ///
+    /// # Errors
+    /// [`NotWhole`] if there is no single whole number, or if the words say something else.
+    pub fn read_as(self, noun: Noun, text: &str) -> Result<u64, NotWhole> {
+        let number = self.read_among_words(text)?;
+        if self.read(text).is_ok() {
+            return Ok(number);
+        }
+        let words = words(text);
+        let understood = match noun {
+            Noun::Station => has_only(&words, &[NEUTRAL, ELECTORAL, STATION]),
+            Noun::Quantity => has_only(&words, &[NEUTRAL, QUANTITY]),
+            Noun::Constituency if has_any(&words, CONSTITUENCY) => {
+                !has_any(&words, STATION) && !has_any(&words, STATUS) && !is_total(text)
+            }
+            Noun::Constituency => has_only(&words, &[NEUTRAL]),
+        };
+        if understood && !text.contains('?') { Ok(number) } else { Err(NotWhole::Other) }
+    }
+}
+
+/// Returns whether a cell names a constituency, district or region rather than a station.
+#[must_use]
+pub fn is_area(text: &str) -> bool {
+    let words = words(text);
+    (has_any(&words, CONSTITUENCY) || has_any(&words, AREA)) && !has_any(&words, STATION)
+}
+
+/// Returns whether a cell contains a word for a polling station.
+pub(super) fn mentions_station(text: &str) -> bool {
+    has_any(&words(text), STATION)
+}
+
+/// Returns whether a cell says that a person or a station has been removed.
+pub(super) fn mentions_removal(text: &str) -> bool {
+    has_any(&words(text), STATUS)
+}
+
+/// Returns a key that is equal for all spellings of one station: `1012`, `01012`, `1012.0` and `УИК № 1012`.
+#[must_use]
+pub fn station_key(text: &str) -> String {
+    if let Ok(number) = Marks::default().read_as(Noun::Station, text) {
+        // Stations 1.100 and 1100 may be different ones.
+        if !text.contains(['.', ',']) || text.contains(&number.to_string()) {
+            return number.to_string();
+        }
+    }
+    let (prefix, rest) = text.split_at(text.find(|letter: char| letter.is_ascii_digit()).unwrap_or(0));
+    let prefix = words(prefix);
+    let is_label = has_any(&prefix, STATION) && has_only(&prefix, &[NEUTRAL, ELECTORAL, STATION]);
+    same(if is_label { rest } else { text })
+}
+
+/// Returns whether a text was decoded with the wrong code page, such as `РњРёСЃР°Р»` for `Мисал`.
+#[must_use]
+pub fn is_garbled(text: &str) -> bool {
+    // What Windows-1251 makes of the second byte of a Cyrillic letter in UTF-8.
+    const SECOND_BYTES: &str = "ЂЃ‚ѓ„…†‡€‰Љ‹ЊЌЋЏђ‘’“”•–—™љ›њќћџЎўЈ¤Ґ¦§Ё©Є«¬®Ї°±Ііґµ¶·ё№є»јЅѕї";
+    let letters: Vec<char> = text.chars().collect();
+    let is_split_letter = |pair: &&[char]| match pair {
+        ['Р' | 'С' | 'Т' | 'У', second] => SECOND_BYTES.contains(*second),
+        ['Ð' | 'Ñ', second] => !second.is_ascii(),
+        _ => false,
+    };
+    let is_accented = |letter: &char| ('\u{c0}'..='\u{ff}').contains(letter);
+    letters.windows(2).filter(is_split_letter).count() >= 3 || letters.windows(4).any(|run| run.iter().all(is_accented))
+}
+
+/// Returns whether a text has the letters that old Kyrgyz fonts put in place of `ң`, `ү` and `ө`.
+#[must_use]
+pub fn has_old_font_letters(text: &str) -> bool {
+    text.contains(['ў', 'Ў', 'ї', 'Ї', 'є', 'Є', 'њ', 'Њ', 'ђ', 'Ђ', 'ѓ', 'Ѓ', 'ќ', 'Ќ'])
+}

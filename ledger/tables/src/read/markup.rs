@@ -1,0 +1,364 @@
+//! Tables that web sites export under the name `.xls`: HTML, web archives (MHTML) and Excel 2003 XML.
+//!
+//! Such HTML is rarely well-formed, so this module only follows the tags that delimit tables, rows and cells.
+
+use super::book::broken;
+use super::cut::COLUMNS_MAX;
+use super::encoding::utf16;
+use super::error::{Measure, TableError};
+use super::figure::nearly_whole;
+use super::grid::{BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
+use super::heading::listed;
+use super::names::{plain, same};
+use super::table::Kind;
+use std::collections::BTreeSet;
+
+/// Tables of one document, nested ones included.
+const TABLES_MAX: usize = 256;
+/// Rows that a merged cell may span.
+const ROW_SPAN_MAX: u32 = 65_534;
+
+/// Returns whether a file starts like a web page, a web archive or an XML document.
+pub(super) fn is_markup(head: &[u8]) -> bool {
+    let text = decode(&head[..head.len().min(512)]);
+    let text = text.trim_start_matches(|letter: char| letter.is_whitespace() || letter == '\u{feff}');
+    matches!(text.as_bytes(), [b'<', b'!' | b'?' | b'a'..=b'z' | b'A'..=b'Z', ..]) || is_web_archive(text.as_bytes())
+}
+
+fn is_web_archive(bytes: &[u8]) -> bool {
+    [&b"MIME-Version:"[..], b"From: <Saved by"].iter().any(|start| bytes.starts_with(start))
+}
+
+fn decode(bytes: &[u8]) -> String {
+    let encoding = match utf16(bytes) {
+        Some(decoder) => decoder.encoding(),
+        // The last letter may be cut off.
+        None if std::str::from_utf8(bytes).is_err_and(|error| error.error_len().is_some()) => encoding_rs::WINDOWS_1251,
+        None => encoding_rs::UTF_8,
+    };
+    encoding.decode(bytes).0.into_owned()
+}
+
+/// Undoes the quoted-printable encoding of a web archive (RFC 2045, section 6.7).
+fn unquote(mut bytes: &[u8]) -> Vec<u8> {
+    let mut result = Vec::with_capacity(bytes.len());
+    let digit = |byte: &u8| char::from(*byte).to_digit(16);
+    loop {
+        bytes = match bytes {
+            [] => return result,
+            [b'=', b'\r', b'\n', rest @ ..] | [b'=', b'\n', rest @ ..] => rest,
+            [b'=', high, low, rest @ ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() => {
+                result.extend(digit(high).zip(digit(low)).map(|(high, low)| (high * 16 + low) as u8));
+                rest
+            }
+            [byte, rest @ ..] => {
+                result.push(*byte);
+                rest
+            }
+        };
+    }
+}
+
+/// Reads the named table, or else the only one. Tables of a web page are named by their numbers.
+pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
+    let marker = b"quoted-printable";
+    let is_quoted = is_web_archive(bytes) && bytes.windows(marker.len()).any(|part| part.eq_ignore_ascii_case(marker));
+    let text = if is_quoted { decode(&unquote(bytes)) } else { decode(bytes) };
+    let mut parser = Parser::default();
+    parser.parse(&text)?;
+    if parser.open.iter().any(|table| !table.grid.is_empty()) {
+        return Err(broken("the file ends inside the table"));
+    }
+    let mut tables = parser.finished;
+    // Pages use small tables for titles and layout.
+    if sheet.is_none() && tables.iter().any(|(_, grid)| grid.is_tabular()) {
+        tables.retain(|(_, grid)| grid.is_tabular());
+    }
+    let names = listed(&tables.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>());
+    match sheet {
+        _ if tables.is_empty() => Err(TableError::NoTable),
+        None if tables.len() > 1 => Err(TableError::Sheets { names }),
+        None => Ok(tables.swap_remove(0).1),
+        Some(name) => {
+            let found = tables.into_iter().find(|(other, _)| same(other) == same(name));
+            found.map(|(_, grid)| grid).ok_or_else(|| TableError::NoSheet { name: name.to_owned(), names })
+        }
+    }
+}
+
+/// An opening or closing tag. Names are in lower case and without a namespace prefix.
+struct Tag<'a> {
+    name: String,
+    closes: bool,
+    attributes: Vec<(String, &'a str)>,
+}
+
+impl<'a> Tag<'a> {
+    /// Parses the tag that follows a `<`, and returns it with the text after its `>`.
+    fn parse(text: &'a str) -> (Self, &'a str) {
+        let local = |name: &str| name.rsplit(':').next().unwrap_or_default().to_ascii_lowercase();
+        let ends_word = |letter: char| letter.is_whitespace() || matches!(letter, '>' | '=' | '/');
+        let word = |text: &'a str| text.split_at(text.find(ends_word).unwrap_or(text.len()));
+        let closes = text.starts_with('/');
+        let (name, mut rest) = word(text.trim_start_matches('/'));
+        let mut tag = Self { name: local(name), closes, attributes: Vec::new() };
+        loop {
+            rest = rest.trim_start_matches(|letter: char| letter != '>' && ends_word(letter));
+            if rest.is_empty() || rest.starts_with('>') {
+                return (tag, rest.get(1..).unwrap_or_default());
+            }
+            let (key, after) = word(rest);
+            let value;
+            (value, rest) = match after.trim_start().strip_prefix('=').map(str::trim_start) {
+                Some(text) if text.starts_with(['"', '\'']) => text[1..].split_once(&text[..1]).unwrap_or(("", "")),
+                Some(text) => word(text),
+                None => ("", after),
+            };
+            if tag.attributes.len() < 64 {
+                tag.attributes.push((local(key), value));
+            }
+        }
+    }
+
+    fn get(&self, name: &str) -> Option<&'a str> {
+        self.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| *value)
+    }
+
+    fn number(&self, name: &str) -> Option<u32> {
+        self.get(name)?.trim().parse().ok()
+    }
+
+    fn has_style(&self, style: &str) -> bool {
+        self.get("style").is_some_and(|text| text.to_ascii_lowercase().replace(' ', "").contains(style))
+    }
+}
+
+struct OpenCell {
+    column: u32,
+    text: String,
+    kind: Kind,
+    has_formula: bool,
+    has_data: bool,
+    is_struck: bool,
+}
+
+#[derive(Default)]
+struct OpenTable {
+    name: String,
+    grid: Grid,
+    /// The current row, from 1.
+    line: u32,
+    next_column: u32,
+    /// For each column, the last line that a merged cell from above covers.
+    covered_until: Vec<u32>,
+    cell: Option<OpenCell>,
+}
+
+impl OpenTable {
+    fn start_row(&mut self, tag: &Tag<'_>) {
+        self.line = tag.number("index").unwrap_or(0).max(self.line.saturating_add(1));
+        self.next_column = 0;
+        if tag.get("hidden").is_some_and(|value| value != "0") || tag.has_style("display:none") {
+            self.grid.appearance.hidden_rows.insert(self.line - 1);
+        }
+        if tag.has_style("line-through") {
+            self.grid.appearance.struck_rows.insert(self.line - 1);
+        }
+    }
+
+    fn start_cell(&mut self, tag: &Tag<'_>, is_struck: bool) -> Result<(), TableError> {
+        self.line = self.line.max(1);
+        let mut column = tag.number("index").map_or(self.next_column, |index| index.saturating_sub(1));
+        while self.covered_until.get(column as usize).is_some_and(|until| *until >= self.line) {
+            column += 1;
+        }
+        let across = tag.number("colspan").or(tag.number("mergeacross").map(|more| more.saturating_add(1)));
+        self.next_column = column.saturating_add(across.unwrap_or(1).max(1));
+        if self.next_column as usize > COLUMNS_MAX {
+            return Err(too_large(COLUMNS_MAX as u64, Measure::Columns));
+        }
+        if let Some(down) = tag.number("rowspan").filter(|down| *down > 1) {
+            self.covered_until.resize(self.covered_until.len().max(self.next_column as usize), 0);
+            let until = self.line.saturating_add(down.min(ROW_SPAN_MAX) - 1);
+            self.covered_until[column as usize..self.next_column as usize].fill(until);
+        }
+        let has_formula = tag.get("formula").is_some();
+        self.cell =
+            Some(OpenCell { column, text: String::new(), kind: Kind::Text, has_formula, has_data: false, is_struck });
+        Ok(())
+    }
+
+    fn finish_cell(&mut self) -> Result<(), TableError> {
+        let Some(cell) = self.cell.take() else { return Ok(()) };
+        let mut text = plain(&unescape(&cell.text));
+        if cell.has_formula && !cell.has_data && text.is_empty() {
+            return self.grid.push(self.line - 1, cell.column, UNCOMPUTED, Kind::Wrong);
+        }
+        if let Some(number) = text.parse::<f64>().ok().filter(|_| cell.kind == Kind::Number) {
+            text = nearly_whole(number).unwrap_or(number).to_string();
+        }
+        if cell.is_struck && !text.is_empty() {
+            self.grid.appearance.struck_rows.insert(self.line - 1);
+        }
+        let text = if cell.kind == Kind::Date { text.trim_end_matches(".000") } else { &text };
+        self.grid.push(self.line - 1, cell.column, text, cell.kind)
+    }
+}
+
+#[derive(Default)]
+struct Parser {
+    /// Tables that have started and not ended, the innermost last.
+    open: Vec<OpenTable>,
+    finished: Vec<(String, Grid)>,
+    tables: usize,
+    worksheet: Option<String>,
+    /// The XML style that is being defined, and those whose font is struck through.
+    style: String,
+    struck_styles: BTreeSet<String>,
+    /// The element whose content is not part of any cell, while inside it.
+    skipped: Option<String>,
+}
+
+impl Parser {
+    fn parse(&mut self, mut text: &str) -> Result<(), TableError> {
+        while let Some((before, rest)) = text.split_once('<') {
+            self.add_text(before);
+            text = if let Some(comment) = rest.strip_prefix("!--") {
+                comment.split_once("-->").map_or("", |(_, rest)| rest)
+            } else if let Some(data) = rest.strip_prefix("![CDATA[") {
+                let (data, rest) = data.split_once("]]>").unwrap_or_default();
+                self.add_text(&data.replace('&', "&amp;"));
+                rest
+            } else if self.skipped.is_some() && !rest.starts_with('/') {
+                rest
+            } else if rest.starts_with(|letter: char| letter.is_ascii_alphabetic() || matches!(letter, '/' | '!' | '?'))
+            {
+                let (tag, after) = Tag::parse(rest);
+                let is_empty = rest[..rest.len() - after.len()].ends_with("/>");
+                self.visit(&tag, is_empty)?;
+                after
+            } else {
+                self.add_text("<");
+                rest
+            };
+        }
+        Ok(())
+    }
+
+    fn add_text(&mut self, text: &str) {
+        if let (None, Some(cell)) = (&self.skipped, self.open.last_mut().and_then(|table| table.cell.as_mut())) {
+            cell.text.push_str(text);
+        }
+    }
+
+    fn visit(&mut self, tag: &Tag<'_>, is_empty: bool) -> Result<(), TableError> {
+        if let Some(skipped) = &self.skipped {
+            if *skipped == tag.name {
+                self.skipped = None;
+            }
+            return Ok(());
+        }
+        match (tag.name.as_str(), tag.closes) {
+            ("style", false) if tag.get("id").is_some() => self.style = tag.get("id").unwrap_or_default().to_owned(),
+            ("script" | "style" | "comment", false) if !is_empty => self.skipped = Some(tag.name.clone()),
+            ("font", false) if tag.get("strikethrough") == Some("1") => {
+                self.struck_styles.insert(self.style.clone());
+            }
+            ("worksheet", false) => self.worksheet = tag.get("name").map(unescape),
+            ("table", false) if !is_empty => {
+                self.tables += 1;
+                if self.tables > TABLES_MAX {
+                    return Err(broken(format_args!("more than {TABLES_MAX} tables")));
+                }
+                let name = self.worksheet.take().unwrap_or_else(|| self.tables.to_string());
+                self.open.push(OpenTable { name, ..OpenTable::default() });
+            }
+            ("table", true) => {
+                let Some(mut table) = self.open.pop() else { return Ok(()) };
+                table.finish_cell()?;
+                if !table.grid.is_empty() {
+                    self.finished.push((table.name, table.grid));
+                }
+            }
+            ("br" | "p" | "div" | "li", _) => self.add_text(" "),
+            _ => return self.visit_within_table(tag),
+        }
+        Ok(())
+    }
+
+    fn visit_within_table(&mut self, tag: &Tag<'_>) -> Result<(), TableError> {
+        if matches!(tag.name.as_str(), "tr" | "row") {
+            let grids = self.open.iter().map(|table| &table.grid).chain(self.finished.iter().map(|(_, grid)| grid));
+            if grids.map(Grid::cell_count).sum::<u64>() > BOOK_CELLS_MAX {
+                return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
+            }
+        }
+        let Some(table) = self.open.last_mut() else { return Ok(()) };
+        let is_struck = matches!(tag.name.as_str(), "s" | "strike" | "del")
+            || tag.has_style("line-through")
+            || tag.get("styleid").is_some_and(|style| self.struck_styles.contains(style));
+        match (tag.name.as_str(), tag.closes) {
+            ("tr" | "row" | "td" | "th" | "cell", true) => table.finish_cell()?,
+            ("tr" | "row", false) => {
+                table.finish_cell()?;
+                table.start_row(tag);
+            }
+            ("td" | "th" | "cell", false) => {
+                table.finish_cell()?;
+                table.start_cell(tag, is_struck)?;
+            }
+            (name, false) => {
+                let Some(cell) = &mut table.cell else { return Ok(()) };
+                cell.is_struck |= is_struck;
+                if name == "data" {
+                    cell.has_data = true;
+                    cell.kind = match tag.get("type") {
+                        Some("Number") => Kind::Number,
+                        Some("DateTime") => Kind::Date,
+                        Some("Error") => Kind::Wrong,
+                        _ => Kind::Text,
+                    };
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// Replaces character references. Unknown ones stay as they are.
+fn unescape(text: &str) -> String {
+    let mut pieces = text.split('&');
+    let mut result = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        match piece.split_once(';').and_then(|(name, rest)| Some((character(name)?, rest))) {
+            Some((letter, rest)) => result.extend([letter].into_iter().chain(rest.chars())),
+            None => result.extend(['&'].into_iter().chain(piece.chars())),
+        }
+    }
+    result
+}
+
+fn character(reference: &str) -> Option<char> {
+    if let Some(number) = reference.strip_prefix('#') {
+        let hexadecimal = number.strip_prefix(['x', 'X']).map(|digits| u32::from_str_radix(digits, 16));
+        return char::from_u32(hexadecimal.unwrap_or_else(|| number.parse()).ok()?);
+    }
+    Some(match reference {
+        "amp" => '&',
+        "lt" => '<',
+        "gt" => '>',
+        "quot" => '"',
+        "apos" => '\'',
+        "nbsp" | "thinsp" | "ensp" | "emsp" => ' ',
+        "shy" => '\u{ad}',
+        "laquo" => '«',
+        "raquo" => '»',
+        "ldquo" => '“',
+        "rdquo" => '”',
+        "ndash" => '–',
+        "mdash" => '—',
+        "numero" => '№',
+        _ => return None,
+    })
+}

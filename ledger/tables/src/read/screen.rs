@@ -1,0 +1,376 @@
+//! Accounts for every row and column below a heading.
+//!
+//! Importers pass each row to a [`Screen`]. The row is then data, or is left out and listed in [`Omitted`], or has a
+//! [`Defect`]. No importer decides this on its own, so all of them treat a damaged table alike.
+
+use super::cut::COLUMNS_MAX;
+use super::error::{Defect, TableError};
+use super::figure::{Marks, NotWhole};
+use super::heading::{Heading, places_of};
+use super::labels::{Noun, is_area, is_one_of, mentions_removal, mentions_station, words};
+use super::names::{is_total, plain};
+use super::table::{Row, Table};
+use super::totals::{Position, Totals};
+use std::io::Read;
+
+/// Lines of one kind that [`Omitted`] lists.
+const LINES_LISTED_MAX: usize = 100_000;
+/// Cells of an unread column that are searched for words such as "withdrawn".
+const CELLS_SEARCHED_MAX: u32 = 10_000;
+/// Headings of columns that can take a person or a station off any list.
+const STATUS_HEADINGS: &[&str] = &[
+    "статус*",
+    "состояни*",
+    "абал*",
+    "выбы*",
+    "исключ*",
+    "снят*",
+    "смерт*",
+    "умер*",
+    "примечан*",
+    "эскерт*",
+    "status",
+    "withdr*",
+    "removed",
+    "deceased",
+    "death",
+    "note*",
+    "remark*",
+];
+
+/// What an importer does with the columns of a table. Columns are counted from 0.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Usage {
+    /// Columns that every row needs. The first one identifies the row by a number.
+    pub required: Vec<usize>,
+    /// Other columns that are read.
+    pub optional: Vec<usize>,
+    /// Columns that a total adds up. If there are none, a total counts rows.
+    pub summed: Vec<usize>,
+}
+
+/// A column that has values and was not read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UnreadColumn {
+    /// Its number, from 1.
+    pub number: usize,
+    /// Its heading, which may be empty.
+    pub name: String,
+    /// Whether a cell in it has a word such as "withdrawn" or "deceased".
+    pub mentions_removal: bool,
+}
+
+impl UnreadColumn {
+    /// Returns the heading, or the number if there is none.
+    #[must_use]
+    pub fn label(&self) -> String {
+        if self.name.is_empty() { self.number.to_string() } else { self.name.chars().take(80).collect() }
+    }
+}
+
+/// Everything in a table that was not imported.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Omitted {
+    /// Lines of titles above the heading.
+    pub titles: Vec<u64>,
+    /// Lines of totals.
+    pub totals: Vec<u64>,
+    /// Lines of subheadings, such as the name of a district.
+    pub subheadings: Vec<u64>,
+    /// Lines that repeat the heading.
+    pub repeated_headings: Vec<u64>,
+    /// Columns that have values and were not read.
+    pub columns: Vec<UnreadColumn>,
+}
+
+impl Omitted {
+    /// Checks that the user has confirmed every unread column that could change the result.
+    ///
+    /// Such a column looks like a status, or has one of the `significant` words in its heading (see [`is_one_of`]).
+    /// `ignored` has the headings or numbers of the confirmed columns.
+    ///
+    /// # Errors
+    /// [`TableError::Unconfirmed`], with all such columns.
+    pub fn require_confirmation(&self, significant: &[&str], ignored: &[String]) -> Result<(), TableError> {
+        let patterns: Vec<&str> = ignored.iter().map(String::as_str).collect();
+        let is_confirmed = |column: &UnreadColumn| {
+            ignored.contains(&column.number.to_string())
+                || !places_of(std::slice::from_ref(&column.name), &patterns).is_empty()
+        };
+        let matters = |column: &UnreadColumn| {
+            let is_significant = |word: &String| is_one_of(word, significant) || is_one_of(word, STATUS_HEADINGS);
+            column.mentions_removal || words(&column.name).iter().any(is_significant)
+        };
+        let open = self.columns.iter().filter(|column| matters(column) && !is_confirmed(column));
+        let labels: Vec<String> = open.map(UnreadColumn::label).collect();
+        if labels.is_empty() { Ok(()) } else { Err(TableError::Unconfirmed { columns: super::listed(&labels) }) }
+    }
+}
+
+/// What a row is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Role {
+    /// A row to import.
+    Data,
+    /// A row without any value.
+    Empty,
+    /// A total or a subtotal.
+    Total,
+    /// The name of the group of rows below it.
+    Subheading,
+    /// The heading again, as on each page of a printed list.
+    RepeatedHeading,
+}
+
+#[derive(Debug)]
+struct StatedTotal {
+    line: u64,
+    position: Position,
+    /// The figures of the summed columns, or else every number that may be the count of rows.
+    figures: Vec<Option<u64>>,
+}
+
+#[derive(Debug)]
+struct Unread {
+    place: usize,
+    cells_seen: u32,
+    mentions_removal: bool,
+}
+
+/// Sorts the rows below a heading, one at a time and in bounded memory.
+#[derive(Debug)]
+pub struct Screen {
+    names: Vec<String>,
+    usage: Usage,
+    /// Cells that each data row must have.
+    width: usize,
+    /// Columns up to the last one that has a heading or is read. A value beyond them has slipped out of its column.
+    labelled: usize,
+    /// Columns of numbers only. A total may add them up instead of counting rows.
+    numeric: Vec<bool>,
+    unread: Vec<Unread>,
+    totals: Totals,
+    stated: Vec<StatedTotal>,
+    above_heading: Option<u64>,
+    omitted: Omitted,
+}
+
+impl Screen {
+    /// Prepares to screen the rows of `table`, whose `heading` has just been read.
+    ///
+    /// # Errors
+    /// [`TableError::Read`].
+    pub fn new<R: Read>(table: &mut Table<R>, heading: &Heading, usage: Usage) -> Result<Self, TableError> {
+        let key = usage.required.first().copied().unwrap_or_default();
+        let mut widths: Vec<usize> = Vec::new();
+        let mut numeric: Vec<bool> = Vec::new();
+        table.look(|row| {
+            if Marks::default().read_among_words(&row.text(key)).is_ok() && first_total_cell(&row).is_none() {
+                widths.push(row.width());
+                numeric.resize(numeric.len().max(row.width()), true);
+                for (place, numeric) in numeric.iter_mut().enumerate() {
+                    *numeric &= Marks::default().read(&row.text(place)) != Err(NotWhole::Other);
+                }
+            }
+            widths.len() < 200
+        })?;
+        let names = heading.names.clone();
+        let read = || usage.required.iter().chain(&usage.optional);
+        let named = names.iter().rposition(|name| !name.is_empty()).map(|last| last + 1);
+        let labelled = read().map(|place| place + 1).fold(named.or(widths.first().copied()).unwrap_or(0), usize::max);
+        // Some programs end every data row with a separator, or only the heading.
+        let width = match widths.first() {
+            Some(first) if names.is_empty() => *first,
+            Some(first) if *first >= labelled && widths.iter().all(|width| width == first) => *first,
+            _ => names.len().max(labelled),
+        };
+        let unread = (0..labelled.min(COLUMNS_MAX)).filter(|place| !read().any(|used| used == place));
+        let unread = unread.map(|place| Unread { place, cells_seen: 0, mentions_removal: false }).collect();
+        let looks_like_data = |cells: &[String]| {
+            let filled = cells.iter().filter(|cell| !cell.is_empty()).count();
+            let has = |place: &usize| cells.get(*place).is_some_and(|cell| !cell.is_empty());
+            filled >= labelled.clamp(2, 3)
+                && usage.required.iter().all(has)
+                && cells.get(key).is_some_and(|cell| Marks::default().read(cell).is_ok())
+                && !cells.iter().any(|cell| is_total(cell))
+        };
+        let above_heading = table.titles.iter().find(|(_, cells)| looks_like_data(cells)).map(|(line, _)| *line);
+        let omitted = Omitted { titles: table.titles.iter().map(|(line, _)| *line).collect(), ..Omitted::default() };
+        Ok(Self {
+            names,
+            usage,
+            width,
+            labelled,
+            numeric,
+            unread,
+            totals: Totals::default(),
+            stated: Vec::new(),
+            above_heading,
+            omitted,
+        })
+    }
+
+    /// Returns what the row is, and records it if it is left out.
+    ///
+    /// # Errors
+    /// The [`Defect`] of a data row that cannot be trusted.
+    pub fn inspect(&mut self, row: &Row<'_>) -> Result<Role, Defect> {
+        let role = self.role(row);
+        let lines = match role {
+            Role::Empty => return Ok(role),
+            Role::Data => {
+                self.count(row);
+                return self.check(row).map(|()| role);
+            }
+            Role::Total => {
+                let position = self.totals.mark();
+                if self.stated.len() * self.usage.summed.len().div_ceil(16).max(1) < LINES_LISTED_MAX {
+                    self.stated.push(StatedTotal { line: row.line, position, figures: self.stated_figures(row) });
+                }
+                &mut self.omitted.totals
+            }
+            Role::Subheading => {
+                self.totals.mark();
+                &mut self.omitted.subheadings
+            }
+            Role::RepeatedHeading => &mut self.omitted.repeated_headings,
+        };
+        if lines.len() < LINES_LISTED_MAX {
+            lines.push(row.line);
+        }
+        Ok(role)
+    }
+
+    /// Returns what was left out, and the defects that only the whole table shows, each with its line.
+    #[must_use]
+    pub fn finish(mut self) -> (Omitted, Vec<(u64, Defect)>) {
+        let mut defects: Vec<_> = self.above_heading.map(|line| (line, Defect::AboveHeading)).into_iter().collect();
+        for StatedTotal { line, position, figures } in &self.stated {
+            let disagrees = |figures: &[Option<u64>]| self.totals.agrees(*position, figures) == Some(false);
+            if !self.usage.summed.is_empty() {
+                defects.extend(disagrees(figures).then_some((*line, Defect::WrongTotal)));
+            } else if let Some(Some(stated)) = figures.first()
+                && figures.iter().all(|figure| disagrees(&[*figure]))
+            {
+                // A longer number may be a personal number, which messages must not repeat.
+                let defect = match u32::try_from(*stated) {
+                    Ok(stated) => Defect::WrongCount { stated, rows: self.totals.rows() },
+                    Err(_) => Defect::WrongTotal,
+                };
+                defects.push((*line, defect));
+            }
+        }
+        let column = |unread: &Unread| UnreadColumn {
+            number: unread.place + 1,
+            name: self.names.get(unread.place).cloned().unwrap_or_default(),
+            mentions_removal: unread.mentions_removal,
+        };
+        self.omitted.columns = self.unread.iter().filter(|unread| unread.cells_seen > 0).map(column).collect();
+        (self.omitted, defects)
+    }
+
+    fn role(&self, row: &Row<'_>) -> Role {
+        let is_digits =
+            |place: usize| row.cell(place).is_some_and(|cell| !cell.is_empty() && cell.iter().all(u8::is_ascii_digit));
+        // Nearly all rows of a large table end here.
+        if row.too_long || (is_digits(0) && self.usage.required.iter().all(|place| is_digits(*place))) {
+            return Role::Data;
+        }
+        let mut filled = (0..row.width()).map(|place| (place, row.text(place))).filter(|(_, text)| !text.is_empty());
+        let Some((first_place, first)) = filled.next() else { return Role::Empty };
+        let key = self.usage.required.first().map(|place| row.text(*place)).unwrap_or_default();
+        // A personal number makes the row a voter's, whatever its other cells say.
+        if key.chars().filter(char::is_ascii_digit).count() > 8 && !key.contains(char::is_alphabetic) {
+            return Role::Data;
+        }
+        let has_key = Marks::default().read(&key).is_ok();
+        let is_complete = has_key && self.usage.required.iter().all(|place| !row.text(*place).is_empty());
+        if is_total(&first) || (!is_complete && first_total_cell(row).is_some()) {
+            return Role::Total;
+        }
+        if is_complete {
+            return Role::Data;
+        }
+        let repeats = |(place, name): (usize, &String)| plain(&row.text(place)) == *name;
+        if !self.names.is_empty() && self.names.iter().enumerate().all(repeats) {
+            return Role::RepeatedHeading;
+        }
+        // A station's name alone is a subheading only where rows need more than that, as in a roll.
+        let is_station = self.usage.required.len() > 1
+            && mentions_station(&first)
+            && Marks::default().read_as(Noun::Station, &first).is_ok();
+        let stands_alone = (first_place == 0 || !key.is_empty()) && filled.next().is_none();
+        let has_long_number = first.chars().filter(char::is_ascii_digit).count() > 8;
+        if stands_alone && !has_long_number && (is_area(&first) || is_station) { Role::Subheading } else { Role::Data }
+    }
+
+    fn count(&mut self, row: &Row<'_>) {
+        if self.usage.summed.is_empty() {
+            self.totals.add(&[Some(1)]);
+        } else {
+            let figure = |place: &usize| row.figure(*place).ok().or_else(|| row.is_blank(*place).then_some(0));
+            self.totals.add(&self.usage.summed.iter().map(figure).collect::<Vec<_>>());
+        }
+        for unread in self.unread.iter_mut().filter(|unread| unread.cells_seen < CELLS_SEARCHED_MAX) {
+            let text = row.text(unread.place);
+            if !text.is_empty() {
+                unread.cells_seen += 1;
+                unread.mentions_removal |= mentions_removal(&text);
+            }
+        }
+    }
+
+    fn check(&self, row: &Row<'_>) -> Result<(), Defect> {
+        if let Some(defect) = row.defect() {
+            return Err(defect);
+        }
+        if row.too_long {
+            return Ok(());
+        }
+        if row.width() != self.width {
+            return Err(Defect::Width { cells: row.width(), expected: self.width });
+        }
+        if let Some(place) = (self.labelled..row.width()).find(|place| !row.text(*place).is_empty()) {
+            return Err(Defect::NoHeading { column: place + 1 });
+        }
+        let mut read = self.usage.required.iter().chain(&self.usage.optional);
+        read.find_map(|place| row.cell_defect(*place)).map_or(Ok(()), Err)
+    }
+
+    fn stated_figures(&self, row: &Row<'_>) -> Vec<Option<u64>> {
+        if !self.usage.summed.is_empty() {
+            return self.usage.summed.iter().map(|place| row.figure(*place).ok()).collect();
+        }
+        let label = first_total_cell(row).unwrap_or_default();
+        let number = |place: usize| Some((place, row.figure(place).ok().or_else(|| count_in(&row.text(place)))?));
+        let numbers: Vec<(usize, u64)> = (label..row.width()).filter_map(number).take(16).collect();
+        let may_be_a_sum = |(place, _): &(usize, u64)| {
+            *place != label && self.numeric.get(*place) == Some(&true) && !self.usage.required.contains(place)
+        };
+        if numbers.iter().all(may_be_a_sum) { Vec::new() } else { numbers.iter().map(|(_, n)| Some(*n)).collect() }
+    }
+}
+
+fn first_total_cell(row: &Row<'_>) -> Option<usize> {
+    (0..row.width()).find(|place| is_total(&row.text(*place)))
+}
+
+/// Finds the count in `Всего: 5`, `Всего избирателей 1 200` or `2 участка`, but not in `Итого по округу № 2`.
+fn count_in(text: &str) -> Option<u64> {
+    let text = match text.rsplit_once([':', '—', '–', '=']) {
+        Some((_, after)) => after,
+        None => {
+            let qualifies = words(text).iter().any(|word| is_one_of(word, &["по", "боюнча", "for", "in", "of", "no"]));
+            let names_a_place = is_total(text) && (is_area(text) || text.to_lowercase().contains("уик"));
+            if qualifies || names_a_place || text.contains('№') {
+                return None;
+            }
+            text
+        }
+    };
+    Marks::default().read(text.trim_matches(|letter: char| !letter.is_ascii_digit())).ok()
+}

@@ -1,0 +1,109 @@
+//! Compares the totals that a table states with its rows, in one pass and without keeping the rows.
+//!
+//! A total may cover any run of rows that starts or ends at another total or subheading, or the whole table. So the
+//! running sums are saved at each of those positions, and a run is the difference between two of them.
+
+/// Figures that are saved over all positions. Later totals are not compared.
+const FIGURES_SAVED_MAX: usize = 4_000_000;
+/// Neighbouring positions with equal sums that are tried for one total.
+const TIES_MAX: usize = 64;
+
+/// The place of a total or a subheading among the rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Position(usize);
+
+#[derive(Debug, Clone, Default)]
+struct Running {
+    rows: u64,
+    sums: Vec<u64>,
+}
+
+impl Running {
+    fn add(&mut self, figures: &[Option<u64>]) {
+        self.rows += 1;
+        if self.sums.len() < figures.len() {
+            self.sums.resize(figures.len(), 0);
+        }
+        for (sum, figure) in self.sums.iter_mut().zip(figures) {
+            *sum = sum.saturating_add(figure.unwrap_or(0));
+        }
+    }
+
+    fn sum(&self, column: usize) -> u64 {
+        self.sums.get(column).copied().unwrap_or(0)
+    }
+}
+
+/// The running sums of a table's columns.
+#[derive(Debug, Clone, Default)]
+pub struct Totals {
+    current: Running,
+    saved: Vec<Running>,
+    /// Columns in which some row had no readable figure. They cannot be compared.
+    unknown: Vec<bool>,
+}
+
+impl Totals {
+    /// Adds a data row. `None` is a figure that could not be read.
+    pub fn add(&mut self, figures: &[Option<u64>]) {
+        self.current.add(figures);
+        if self.unknown.len() < figures.len() {
+            self.unknown.resize(figures.len(), false);
+        }
+        for (unknown, figure) in self.unknown.iter_mut().zip(figures) {
+            *unknown |= figure.is_none();
+        }
+    }
+
+    /// Adds a data row that stood at `position` and was at first suspected to be a total.
+    pub fn insert(&mut self, position: Position, figures: &[Option<u64>]) {
+        self.add(figures);
+        self.saved.iter_mut().skip(position.0 + 1).for_each(|later| later.add(figures));
+    }
+
+    /// Returns how many data rows were added.
+    #[must_use]
+    pub const fn rows(&self) -> u64 {
+        self.current.rows
+    }
+
+    /// Records that a total or a subheading follows the rows added so far.
+    pub fn mark(&mut self) -> Position {
+        let position = Position(self.saved.len());
+        if self.saved.len() * self.current.sums.len().max(16) < FIGURES_SAVED_MAX {
+            self.saved.push(self.current.clone());
+        }
+        position
+    }
+
+    /// Returns whether the total at `position` agrees with its rows, or `None` if nothing can be compared.
+    ///
+    /// Call this after the last row: a total may stand above its rows.
+    #[must_use]
+    pub fn agrees(&self, position: Position, stated: &[Option<u64>]) -> Option<bool> {
+        let here = self.saved.get(position.0)?;
+        let is_known = |column: usize| self.unknown.get(column) != Some(&true);
+        let figures = stated.iter().enumerate().filter_map(|(column, figure)| Some((column, (*figure)?)));
+        let figures: Vec<(usize, u64)> = figures.filter(|(column, _)| is_known(*column)).collect();
+        let (column, largest) = *figures.iter().max_by_key(|(_, figure)| *figure)?;
+        let covers = |from: &Running, to: &Running| {
+            figures.iter().all(|(column, figure)| to.sum(*column).checked_sub(from.sum(*column)) == Some(*figure))
+        };
+        let near = |sum: u64| {
+            let first = self.saved.partition_point(|saved| saved.sum(column) < sum);
+            self.saved.iter().skip(first).take(TIES_MAX)
+        };
+        let start = Running::default();
+        if covers(&start, &self.current) {
+            return Some(true);
+        }
+        // A total with missing rows above it must not pass because the rows below it happen to fit.
+        let starts_with_total = self.saved.first().is_some_and(|first| first.rows == 0);
+        let ends_with_total = self.saved.last().is_some_and(|last| last.rows == self.current.rows);
+        let fits_below = starts_with_total
+            && !ends_with_total
+            && near(here.sum(column).saturating_add(largest)).chain([&self.current]).any(|end| covers(here, end));
+        let fits_above = near(here.sum(column).saturating_sub(largest)).chain([&start]).any(|from| covers(from, here));
+        Some(fits_above || fits_below)
+    }
+}

@@ -1,0 +1,109 @@
+//! Tables with one column for each station, which is how the Kyrgyz commission publishes results.
+
+use super::cut::COLUMNS_MAX;
+use super::error::{Defect, Measure, TableError};
+use super::figure::Marks;
+use super::grid::Grid;
+use super::labels::{Noun, mentions_station};
+use super::names::is_total;
+use super::table::{Kind, Row, Table};
+use std::io::Read;
+
+/// Rows in which the stations' names are looked for.
+const ROWS_SEARCHED_MAX: usize = 50;
+
+/// Where the stations' names are.
+#[derive(Clone, Copy)]
+struct StationRow {
+    line: u64,
+    /// The last column that describes the rows instead of holding figures.
+    label_column: usize,
+}
+
+impl<R: Read> Table<R> {
+    /// Swaps rows and columns if the table has a column for each station, and returns whether it did.
+    ///
+    /// Call this before reading any row. Afterwards the first row is the heading, and a row's line is the number of the
+    /// column that it came from.
+    ///
+    /// # Errors
+    /// [`TableError`] if the table cannot be read, is too large, or has a row that cannot be trusted.
+    pub fn transpose_station_columns(&mut self) -> Result<bool, TableError> {
+        let Some(stations) = self.find_station_row()? else { return Ok(false) };
+        let mut rows = Grid::default();
+        let mut expected = None;
+        let mut count = 0;
+        while let Some(row) = self.next_row()? {
+            if row.line < stations.line || row.is_empty() {
+                continue;
+            }
+            let (line, cells) = (row.line, row.width());
+            let expected = *expected.get_or_insert(cells);
+            let has_figures = (stations.label_column + 1..cells).any(|place| !row.text(place).is_empty());
+            let wrong_width = (has_figures && cells != expected).then_some(Defect::Width { cells, expected });
+            if let Some(defect) = row.defect().or(wrong_width) {
+                return Err(TableError::Row { line, defect });
+            }
+            if row.too_long {
+                return Err(TableError::TooLong { line });
+            }
+            if count == COLUMNS_MAX as u32 {
+                return Err(TableError::TooLarge { max: COLUMNS_MAX as u64, what: Measure::Columns });
+            }
+            // A line's title is nearer to the figures than its number is.
+            let label = (0..=stations.label_column).rev().map(|place| row.text(place)).find(|text| !text.is_empty());
+            let label = label.filter(|label| count > 0 || mentions_station(label));
+            let label = label.unwrap_or_else(|| if count == 0 { "УИК".into() } else { "".into() });
+            rows.push(count, stations.label_column as u32, &label, Kind::Text)?;
+            for place in stations.label_column + 1..cells {
+                rows.push(count, place as u32, &row.text(place), row.kind(place))?;
+            }
+            count += 1;
+        }
+        self.replace_rows(rows.transposed()?);
+        Ok(true)
+    }
+
+    fn find_station_row(&mut self) -> Result<Option<StationRow>, TableError> {
+        let mut found: Option<(StationRow, bool)> = None;
+        let (mut rows, mut titled, mut untitled) = (0, 0, 0);
+        self.look(|row| {
+            rows += 1;
+            match found {
+                None => found = station_row(&row),
+                Some(_) if row.is_empty() => {}
+                Some((stations, _)) => {
+                    let label = row.text(stations.label_column);
+                    let is_title = label.contains(char::is_alphabetic) && label.contains(char::is_whitespace)
+                        || !label.contains(|letter: char| letter.is_ascii_digit());
+                    let is_station = Marks::default().read_as(Noun::Station, &label).is_ok();
+                    if is_title && !is_station { titled += 1 } else { untitled += 1 }
+                }
+            }
+            rows < ROWS_SEARCHED_MAX
+        })?;
+        // Bare numbers in a heading are usually the codes of a form's lines, with stations down the first column.
+        let is_certain =
+            |(_, named): &(StationRow, bool)| if *named { titled + untitled > 1 } else { titled > untitled };
+        Ok(found.filter(is_certain).map(|(stations, _)| stations))
+    }
+}
+
+/// Recognises a row of stations, and returns whether they are named as such (`УИК № 5`) or only numbered.
+fn station_row(row: &Row<'_>) -> Option<(StationRow, bool)> {
+    let number = |place: usize| Marks::default().read_as(Noun::Station, &row.text(place)).ok();
+    let first = (1..row.width()).find(|place| number(*place).is_some() || is_total(&row.text(*place)))?;
+    let numbers: Vec<(usize, u64)> = (first..row.width()).filter_map(|place| Some((place, number(place)?))).collect();
+    let filled = (first..row.width()).filter(|place| !row.text(*place).is_empty()).count();
+    if numbers.len() * 2 < filled || numbers.iter().all(|(_, number)| Some(*number) == numbers.first().map(|one| one.1))
+    {
+        return None;
+    }
+    let named = numbers.iter().all(|(place, _)| mentions_station(&row.text(*place)));
+    let label = row.text(first - 1);
+    // Codes of lines start at 1 or 2, as in `УИК;1;2;3`.
+    let numbered = mentions_station(&label)
+        && !label.contains(|letter: char| letter.is_ascii_digit())
+        && numbers.iter().all(|(_, number)| *number > 2);
+    (named || numbered).then_some((StationRow { line: row.line, label_column: first - 1 }, named))
+}

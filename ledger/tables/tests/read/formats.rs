@@ -1,0 +1,205 @@
+//! Workbooks as people see them, old and binary workbooks, and web pages that are called `.xls`.
+
+use super::{COLUMNS, archive, ods, read, read_records};
+use rust_xlsxwriter::{Format as CellFormat, Formula, Workbook, Worksheet};
+use std::io::{Cursor, Write as _};
+use tamga_tables::read::{Defect, Format, NotWhole, Table, TableError};
+
+const CLEAN: [[&str; 3]; 1] = [["7", "Үй", ""]];
+
+#[track_caller]
+fn assert_defect(file: &[u8], expected: Defect) {
+    let result = read_records(file, &COLUMNS);
+    assert!(matches!(result, Err(TableError::Row { line: 2, defect }) if defect == expected), "{result:?}");
+}
+
+fn xlsx(edit: impl FnOnce(&mut Worksheet)) -> Vec<u8> {
+    let mut book = Workbook::new();
+    let sheet = book.add_worksheet().set_name("A & B").unwrap();
+    sheet.write_row(0, 0, ["Station", "Name", "Voters"]).unwrap().write(1, 0, 7).unwrap().write(1, 1, "Үй").unwrap();
+    edit(sheet);
+    book.save_to_buffer().unwrap()
+}
+
+#[test]
+fn an_xlsx_sheet_is_read_as_it_is_displayed() {
+    assert_defect(&xlsx(|sheet| _ = sheet.set_row_hidden(1).unwrap()), Defect::Hidden);
+    let struck = CellFormat::new().set_font_strikethrough();
+    assert_defect(&xlsx(|sheet| _ = sheet.write_with_format(1, 1, "Үй", &struck).unwrap()), Defect::StruckThrough);
+    assert_defect(&xlsx(|sheet| _ = sheet.write(1, 2, Formula::new("=A2*2")).unwrap()), Defect::Uncomputed);
+    let voters = |file: Vec<u8>| read_records(&file, &COLUMNS).unwrap().rows[0].figure(2);
+    assert_eq!(voters(xlsx(|sheet| _ = sheet.write(1, 2, Formula::new("=A2*2").set_result("14")).unwrap())), Ok(14));
+    assert_eq!(voters(xlsx(|sheet| _ = sheet.write(1, 2, 84.999_999_999_999_99).unwrap())), Ok(85));
+    assert_eq!(voters(xlsx(|sheet| _ = sheet.write(1, 2, 1.512).unwrap())), Err(NotWhole::Fraction));
+}
+
+#[test]
+fn two_modification_times_of_one_part_do_not_matter() {
+    let mut file = xlsx(|_| {});
+    file[10] ^= 1;
+    assert_eq!(read(&file), CLEAN);
+}
+
+#[test]
+fn an_ods_sheet_is_read_as_it_is_displayed() {
+    let cell = |text: &str| {
+        format!("<table:table-cell office:value-type=\"string\"><text:p>{text}</text:p></table:table-cell>")
+    };
+    let sheet = |attribute: &str, name: &str, last: &str| {
+        let heading = ["Station", "Name", "Voters"].map(cell).concat();
+        let style = "<style:style style:name=\"T1\"><style:text-properties style:text-line-through-style=\"solid\"/></style:style>";
+        let row = format!("<table:table-row {attribute}>{}{}{last}</table:table-row>", cell("7"), cell(name));
+        ods(&format!("{style}<table:table-row>{heading}</table:table-row>{row}"))
+    };
+    assert_eq!(read(&sheet("", "Үй", "")), CLEAN);
+    assert_defect(&sheet("table:visibility=\"filter\"", "Үй", ""), Defect::Hidden);
+    assert_defect(&sheet("", "<text:span text:style-name=\"T1\">Үй</text:span>", ""), Defect::StruckThrough);
+    assert_defect(&sheet("", "Үй", "<table:table-cell table:formula=\"of:=1\"/>"), Defect::Uncomputed);
+}
+
+fn utf16(text: &str) -> Vec<u8> {
+    text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
+/// Builds an `.xls` file whose cells use shared strings. `name` fills that many further cells.
+fn xls(hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
+    let record = |kind: u16, data: &[u8]| [&kind.to_le_bytes(), &(data.len() as u16).to_le_bytes(), data].concat();
+    let words = |words: &[u16]| words.iter().flat_map(|word| word.to_le_bytes()).collect::<Vec<u8>>();
+    let string = |text: &str| [words(&[text.chars().count() as u16]), vec![1], utf16(text)].concat();
+    let globals = |sheet_start: u16| {
+        let strings = [words(&[3, 0, 3, 0]), string("Station"), string("Name")].concat();
+        [
+            record(0x0809, &words(&[0x0600, 0x0005, 0, 0, 0, 0, 0, 0])),
+            record(0x0031, &words(&[200, 0, 0, 400, 0, 0, 0, 0])),
+            record(0x0031, &words(&[200, 8, 0, 400, 0, 0, 0, 0])),
+            record(0x00e0, &words(&[0; 10])),
+            record(0x00e0, &words(&[1, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
+            record(0x0085, &[words(&[sheet_start, 0, 0]), vec![1, 0, b'A']].concat()),
+            record(0x00fc, &strings),
+            record(0x003c, &string(name)),
+            record(0x000a, &[]),
+        ]
+        .concat()
+    };
+    let mut stream = globals(globals(0).len() as u16);
+    stream.extend(record(0x0809, &words(&[0x0600, 0x0010, 0, 0, 0, 0, 0, 0])));
+    stream.extend(record(0x0208, &words(&[1, 0, 2, 255, 0, 0, if hidden { 0x0120 } else { 0x0100 }, 15])));
+    stream.extend([0, 1].into_iter().flat_map(|column| record(0x00fd, &words(&[0, column, 0, column, 0]))));
+    stream.extend(record(0x0203, &[words(&[1, 0, 0]), 7_f64.to_le_bytes().into()].concat()));
+    stream.extend((1..=1 + copies).flat_map(|row| record(0x00fd, &words(&[row, 1, struck.into(), 2, 0]))));
+    stream.extend(record(0x000a, &[]));
+    let mut container = cfb::CompoundFile::create(Cursor::new(Vec::new())).unwrap();
+    container.create_stream("Workbook").unwrap().write_all(&stream).unwrap();
+    container.into_inner().into_inner()
+}
+
+#[test]
+fn an_xls_file_is_read_within_limits() {
+    assert_eq!(read(&xls(false, false, "Үй", 0)), CLEAN);
+    assert_defect(&xls(true, false, "Үй", 0), Defect::Hidden);
+    assert_defect(&xls(false, true, "Үй", 0), Defect::StruckThrough);
+    let bomb = read_records(&xls(false, false, &"ү".repeat(4_000), 60_000), &COLUMNS);
+    assert!(matches!(bomb, Err(TableError::TooLarge { .. })), "{bomb:?}");
+}
+
+#[test]
+fn a_damaged_xls_file_is_an_error_or_a_table() {
+    let file = xls(false, false, "Үй", 0);
+    let start = file.windows(4).position(|four| four == [0x09, 0x08, 0x10, 0x00]).unwrap();
+    let errors = (start..start + 300).filter(|at| {
+        let mut damaged = file.clone();
+        damaged[*at] ^= 0xff;
+        read_records(&damaged, &COLUMNS).is_err()
+    });
+    assert!(errors.count() > 20);
+}
+
+fn xlsb(hidden: bool, struck: bool) -> Vec<u8> {
+    let record = |kind: u16, data: &[u8]| {
+        let kind = if kind < 128 { vec![kind as u8] } else { vec![kind as u8 | 0x80, (kind >> 7) as u8] };
+        [&kind, &[data.len() as u8][..], data].concat()
+    };
+    let string = |text: &str| [(text.chars().count() as u32).to_le_bytes().into(), utf16(text)].concat();
+    let row = |number: u8, flags: u8| record(0, &[number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, flags, 0, 0, 0, 0, 0]);
+    let cell = |column: u8, format: u8, text: &str| {
+        record(6, &[vec![column, 0, 0, 0, format, 0, 0, 0], string(text)].concat())
+    };
+    let sheet = [
+        record(129, &[]),
+        record(148, &[0; 16]),
+        record(145, &[]),
+        row(0, 0),
+        cell(0, 0, "Station"),
+        cell(1, 0, "Name"),
+        row(1, if hidden { 0x10 } else { 0 }),
+        record(5, &[[0; 8], 7_f64.to_le_bytes()].concat()),
+        cell(1, struck.into(), "Үй"),
+        record(146, &[]),
+    ];
+    let listed = [vec![0, 0, 0, 0, 1, 0, 0, 0], string("rId1"), string("A")].concat();
+    let workbook = [record(131, &[]), record(156, &listed), record(144, &[]), record(157, &[]), record(132, &[])];
+    let format = |font: u8| record(47, &[0, 0, 0, 0, font, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
+    let fonts = [record(43, &[200, 0, 0, 0]), record(43, &[200, 0, 8, 0])].concat();
+    let styles = [fonts, record(617, &[2, 0, 0, 0]), format(0), format(1), record(618, &[])];
+    let kind = "http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet";
+    let related = format!(
+        "<Relationships><Relationship Id=\"rId1\" Type=\"{kind}\" Target=\"worksheets/sheet1.bin\"/></Relationships>"
+    );
+    archive(&[
+        ("xl/workbook.bin", &workbook.concat()),
+        ("xl/_rels/workbook.bin.rels", related.as_bytes()),
+        ("xl/styles.bin", &styles.concat()),
+        ("xl/worksheets/sheet1.bin", &sheet.concat()),
+    ])
+}
+
+#[test]
+fn an_xlsb_file_is_read() {
+    assert_eq!(read(&xlsb(false, false)), CLEAN);
+    assert_defect(&xlsb(true, false), Defect::Hidden);
+    assert_defect(&xlsb(false, true), Defect::StruckThrough);
+}
+
+#[test]
+fn a_web_page_or_xml_with_a_table_is_read() {
+    let page = "<!DOCTYPE html><script>if (a<b) write('<table><tr><td>x')</script><table><tr><td>Title</table>\
+                <TABLE border=1><tr><th>Station<th title='a > b'>Name<tr><td>&nbsp;7</td><td><b>&#1198;й</b><!-- <td> --></TABLE>";
+    let quoted: String = page.bytes().map(|byte| format!("={byte:02X}=\r\n")).collect();
+    let web_archive = format!("MIME-Version: 1.0\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n{quoted}");
+    let xml = "<?xml version=\"1.0\"?><Workbook><Worksheet ss:Name=\"A\"><Table><Row><Cell><Data>Station</Data></Cell>\
+               <Cell ss:Index=\"3\"><Data>Name</Data></Cell></Row><Row><Cell ss:MergeAcross=\"1\"><Data ss:Type=\"Number\">\
+               7.0</Data></Cell><Cell><Data>Үй</Data><Comment><Data>x</Data></Comment></Cell></Row></Table></Worksheet></Workbook>";
+    let windows = encoding_rs::WINDOWS_1251.encode(page).0.into_owned();
+    for file in [page.into(), utf16(&format!("\u{feff}{page}")), windows, web_archive.into(), xml.into()] {
+        assert_eq!(read(&file), CLEAN);
+    }
+    let merged = "<table><tr><td>Station<td>Name<td>Voters<tr><td>7<td rowspan=2>Үй<td>1<tr><td>8<td>2</table>";
+    assert_eq!(read(merged.as_bytes())[1], ["8", "", "2"]);
+    assert_defect(page.replace("<b>", "<s>").as_bytes(), Defect::StruckThrough);
+    let error = |text: &str| read_records(text.as_bytes(), &COLUMNS).unwrap_err().to_string();
+    assert!(error(page.trim_end_matches("</TABLE>")).contains("ends inside the table"));
+    assert!(error(&format!("{page}{merged}")).contains("--sheet"));
+}
+
+#[test]
+fn archives_and_encrypted_files_are_named() {
+    assert!(matches!(read_records(&archive(&[("table.csv", b"1;2")]), &COLUMNS), Err(TableError::Archive)));
+    let locked = archive(&[("META-INF/manifest.xml", b"<manifest:encryption-data/>"), ("content.xml", b"\xff\x00")]);
+    assert!(matches!(read_records(&locked, &COLUMNS), Err(TableError::Locked)));
+}
+
+#[test]
+fn a_table_that_ends_at_a_spreadsheets_last_row_needs_a_total() {
+    let read_all = |rows: usize, last: &str| {
+        let text = "1;2\n".repeat(rows) + last;
+        let mut table = Table::open(text.as_bytes(), &Format::default())?;
+        while table.next_row()?.is_some() {}
+        Ok(())
+    };
+    for rows in [65_536, 1_048_576] {
+        assert!(matches!(read_all(rows, ""), Err(TableError::CutOff { .. })));
+    }
+    read_all(65_535, "").unwrap();
+    read_all(65_535, "Total;65535").unwrap();
+    read_all(65_536, "Total;65536").unwrap();
+}
