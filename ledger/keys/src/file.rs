@@ -283,11 +283,8 @@ pub fn write_new(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), KeyFi
 /// # Errors
 /// [`KeyFileError::Io`].
 pub fn read_text(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
-    let bytes = disk.read(path, KEY_FILE_BYTES_MAX).map_err(io_error("read", path))?;
-    let text = String::from_utf8(bytes).map_err(|error| {
-        // The bytes may be a key's: they are wiped, and no part of them is shown.
-        drop(Zeroizing::new(error.into_bytes()));
-        io_error("read", path)(io::Error::new(io::ErrorKind::InvalidData, "the file is not text"))
-    });
-    text.map(Zeroizing::new)
+    // The bytes may be a key's: they are wiped, and no part of them is shown.
+    let bytes = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(io_error("read", path))?);
+    crate::decode_text(&bytes)
+        .ok_or_else(|| io_error("read", path)(io::Error::new(io::ErrorKind::InvalidData, "the file is not text")))
 }

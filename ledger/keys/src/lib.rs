@@ -8,6 +8,7 @@
 //! | `pbes2` | PKCS #8 under a passphrase, as OpenSSL reads and writes it |
 //! | `passphrase` | where a passphrase comes from; never from an argument |
 //! | `mode` | files that others on the machine could read |
+//! | `text` | text files that Windows has saved |
 //! | `uri`, `pkcs11` | keys that a device holds (RFC 7512; feature `pkcs11`) |
 //!
 //! ```text
@@ -29,6 +30,7 @@ mod pin;
 #[cfg(feature = "pkcs11")]
 mod pkcs11;
 mod purpose;
+mod text;
 mod uri;
 
 pub use card::{CardError, NodeCard, OrganisationCard, grouped};
@@ -41,4 +43,5 @@ pub use pin::store_device_pin;
 #[cfg(feature = "pkcs11")]
 pub use pkcs11::{DeviceKey, existing_device_key, make_device_key};
 pub use purpose::Purpose;
+pub use text::decode_text;
 pub use uri::{TokenUri, UriError};

@@ -63,7 +63,14 @@ impl Passphrase {
     /// For those who derive keys from it, or show it to a device.
     #[must_use]
     pub fn as_str(&self) -> &str {
-        &self.0
+        self.0.trim_start_matches('\u{feff}')
+    }
+
+    /// Returns the passphrase with the byte order mark that its file had, if it had one.
+    ///
+    /// Earlier versions took the mark for part of the passphrase, and the keys that they encrypted must still open.
+    pub(crate) fn with_byte_order_mark(&self) -> Option<&str> {
+        self.0.starts_with('\u{feff}').then_some(self.0.as_str())
     }
 }
 
@@ -212,8 +219,9 @@ fn read(path: &Path, from: String) -> Result<Passphrase, PassphraseError> {
     if bytes.len() > PASSPHRASE_BYTES_MAX {
         return Err(unreadable(format!("it is longer than {PASSPHRASE_BYTES_MAX} bytes")));
     }
-    let text = std::str::from_utf8(&bytes).map_err(|_| unreadable("it is not text".to_owned()))?;
-    match Passphrase::new(text) {
+    let decoded = crate::decode_text(&bytes).ok_or_else(|| unreadable("it is not text".to_owned()))?;
+    // UTF-8 keeps its mark here: see `with_byte_order_mark`.
+    match Passphrase::new(std::str::from_utf8(&bytes).unwrap_or(&decoded)) {
         passphrase if passphrase.as_str().is_empty() => Err(unreadable("its first line is empty".to_owned())),
         passphrase => Ok(passphrase),
     }

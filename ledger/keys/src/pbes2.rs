@@ -96,7 +96,7 @@ fn encrypt_secret(
     let inner = pkcs8::der::asn1::OctetStringRef::new(secret).map_err(|_| EncryptError::Malformed)?;
     let info = PrivateKeyInfoRef::new(algorithm, inner);
     let document = SecretDocument::try_from(info).map_err(|_| EncryptError::Malformed)?;
-    seal(document.as_bytes(), passphrase, entropy)
+    seal(document.as_bytes(), passphrase.as_str(), entropy)
 }
 
 /// The seed in an encrypted PEM block.
@@ -130,7 +130,7 @@ pub fn protect_pem(pem: &str, passphrase: &Passphrase, entropy: &dyn Entropy) ->
     if label != CLEAR {
         return Err(EncryptError::Malformed);
     }
-    seal(document.as_bytes(), passphrase, entropy)
+    seal(document.as_bytes(), passphrase.as_str(), entropy)
 }
 
 /// Decrypts a PKCS #8 key of any kind (PEM).
@@ -142,7 +142,7 @@ pub fn unprotect_pem(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<Str
     document.to_pem(CLEAR, LineEnding::LF).map_err(|_| EncryptError::Malformed)
 }
 
-fn seal(document: &[u8], passphrase: &Passphrase, entropy: &dyn Entropy) -> Result<String, EncryptError> {
+fn seal(document: &[u8], passphrase: &str, entropy: &dyn Entropy) -> Result<String, EncryptError> {
     let kdf = Kdf::Scrypt(ScryptParams {
         salt: Salt::new(random_bytes::<16>(entropy)).map_err(|_| EncryptError::Malformed)?,
         cost_parameter: COST,
@@ -152,7 +152,7 @@ fn seal(document: &[u8], passphrase: &Passphrase, entropy: &dyn Entropy) -> Resu
     });
     let encryption = pbes2::EncryptionScheme::Aes256Cbc { iv: random_bytes::<16>(entropy) };
     let scheme = EncryptionScheme::Pbes2(pbes2::Parameters { kdf, encryption });
-    let sealed = scheme.encrypt(passphrase.as_str(), document).map_err(|_| EncryptError::Malformed)?;
+    let sealed = scheme.encrypt(passphrase, document).map_err(|_| EncryptError::Malformed)?;
     let encrypted_data = pkcs8::der::asn1::OctetString::new(sealed).map_err(|_| EncryptError::Malformed)?;
     let info = EncryptedPrivateKeyInfoOwned { encryption_algorithm: scheme, encrypted_data };
     let der = info.to_der().map_err(|_| EncryptError::Malformed)?;
@@ -168,9 +168,11 @@ fn open(pem: &str, passphrase: &Passphrase) -> Result<SecretDocument, EncryptErr
     let info = EncryptedPrivateKeyInfoOwned::from_der(document.as_bytes()).map_err(|_| EncryptError::Algorithm)?;
     // Before anything is derived: the library would take any number that stands in the file.
     check_cost(&info.encryption_algorithm)?;
-    let opened = info.encryption_algorithm.decrypt(passphrase.as_str(), info.encrypted_data.as_bytes());
-    let opened = Zeroizing::new(opened.map_err(|_| EncryptError::Passphrase)?);
-    SecretDocument::try_from(opened.as_slice()).map_err(|_| EncryptError::Passphrase)
+    let decrypt = |passphrase: &str| {
+        let opened = info.encryption_algorithm.decrypt(passphrase, info.encrypted_data.as_bytes());
+        SecretDocument::try_from(Zeroizing::new(opened.ok()?).as_slice()).ok()
+    };
+    decrypt(passphrase.as_str()).or_else(|| decrypt(passphrase.with_byte_order_mark()?)).ok_or(EncryptError::Passphrase)
 }
 
 fn check_cost(scheme: &EncryptionScheme) -> Result<(), EncryptError> {
@@ -189,4 +191,17 @@ fn check_cost(scheme: &EncryptionScheme) -> Result<(), EncryptError> {
         _ => return Err(EncryptError::Algorithm),
     };
     if bearable { Ok(()) } else { Err(EncryptError::Cost) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_encrypted_under_a_passphrase_with_a_byte_order_mark_still_opens() {
+        const EMPTY_SEQUENCE: [u8; 2] = [0x30, 0];
+        let marked = "\u{feff}correct horse battery staple";
+        let pem = seal(&EMPTY_SEQUENCE, marked, &tamga_platform::entropy::SeededEntropy::new(1)).unwrap();
+        assert_eq!(open(&pem, &Passphrase::new(marked)).unwrap().as_bytes(), EMPTY_SEQUENCE);
+    }
 }

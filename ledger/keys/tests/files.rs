@@ -246,3 +246,23 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn key_and_passphrase_files_saved_on_windows_open() {
+    let on_windows = |text: &str| {
+        let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()]
+    };
+    let disk = MemDisk::default();
+    sealed(&disk);
+    let path = folder().join(Purpose::Cosigner.file());
+    let key_file = tamga_keys::read_text(&disk, &path).unwrap();
+    let passphrase_file = tempfile::NamedTempFile::new().unwrap();
+    for (key_file, passphrase) in on_windows(&key_file).into_iter().zip(on_windows(&format!("{PHRASE}\n"))) {
+        disk.replace(&path, &key_file).unwrap();
+        std::fs::write(passphrase_file.path(), passphrase).unwrap();
+        let passphrases = Passphrases::choose(Some(passphrase_file.path()), None);
+        let opened = read_key(&disk, folder(), Purpose::Cosigner, &passphrases).unwrap();
+        assert_eq!(opened.signer().public_key(), public_key(&key()));
+    }
+}
