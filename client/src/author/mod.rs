@@ -40,7 +40,7 @@ pub use error::AuthorError;
 pub use genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, standby_cosigner_name};
 pub use governance::{node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release};
 pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits};
-pub use protocol::{BrokenRelation, check_protocol, lines_of};
+pub use protocol::{BrokenRelation, check_protocol, lines_of, swapped_lines};
 pub use roll::RollChange;
 pub use seal::{
     Lack, admitted_root, archive_seal, lacking, results_seal, roll_seal, voting_seal, voting_seal_of_units,
@@ -51,7 +51,7 @@ pub use tamga_verify::words::{
     custody_word, item_word, phase_word, place_in_words, record_in_words, role_word, rotation_word, sealed_in_words,
     stage_word,
 };
-pub use time::{CLOCK_OFFSET_MINUTES, TimeError, TypedTime, time_in_words};
+pub use time::{CLOCK_OFFSET_MINUTES, DateError, TimeError, TypedTime, iso_date, time_in_words};
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;

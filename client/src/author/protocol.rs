@@ -62,6 +62,24 @@ pub fn check_protocol(form: &Form, protocol: &Protocol) -> Result<Vec<BrokenRela
     if hard.is_empty() { Ok(soft) } else { Err(AuthorError::RelationsBroken(hard)) }
 }
 
+/// Returns the codes of two lines that would satisfy all relations if they were swapped. Neighbours are preferred.
+#[must_use]
+pub fn swapped_lines(form: &Form, protocol: &Protocol) -> Option<(String, String)> {
+    let shown = Disclosure::of(&protocol.counts);
+    let mut lines = protocol.lines.clone();
+    let count = lines.len();
+    let mut pairs = (1..count).flat_map(|distance| (distance..count).map(move |other| (other - distance, other)));
+    let (one, other) = pairs.find(|(one, other)| {
+        let first = lines[*one].value;
+        let second = lines[*other].value;
+        (lines[*one].value, lines[*other].value) = (second, first);
+        let holds = first != second && broken_relations(form, &lines, &shown).is_empty();
+        (lines[*one].value, lines[*other].value) = (first, second);
+        holds
+    })?;
+    Some((lines[one].code.clone(), lines[other].code.clone()))
+}
+
 fn check_lines(form: &Form, lines: &[LineValue]) -> Result<(), AuthorError> {
     for place in 0..form.lines.len().max(lines.len()) {
         let due = form.lines.get(place).map_or("", |line| &line.code);

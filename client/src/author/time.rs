@@ -70,17 +70,48 @@ impl FromStr for TypedTime {
     }
 }
 
+/// Text that is not a date, or that could be two dates.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("write the date as 2025-12-05 or 05.12.2025")]
+#[non_exhaustive]
+pub struct DateError;
+
+/// Converts a date as people type it, such as `05.12.2025` or `5.12.2025 г.`, to `2025-12-05`.
+///
+/// # Errors
+/// [`DateError`] if the date does not exist, or if it is ambiguous like `05/12/2025`.
+pub fn iso_date(text: &str) -> Result<String, DateError> {
+    let (year, month, day) = calendar_date(text).ok_or(DateError)?;
+    Ok(format!("{year:04}-{month:02}-{day:02}"))
+}
+
+fn calendar_date(text: &str) -> Option<(u16, u16, u16)> {
+    let text = text.trim().trim_end_matches('.').trim_end_matches(['г', 'ж']).trim_end_matches([' ', '-']);
+    let separator = text.chars().find(|letter| matches!(letter, '-' | '.' | '/'))?;
+    let short = |part: &str| digits(part, 2).or_else(|| digits(part, 1));
+    let (year, month, day) = match text.split(separator).collect::<Vec<_>>()[..] {
+        [year, month, day] if year.len() == 4 => (digits(year, 4)?, short(month)?, short(day)?),
+        [day, month, year] => {
+            let day = short(day)?;
+            let month = short(month)?;
+            // Without dots the month may come first, as in the United States.
+            let is_certain = separator == '.' || day > 12 || day == month;
+            (digits(year, 4).filter(|_| is_certain)?, month, day)
+        }
+        _ => return None,
+    };
+    instant((year, month, day, 0, 0, 0), 0).map(|_| (year, month, day))
+}
+
 fn dated(date: &str, time: &str) -> Option<u64> {
-    let mut parts = date.split('-');
-    let (year, month, day) = (digits(parts.next()?, 4)?, digits(parts.next()?, 2)?, digits(parts.next()?, 2)?);
+    let (year, month, day) = calendar_date(date)?;
     let (time, offset_minutes) = match (time.strip_suffix('Z'), time.find(['+', '-'])) {
         (Some(time), _) => (time, 0),
         (None, Some(place)) => (time.get(..place)?, offset(time.get(place..)?)?),
         (None, None) => (time, CLOCK_OFFSET_MINUTES),
     };
     let (hour, minute, second) = of_day(time)?;
-    let whole = parts.next().is_none();
-    whole.then(|| instant((year, month, day, hour, minute, second), offset_minutes)).flatten()
+    instant((year, month, day, hour, minute, second), offset_minutes)
 }
 
 /// `+06:00`, `-03:30`.

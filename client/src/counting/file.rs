@@ -6,14 +6,18 @@
 //! 1, 2, 0, 1, 0, 0, 0
 //! 2, 1, 5, 1, 0, 0, 1
 //! ```
-//! It may be saved as any table is: with semicolons, as a spreadsheet, with a title, a heading and a sum. Lines of a batch stand together and batches ascend; a constituency without a line has no papers in it.
+//! It may be saved like any table, with a title, a heading and totals. A heading decides the order of the columns, and
+//! totals are compared. Batches ascend; a constituency that a batch omits has no ballots in it.
+
+mod heading;
 
 use super::CountsByConstituency;
+use heading::{CountsHeading, KEY_COLUMNS};
 use std::collections::BTreeMap;
 use std::fmt;
 use tamga_ledger::commitment::COUNT_MAX;
 use tamga_ledger::definition::Definition;
-use tamga_tables::read::{Format, Marks, NotWhole, Row, Table, is_total};
+use tamga_tables::read::{Defect, Format, NotWhole, Position, Row, Table, TableError, Totals, is_total};
 
 /// Longest file: a line of every cell of 512 constituencies in 400 batches, 40 bytes each.
 pub const COUNTS_BYTES_MAX: usize = 8 << 20;
@@ -50,70 +54,148 @@ pub fn read_counts(
         return Err(vec![fault(1, format!("{} bytes; a file of counts has at most {COUNTS_BYTES_MAX}", bytes.len()))]);
     }
     let mut table = Table::open(bytes, &Format::default()).map_err(|error| vec![fault(1, error.to_string())])?;
-    let mut batches: BTreeMap<u32, CountsByConstituency> = BTreeMap::new();
-    let (mut faults, mut above) = (Vec::new(), 0);
-    loop {
+    let mut reader = CountsReader::default();
+    let mut faults = Vec::new();
+    while faults.len() < FAULTS_MAX {
         let line = table.line();
         let row = table.next_row().map_err(|error| vec![fault(line.max(1) as usize, error.to_string())])?;
         let Some(row) = row else { break };
-        if row.is_empty() || row.text(0).starts_with('#') || is_total(&row.text(0)) {
-            continue;
-        }
-        if batches.is_empty() && faults.is_empty() && above < ROWS_ABOVE && is_heading(&row) {
-            above += 1;
-            continue;
-        }
-        if let Err(what) = read_row(&row, definition, &mut batches) {
+        if let Err(what) = reader.read_row(&row, definition) {
             faults.push(fault(row.line as usize, what));
-            if faults.len() == FAULTS_MAX {
-                break;
-            }
         }
     }
-    if faults.is_empty() { Ok(batches) } else { Err(faults) }
+    if faults.is_empty() {
+        faults.extend(reader.wrong_totals().take(FAULTS_MAX).map(|line| fault(line, Defect::WrongTotal.to_string())));
+    }
+    if faults.is_empty() { Ok(reader.batches) } else { Err(faults) }
 }
 
 /// Rows that can stand above the counts: a title, a heading of two rows.
 const ROWS_ABOVE: usize = 3;
 
-/// Words where batch and constituency stand. Candidates may be called 1, 2, 3.
-fn is_heading(row: &Row<'_>) -> bool {
-    let cells = [0, 1].map(|place| Marks::default().read(&row.text(place)));
-    let words = |cell: &Result<u64, NotWhole>| *cell == Err(NotWhole::Other);
-    cells.iter().any(words) && cells.iter().all(|cell| words(cell) || *cell == Err(NotWhole::Empty))
+/// A row of totals, for one constituency or for all.
+struct StatedTotal {
+    line: usize,
+    constituency: Option<u64>,
+    position: Position,
+    figures: Vec<Option<u64>>,
 }
 
-fn read_row(
-    row: &Row<'_>,
-    definition: &Definition,
-    batches: &mut BTreeMap<u32, CountsByConstituency>,
-) -> Result<(), String> {
-    let mut figures = Vec::new();
-    // Sheets have as many cells in each row as in the widest.
-    let width = (0..row.width()).rposition(|place| !row.text(place).is_empty()).map_or(0, |last| last + 1);
-    for place in 0..width {
-        let field = row.text(place);
-        figures.push(Marks::default().read(&field).map_err(|_| format!("{field:?} is not a figure"))?);
+#[derive(Default)]
+struct CountsReader {
+    batches: BTreeMap<u32, CountsByConstituency>,
+    heading: CountsHeading,
+    /// Rows of titles and headings since the last row of counts.
+    heading_rows: usize,
+    has_counts: bool,
+    /// Running sums by constituency, and of all rows under `None`.
+    sums: BTreeMap<Option<u64>, Totals>,
+    stated: Vec<StatedTotal>,
+}
+
+impl CountsReader {
+    fn read_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
+        if row.too_long && row.defect().is_none() {
+            return Err(TableError::TooLong { line: row.line }.to_string());
+        }
+        if row.is_empty() {
+            return Ok(());
+        }
+        // An error value starts with # too, but counts follow it.
+        let has_figures = (1..row.width()).any(|place| row.figure(place).is_ok());
+        if row.text(0).starts_with('#') && !(has_figures && row.cell_defect(0).is_some()) && !self.starts_heading(row) {
+            return Ok(());
+        }
+        if (0..KEY_COLUMNS).any(|place| is_total(&row.text(place))) {
+            let constituency = row.figure(self.constituency_column()).ok();
+            let figures = (KEY_COLUMNS..row.width()).map(|place| row.figure(place).ok()).collect();
+            let position = self.sums.entry(constituency).or_default().mark();
+            self.stated.push(StatedTotal { line: row.line as usize, constituency, position, figures });
+            return Ok(());
+        }
+        if let Some(defect) = row.defect().or_else(|| (0..row.width()).find_map(|place| row.cell_defect(place))) {
+            return Err(defect.to_string());
+        }
+        if self.is_heading(row) {
+            if self.heading_rows == 0 {
+                self.heading = CountsHeading::default();
+            }
+            self.heading_rows += 1;
+            self.heading.add_row(row, definition);
+            return Ok(());
+        }
+        let follows_heading = std::mem::take(&mut self.heading_rows) > 0;
+        self.has_counts = true;
+        if follows_heading && row.width() > 4 && (0..row.width()).all(|place| row.figure(place) == Ok(place as u64 + 1))
+        {
+            return Err(
+                "this row seems to number the columns: delete it, or delete the heading if these are counts".into()
+            );
+        }
+        self.read_batch_row(row, definition)
     }
-    let [batch, number, counts @ ..] = figures.as_slice() else {
-        return Err("expected batch, constituency, counts by position".to_owned());
-    };
-    let batch = u32::try_from(*batch).ok().filter(|batch| (1..=BATCHES_MAX).contains(batch));
-    let batch = batch.ok_or_else(|| format!("batches have numbers from 1 to {BATCHES_MAX}"))?;
-    if let Some(last) = batches.keys().next_back().filter(|last| **last > batch) {
-        return Err(format!("batch {batch} stands behind batch {last}"));
+
+    /// Returns whether a row that starts with `#` is a heading whose first column is called just that.
+    fn starts_heading(&self, row: &Row<'_>) -> bool {
+        row.text(0) == "#" && !self.has_counts && self.is_heading(row)
     }
-    let known = u32::try_from(*number).ok().and_then(|number| definition.constituency(number));
-    let known = known.ok_or_else(|| format!("the election has no constituency {number}"))?;
-    let due = known.positions();
-    if counts.len() != due {
-        return Err(format!("{} counts, but the ballot of constituency {number} has {due} positions", counts.len()));
+
+    const fn constituency_column(&self) -> usize {
+        if self.heading.constituency_first { 0 } else { 1 }
     }
-    if let Some(count) = counts.iter().find(|count| **count > COUNT_MAX) {
-        return Err(format!("{count} is more than a cell can hold"));
+
+    /// A heading has words, or nothing, in place of the batch and the constituency. Candidates may be called 1, 2, 3.
+    fn is_heading(&self, row: &Row<'_>) -> bool {
+        let is_words = |place: usize| row.figure(place) == Err(NotWhole::Other);
+        let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|place| !row.text(*place).is_empty()).collect();
+        let names = counts.iter().filter(|place| is_words(**place) && !row.is_blank(**place)).count();
+        let mut numbers: Vec<u64> = counts.iter().filter_map(|place| row.figure(*place).ok()).collect();
+        numbers.sort_unstable();
+        let numbers_positions = numbers.iter().copied().eq(1..=numbers.len() as u64);
+        (0..KEY_COLUMNS).all(|place| is_words(place) || row.text(place).is_empty())
+            && self.heading_rows < ROWS_ABOVE
+            && numbers_positions
+            && (names > 0 || !self.has_counts)
     }
-    if batches.entry(batch).or_default().insert(known.number, counts.to_vec()).is_some() {
-        return Err(format!("constituency {number} stands in batch {batch} twice"));
+
+    fn read_batch_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
+        // Sheets have as many cells in each row as in the widest.
+        let width = (0..row.width()).rposition(|place| !row.text(place).is_empty()).map_or(0, |last| last + 1);
+        let figure = |place: usize| row.figure(place).map_err(|_| format!("{:?} is not a figure", row.text(place)));
+        let keys = (0..width.min(KEY_COLUMNS)).map(figure).collect::<Result<Vec<u64>, String>>()?;
+        let count = |place: usize| if row.is_blank(place) { Ok(None) } else { figure(place).map(Some) };
+        let cells = (KEY_COLUMNS..width).map(count).collect::<Result<Vec<Option<u64>>, String>>()?;
+        let (batch, number) = match keys[..] {
+            [number, batch] if self.heading.constituency_first => (batch, number),
+            [batch, number] => (batch, number),
+            _ => return Err("expected batch, constituency, counts by position".to_owned()),
+        };
+        let batch = u32::try_from(batch).ok().filter(|batch| (1..=BATCHES_MAX).contains(batch));
+        let batch = batch.ok_or_else(|| format!("batches have numbers from 1 to {BATCHES_MAX}"))?;
+        if let Some(last) = self.batches.keys().next_back().filter(|last| **last > batch) {
+            return Err(format!("batch {batch} stands behind batch {last}"));
+        }
+        let known = u32::try_from(number).ok().and_then(|number| definition.constituency(number));
+        let known = known.ok_or_else(|| format!("the election has no constituency {number}"))?;
+        let counts = self.heading.arrange(&cells, known).map_err(|error| error.to_string())?;
+        if let Some(count) = counts.iter().find(|count| **count > COUNT_MAX) {
+            return Err(format!("{count} is more than a cell can hold"));
+        }
+        if self.batches.entry(batch).or_default().insert(known.number, counts).is_some() {
+            return Err(format!("constituency {number} stands in batch {batch} twice"));
+        }
+        let figures: Vec<Option<u64>> = cells.iter().map(|cell| cell.or(Some(0))).collect();
+        for constituency in [None, Some(number)] {
+            self.sums.entry(constituency).or_default().add(&figures);
+        }
+        Ok(())
     }
-    Ok(())
+
+    fn wrong_totals(&self) -> impl Iterator<Item = usize> {
+        let is_wrong = |total: &&StatedTotal| {
+            self.sums.get(&total.constituency).and_then(|sums| sums.agrees(total.position, &total.figures))
+                == Some(false)
+        };
+        self.stated.iter().filter(is_wrong).map(|total| total.line)
+    }
 }

@@ -5,18 +5,23 @@ use super::lists::{Lists, Placed};
 use crate::document::{Problem, Problems, Where};
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};
+use tamga_tables::read::{has_old_font_letters, is_garbled};
 
-/// Puts the lists in order and notes what does not fit.
+/// Sorts the lists and reports what does not fit, unless an entry that could not be read may be the cause.
 pub(super) fn check(head: &Head, lists: &mut Lists, problems: &mut Problems) {
-    check_constituencies(&mut lists.constituencies, &lists.stations, problems);
-    check_stations(&mut lists.stations, &lists.constituencies, head.embargo.as_ref(), problems);
-    if lists.constituencies.is_empty() {
+    lists.constituencies.sort_by_key(|one| one.value.number);
+    lists.stations.sort_by_key(|one| one.value.number);
+    check_constituencies(lists, problems);
+    check_stations(lists, head.embargo.as_ref(), problems);
+    if lists.constituencies.is_empty() && !lists.lacks_constituencies {
         problems.add(head.start.problem("no constituency: write [[constituency]], or include a file that does"));
     }
-    if lists.stations.is_empty() {
+    if lists.stations.is_empty() && !lists.lacks_stations {
         problems.add(head.start.problem("no station: write [[stations]], or include a file that does"));
     }
-    check_rules(head, &lists.constituencies, problems);
+    if !lists.lacks_constituencies {
+        check_rules(head, &lists.constituencies, problems);
+    }
 }
 
 /// Rules that no constituency can have.
@@ -59,49 +64,51 @@ pub(super) fn notices(lists: &Lists) -> Vec<Problem> {
                 );
                 notices.push(one.at.problem(&what));
             }
+            let is_suspect = |name: &&String| is_garbled(name) || has_old_font_letters(name);
+            if let Some(name) = [&candidate.name_ky, &candidate.name_ru].into_iter().find(is_suspect) {
+                notices.push(one.at.problem(&format!("{name:?} looks garbled: check the letters ң, ө and ү")));
+            }
         }
     }
     notices
 }
 
 /// Numbered from 1 without gaps, and each with a station in which its voters are at home.
-fn check_constituencies(list: &mut [Placed<Constituency>], stations: &[Placed<Station>], problems: &mut Problems) {
-    list.sort_by_key(|one| one.value.number);
+fn check_constituencies(lists: &Lists, problems: &mut Problems) {
+    let stations = &lists.stations;
     let mut due = 1;
-    for one in list.iter() {
+    for one in &lists.constituencies {
         let number = one.value.number;
         if number < due {
             problems.add(one.at.problem(&format!("constituency {number} is there twice")));
-        } else if number > due {
+        } else if number > due && !lists.lacks_constituencies {
             problems
                 .add(one.at.problem(&format!("constituency {due} is missing: they are numbered from 1 without gaps")));
         }
         due = number.max(due - 1) + 1;
-        if !stations.is_empty() && !stations.iter().any(|station| station.value.constituency == number) {
+        if !stations.is_empty()
+            && !lists.lacks_stations
+            && !stations.iter().any(|station| station.value.constituency == number)
+        {
             problems.add(one.at.problem(&format!("no station belongs to constituency {number}")));
         }
     }
 }
 
 /// Each number once, each constituency there, and nobody votes after counts may be shown.
-fn check_stations(
-    list: &mut [Placed<Station>],
-    constituencies: &[Placed<Constituency>],
-    embargo: Option<&Placed<u64>>,
-    problems: &mut Problems,
-) {
-    list.sort_by_key(|one| one.value.number);
+fn check_stations(lists: &Lists, embargo: Option<&Placed<u64>>, problems: &mut Problems) {
     let mut first: BTreeMap<u32, &Where> = BTreeMap::new();
     let mut told_late: Vec<&Where> = Vec::new();
     let mut told_unknown: Vec<(&Where, u32)> = Vec::new();
-    for one in list.iter() {
+    for one in &lists.stations {
         let Station { number, constituency, closes_ms, .. } = one.value;
         if let Some(other) = first.insert(number, &one.at) {
             problems.add(one.at.problem(&format!("station {number} is there twice: also in {other}")));
         }
         // A group of stations is told once.
         if constituency != 0
-            && !constituencies.iter().any(|one| one.value.number == constituency)
+            && !lists.lacks_constituencies
+            && !lists.constituencies.iter().any(|one| one.value.number == constituency)
             && !told_unknown.contains(&(&one.at, constituency))
         {
             told_unknown.push((&one.at, constituency));

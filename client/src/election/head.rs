@@ -150,6 +150,8 @@ fn read_decree(section: &Section<'_, '_>, files: &dyn Files) -> Option<Decree> {
             }
         },
         (None, Some(text)) => Some(text.value.into_bytes()),
+        // A value of the wrong type has been reported already.
+        (None, None) if section.has("file") || section.has("text") => None,
         _ => {
             section
                 .problem(&section.span(), "give either file or text: the act whose digests the genesis record carries");

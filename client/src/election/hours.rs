@@ -36,7 +36,14 @@ impl Hours {
         };
         let day = file.date("day");
         due("day", day.is_some());
-        let read = Self { day: day.map(|day| day.value), ..Self::stated(file) };
+        let mut read = Self { day: day.map(|day| day.value), ..Self::stated(file) };
+        // Reported here, and not again for each group of stations that inherits these hours.
+        if let Some((opens, closes)) = read.opens.zip(read.closes)
+            && opens >= closes
+        {
+            file.problem(&file.text("closes").map_or_else(|| file.span(), |text| text.span), "closes before it opens");
+            read.closes = None;
+        }
         for key in ["utc_offset", "opens", "closes"] {
             due(key, false);
         }
@@ -65,8 +72,11 @@ impl Hours {
     /// When a group of stations opens and closes: what it states itself, else the head. The day is the same date everywhere.
     pub(super) fn of(&self, section: &Section<'_, '_>) -> Option<Voting> {
         let own = Self::stated(section);
-        let (opens, closes) = (own.opens.or(self.opens)?, own.closes.or(self.closes)?);
-        let (day, offset) = (self.day?, own.offset_minutes.or(self.offset_minutes)?);
+        // A value that cannot be read has been reported. Replacing it with the head's could cause further errors.
+        let opens = if section.has("opens") { own.opens } else { self.opens }?;
+        let closes = if section.has("closes") { own.closes } else { self.closes }?;
+        let offset = if section.has("utc_offset") { own.offset_minutes } else { self.offset_minutes }?;
+        let day = self.day?;
         let (opens_ms, closes_ms) = (instant_ms(day, opens, offset)?, instant_ms(day, closes, offset)?);
         if opens_ms >= closes_ms {
             section.problem(&section.span(), "closes before it opens");

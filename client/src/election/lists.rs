@@ -45,17 +45,31 @@ pub(super) struct Lists {
     /// When they are open, and by which clock.
     pub(super) voting: Vec<Voting>,
     pub(super) not_on_ballot: Vec<NotOnBallot>,
+    /// Whether a constituency could not be read. Checks that would miss it are skipped: the cause is already reported.
+    pub(super) lacks_constituencies: bool,
+    /// The same for stations, or for the constituencies that they belong to.
+    pub(super) lacks_stations: bool,
 }
 
 impl Lists {
     /// Takes both lists from a file.
     pub(super) fn read(&mut self, file: &Section<'_, '_>, hours: &Hours) {
         for section in file.sections("constituency") {
+            let before = self.constituencies.len();
             self.constituency(&section);
+            self.lacks_constituencies |= self.constituencies.len() == before;
             section.finish();
         }
         for section in file.sections("stations") {
+            let before = self.stations.len();
+            if before > STATIONS_MAX {
+                break;
+            }
             self.group(&section, hours);
+            self.lacks_stations |= self.stations.len() == before || self.stations.len() > STATIONS_MAX;
+            if self.stations.len() > STATIONS_MAX {
+                section.problem(&section.span(), format!("an election has at most {STATIONS_MAX} stations"));
+            }
             section.finish();
         }
     }
@@ -93,7 +107,10 @@ impl Lists {
             ("refused", Some("refused")),
             ("struck-out", Some("struck-out")),
         ];
-        let status = section.word("status", &statuses).and_then(|status| status.value);
+        let stated = section.word("status", &statuses);
+        // With an unknown status, only the position shows whether the candidate is meant to be on the ballot.
+        let is_off_ballot = stated.is_none() && section.has("status") && !section.has("position");
+        let status = stated.and_then(|status| status.value);
         let name = section.section_due("name").and_then(|name| {
             let text = |key| {
                 let text = name.text_due(key)?;
@@ -118,9 +135,12 @@ impl Lists {
             self.not_on_ballot.push(NotOnBallot { constituency, name_ru, status });
             return;
         }
-        let Some(position) = section.number_due("position", 1..=CANDIDATES_MAX as u64) else { return };
+        if is_off_ballot {
+            return;
+        }
         let due = candidates.len() as u64 + 1;
-        if position.value != due {
+        let position = section.number_due("position", 1..=CANDIDATES_MAX as u64);
+        if let Some(position) = position.filter(|position| position.value != due) {
             let what =
                 format!("position {} where {due} is due: candidates stand in the order of the ballot", position.value);
             section.problem(&position.span, what);
@@ -139,6 +159,7 @@ impl Lists {
         let mobile = section.number("mobile_units", 0..=UNITS_MAX).map_or(0, |units| units.value);
         let here = self.station_numbers(section);
         let constituencies = constituencies_of(section, kind.as_ref().map(|kind| kind.value));
+        self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);
         let voting = hours.of(section);
         let Some(title) = title else { return };
         check_letters(section, &title.span, &[&title.value]);
@@ -208,7 +229,7 @@ fn constituencies_of(section: &Section<'_, '_>, kind: Option<u8>) -> Vec<u32> {
     let many = section.text("constituencies");
     let span = one.as_ref().map(|one| one.span.clone()).or_else(|| many.as_ref().map(|many| many.span.clone()));
     match (kind, &span) {
-        (Some(0), None) => {
+        (Some(0), None) if !section.has("constituency") && !section.has("constituencies") => {
             section.problem(
                 &section.span(),
                 "ordinary stations need constituency = 5, or constituencies = \"1-30\" to take in turn",

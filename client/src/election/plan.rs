@@ -55,7 +55,10 @@ impl ElectionPlan {
         let ((head, hours), found) = Document::new(name, &text).read(read);
         problems.extend(found);
         for (include, at) in &head.includes {
-            let Some(text) = text_of(files, include, at, &mut problems) else { continue };
+            let Some(text) = text_of(files, include, at, &mut problems) else {
+                (lists.lacks_constituencies, lists.lacks_stations) = (true, true);
+                continue;
+            };
             let (_, found) = Document::new(include, &text).read(|file| lists.read(file, &hours));
             problems.extend(found);
             broken.extend(Document::new(include, &text).syntax());

@@ -47,6 +47,12 @@ impl Files for ShippedElection {
 
 /// A file as text; a problem at the place that names it if it cannot be read.
 pub(super) fn text_of(files: &dyn Files, name: &str, at: &Where, problems: &mut Problems) -> Option<String> {
-    let read = files.read(name).and_then(|bytes| String::from_utf8(bytes).map_err(|_| format!("{name} is not UTF-8")));
+    let read = files.read(name).and_then(|bytes| {
+        // UTF-8 is left as it is: other line ends could change the digest of a decree that is written out in the file.
+        let utf16 = |error: std::string::FromUtf8Error| {
+            tamga_keys::decode_text(error.as_bytes()).map(|text| text.as_str().to_owned())
+        };
+        String::from_utf8(bytes).or_else(|error| utf16(error).ok_or_else(|| format!("{name} is not UTF-8")))
+    });
     read.map_err(|what| problems.add(at.problem(&what))).ok()
 }

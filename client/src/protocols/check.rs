@@ -7,6 +7,7 @@ use super::malformed::Malformed;
 use super::mapping::{EmptyCells, Mapping};
 use super::neighbours::Neighbours;
 use super::notice::{Unlikely, note};
+use super::stated_sums::StatedSums;
 use super::sums::Sums;
 use crate::document::Problems;
 use crate::election::FormFile;
@@ -14,7 +15,9 @@ use std::collections::HashMap;
 use std::io::{self, Read};
 use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
 use tamga_ledger::kinds::Relation;
-use tamga_tables::read::{Kind, Marks, NotWhole, Row, Table, TableError, is_date, is_total, plain, same};
+use tamga_tables::read::{
+    Defect, Kind, Marks, NotWhole, Row, Table, TableError, is_area, is_date, is_total, plain, same, station_key,
+};
 
 /// Most protocols in one table: a duplicate is found by 24 bytes kept of each.
 const ROWS_MAX: u64 = 50_000_000;
@@ -58,7 +61,8 @@ impl From<TableError> for CheckError {
     }
 }
 
-/// Checks a table. Each finding goes to `sink` in the order of the file; `progress` gets bytes read and rows.
+/// Checks a table. Each finding goes to `sink` in the order of the file, except those of rows without a station number,
+/// which come last. `progress` gets bytes read and rows.
 ///
 /// # Errors
 /// [`CheckError`]; findings so far have gone to the sink.
@@ -73,10 +77,11 @@ pub fn check(
     let columns = heading::read(&mut table, mapping)?;
     let marks = marks(&mut table, mapping, &columns)?;
     let mut checker = Checker::new(form, mapping, columns, marks);
+    checker.has_numbered_stations = has_numbered_stations(&mut table, &checker.columns)?;
     loop {
         let read_bytes = table.read_bytes();
         let Some(row) = table.next_row()? else { break };
-        checker.row(&row, &mut sink).map_err(CheckError::Write)?;
+        checker.row(&row, &mut sink)?;
         let done = checker.report.rows + checker.report.skipped;
         if done > ROWS_MAX {
             return Err(CheckError::Table(format!("the table has more than {ROWS_MAX} rows: cut it")));
@@ -85,6 +90,7 @@ pub fn check(
             progress(read_bytes, done);
         }
     }
+    checker.finish(&mut sink).map_err(CheckError::Write)?;
     progress(table.read_bytes(), checker.report.rows + checker.report.skipped);
     if checker.report.rows == 0 {
         // An empty export is no clean election.
@@ -93,20 +99,40 @@ pub fn check(
     Ok(checker.report)
 }
 
+fn has_station_number(name: &str) -> bool {
+    is_number(name.as_bytes()) || (name.contains(|letter: char| letter.is_ascii_digit()) && !is_area(name))
+}
+
+/// Returns whether at least a third of the first rows have a station number. Other tables name their stations.
+fn has_numbered_stations<R: Read>(table: &mut Table<R>, columns: &Columns) -> Result<bool, CheckError> {
+    let Some(precinct) = columns.identity[3] else { return Ok(false) };
+    let mut rows = 0;
+    let mut numbered = 0;
+    table.look(|row| {
+        rows += usize::from(!row.is_empty());
+        numbered += usize::from(has_station_number(&row.text(precinct)));
+        rows < 200
+    })?;
+    Ok(numbered * 3 >= rows)
+}
+
 /// What `.` and `,` mean in each column, by the first rows. One question if a figure there can be two.
 fn marks<R: Read>(table: &mut Table<R>, mapping: &Mapping, columns: &Columns) -> Result<Vec<Marks>, CheckError> {
     let thousands = mapping.thousands.iter().copied().find(|letter| matches!(letter, '.' | ','));
     let mut marks = vec![Marks::said(thousands, mapping.decimal); columns.width];
     let places: Vec<usize> = columns.figures().flatten().collect();
     table.look(|row| {
-        places.iter().for_each(|place| marks[*place].learn(&row.text(*place)));
+        let texts = places.iter().filter(|place| row.kind(**place) == Kind::Text);
+        texts.for_each(|place| marks[*place].learn(&row.text(*place)));
         true
     })?;
     let mut question = None;
     table.look(|row| {
         question = places.iter().find_map(|place| {
             let text = row.text(*place);
-            let Err(NotWhole::Either { small, large }) = marks[*place].read(&text) else { return None };
+            let Err(NotWhole::Either { small, large }) = row.kind(*place).marks(marks[*place]).read(&text) else {
+                return None;
+            };
             let mark = text.chars().find(|letter| matches!(letter, '.' | ','))?;
             let (line, column) = (row.line, columns.name(*place));
             Some(heading::Unfit::Mark { line, column, text: text.into_owned(), small, large, mark, same: mark })
@@ -130,6 +156,8 @@ struct Checker<'a> {
     /// First 16 bytes of a hash of who a row is of → its line.
     seen: HashMap<[u8; 16], u64>,
     sums: Sums,
+    stated: StatedSums,
+    has_numbered_stations: bool,
     neighbours: Neighbours,
     /// Of the current row, as [`Columns::figures`].
     figures: Vec<Option<u64>>,
@@ -171,29 +199,75 @@ impl<'a> Checker<'a> {
             report,
             seen,
             sums,
+            stated: StatedSums::default(),
+            has_numbered_stations: false,
             neighbours: Neighbours::default(),
             figures,
             mapped,
         }
     }
 
-    fn row(&mut self, row: &Row<'_>, sink: &mut impl FnMut(Finding) -> io::Result<()>) -> io::Result<()> {
+    fn row(&mut self, row: &Row<'_>, sink: &mut impl FnMut(Finding) -> io::Result<()>) -> Result<(), CheckError> {
         if row.is_empty() {
             self.report.empty += 1;
             return Ok(());
         }
         if self.is_skipped(row) {
             self.report.skipped += 1;
+            self.stated.add_subheading();
             return Ok(());
         }
-        let shape = self.shape(row);
-        let (mut faults, read) = match shape {
-            Some(fault) => (vec![fault], false),
-            None => (self.read(row), true),
-        };
-        if read && self.is_sum(row) {
+        if self.is_subheading(row) {
+            self.note(Unlikely::Subheading, row);
+            self.sums.start_group();
+            self.stated.add_subheading();
             return Ok(());
         }
+        if let Some(fault) = self.shape(row) {
+            return self.protocol(row, vec![fault], false, sink).map_err(CheckError::Write);
+        }
+        let faults = self.read(row);
+        if self.is_sum(row) {
+            return Ok(());
+        }
+        // Every row would lack the same figures, and sound protocols would be reported as malformed.
+        if faults.iter().any(|fault| fault.what == Malformed::Row(Defect::Uncomputed)) {
+            return Err(TableError::Row { line: row.line, defect: Defect::Uncomputed }.into());
+        }
+        if !faults.iter().any(|fault| fault.what == Malformed::Blank) {
+            self.sums.add(&self.mapped);
+            self.stated.add(&self.mapped);
+        }
+        self.protocol(row, faults, true, sink).map_err(CheckError::Write)
+    }
+
+    /// Judges the totals, and checks the rows that were held back and turn out to be no totals.
+    fn finish(&mut self, sink: &mut impl FnMut(Finding) -> io::Result<()>) -> io::Result<()> {
+        for (row, is_sum) in self.stated.release() {
+            let row = row.row();
+            if is_sum {
+                self.report.sums += 1;
+                self.note(Unlikely::Sum, &row);
+            } else {
+                let faults = self.read(&row);
+                self.note(Unlikely::Unnumbered, &row);
+                self.protocol(&row, faults, true, sink)?;
+            }
+        }
+        for (what, place) in std::mem::take(&mut self.stated).into_notices() {
+            note(&mut self.report.notices, what, || place);
+        }
+        Ok(())
+    }
+
+    /// Counts and tests a protocol. `read` says whether its figures have been read.
+    fn protocol(
+        &mut self,
+        row: &Row<'_>,
+        mut faults: Vec<RowFault>,
+        read: bool,
+        sink: &mut impl FnMut(Finding) -> io::Result<()>,
+    ) -> io::Result<()> {
         self.report.rows += 1;
         // In a form that was not filled in every relation would hold: nothing is nothing.
         let filled = read && !faults.iter().any(|fault| fault.what == Malformed::Blank);
@@ -203,9 +277,7 @@ impl<'a> Checker<'a> {
             // Without a column for it, all rows are of one constituency, and regions do not matter.
             self.neighbours.go_on_to([constituency.and(region), constituency].map(cell));
             faults.extend(self.identity(row));
-        }
-        if filled {
-            self.sums.add(&self.mapped);
+            faults.extend(row.defect().map(|defect| self.fault(row, None, Malformed::Row(defect))));
         }
         let accepted = faults.is_empty();
         self.report.accepted += u64::from(accepted);
@@ -228,21 +300,46 @@ impl<'a> Checker<'a> {
         })
     }
 
-    /// Whether the row is a sum of others, by its name or by its figures. Such a row is told and left out.
-    fn is_sum(&mut self, row: &Row<'_>) -> bool {
-        let precinct = self.columns.identity[3].and_then(|place| row.cell(place)).unwrap_or_default();
-        let mut named = false;
-        if !is_number(precinct) {
-            let cells = self.columns.identity.iter().flatten().copied().chain([0]);
-            named = cells.into_iter().any(|place| is_total(&row.text(place)));
-        }
-        if !named && !self.sums.several(&self.mapped) {
+    fn precinct<'r>(&self, row: &Row<'r>) -> std::borrow::Cow<'r, str> {
+        self.columns.identity[3].map(|place| row.text(place)).unwrap_or_default()
+    }
+
+    /// Returns whether the row only names a district, or repeats the heading.
+    fn is_subheading(&self, row: &Row<'_>) -> bool {
+        if row.too_long || is_number(self.precinct(row).as_bytes()) {
             return false;
         }
-        let what = if self.sums.take(&self.mapped) == Some(false) { Unlikely::WrongSum } else { Unlikely::Sum };
-        self.note(what, row);
-        self.report.sums += 1;
-        true
+        let mut filled = (0..row.width()).map(|place| row.text(place)).filter(|text| !text.is_empty());
+        let repeats = |(place, name): (usize, &String)| plain(&row.text(place)) == *name;
+        (filled.next().is_some_and(|text| is_area(&text) && !is_total(&text)) && filled.next().is_none())
+            || self.columns.names.iter().enumerate().all(repeats)
+    }
+
+    /// Returns whether the row is a total, by its name or by its figures, or is held back because it may be one.
+    fn is_sum(&mut self, row: &Row<'_>) -> bool {
+        let precinct = self.precinct(row);
+        let mut named = false;
+        if !is_number(precinct.as_bytes()) {
+            let mut cells = self.columns.identity.iter().flatten().copied().chain([0]);
+            // In a language that we do not know, a row of nothing but formulas is still a total.
+            let is_formula = |place: usize| row.cell_defect(place) == Some(Defect::Uncomputed);
+            named = cells.any(|place| is_total(&row.text(place)))
+                || (!has_station_number(&precinct) && self.columns.figures().flatten().all(is_formula));
+        }
+        if named || self.sums.several(&self.mapped) {
+            self.report.sums += 1;
+            self.sums.start_group();
+            if !self.stated.add_named(self.place(row), &self.mapped) {
+                self.note(Unlikely::Sum, row);
+            }
+            return true;
+        }
+        self.has_numbered_stations
+            && !has_station_number(&precinct)
+            && self.mapped.iter().all(Option::is_some)
+            && self.mapped.iter().any(|figure| *figure > Some(0))
+            && (!precinct.is_empty() || self.stated.exceeds_protocols(&self.mapped))
+            && self.stated.hold(row, &self.mapped)
     }
 
     fn place(&self, row: &Row<'_>) -> Place {
@@ -309,7 +406,8 @@ impl<'a> Checker<'a> {
     /// What keeps the cells of a row from being read at all.
     fn shape(&self, row: &Row<'_>) -> Option<RowFault> {
         if row.too_long {
-            return Some(self.fault(row, None, Malformed::TooLong { lines: row.lines }));
+            let what = row.defect().map_or(Malformed::TooLong { lines: row.lines }, Malformed::Row);
+            return Some(self.fault(row, None, what));
         }
         let behind = (self.columns.width..row.width()).any(|place| !row.text(place).is_empty());
         if row.width() < self.columns.due || behind {
@@ -326,6 +424,9 @@ impl<'a> Checker<'a> {
         if name.is_empty() {
             return Some(self.fault(row, precinct, Malformed::NoPrecinct));
         }
+        if let Some(defect) = precinct.and_then(|place| row.cell_defect(place)) {
+            return Some(self.fault(row, precinct, Malformed::Row(defect)));
+        }
         if precinct.is_some_and(|place| row.kind(place) == Kind::Date)
             || (!is_number(name.as_bytes()) && is_date(&name))
         {
@@ -335,8 +436,9 @@ impl<'a> Checker<'a> {
         for (column, unique) in self.columns.identity.iter().zip(self.mapping.unique) {
             let cell = column.filter(|_| unique).map(|place| row.text(place)).unwrap_or_default();
             // Most stations are numbers: then only the zeros in front have to go.
-            let spelling = if is_number(cell.as_bytes()) { None } else { Some(same(&cell)) };
-            let cell = spelling.as_deref().unwrap_or_else(|| cell.trim_start_matches('0'));
+            let key = if *column == precinct { station_key } else { same };
+            let spelling = if is_number(cell.as_bytes()) { None } else { Some(key(&cell)) };
+            let cell = spelling.as_deref().unwrap_or(&cell).trim_start_matches('0');
             hasher.update(&(cell.len() as u64).to_be_bytes()).update(cell.as_bytes());
         }
         let mut key = [0; 16];
@@ -412,31 +514,42 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Tells if a broken row holds once two lines change places, and no other two do the same.
+    /// Reports the pairs of lines that would satisfy all relations of a broken row if they were swapped.
     fn exchanged(&mut self, row: &Row<'_>) {
+        const PAIRS_MAX: usize = 3;
         let lines = self.columns.lines.len();
+        let columns: Vec<Option<usize>> = self.columns.figures().collect();
         let mut figures = self.figures.clone();
         let mut found = Vec::new();
         for one in 0..lines {
             for other in one + 1..lines {
-                if figures[one] == figures[other] || figures[one].is_none() || figures[other].is_none() {
+                let first = self.figures[one];
+                let second = self.figures[other];
+                if first == second || first.is_none() || second.is_none() {
                     continue;
                 }
-                figures.swap(one, other);
+                // A column may serve twice: as a line, and as the invalid ballots.
+                for ((figure, original), column) in figures.iter_mut().zip(&self.figures).zip(&columns) {
+                    *figure = match column {
+                        column if *column == columns[one] => second,
+                        column if *column == columns[other] => first,
+                        _ => *original,
+                    };
+                }
                 let mut relations = self.form.form.relations.iter().enumerate();
-                if relations.all(|(number, relation)| {
+                let satisfies = |(number, relation): (usize, &Relation)| {
                     self.sides(number, relation, &figures).is_none_or(|sides| holds(relation, sides))
-                }) {
+                };
+                if relations.all(satisfies) {
                     found.push((one, other));
                 }
-                figures.swap(one, other);
             }
         }
         // Neighbours are the likelier ones.
-        if found.len() > 1 {
+        if found.iter().any(|(one, other)| one + 1 == *other) {
             found.retain(|(one, other)| one + 1 == *other);
         }
-        if let [(one, other)] = found[..] {
+        for (one, other) in found.into_iter().take(PAIRS_MAX) {
             let code = |line: usize| self.form.form.lines[line].code.clone();
             self.note(Unlikely::Exchanged { one: code(one), other: code(other) }, row);
         }
@@ -476,8 +589,11 @@ fn figure(row: &Row<'_>, column: usize, mapping: &Mapping, marks: Marks, empty: 
     let cell = row.cell(column).unwrap_or_default();
     let figure = if is_number(cell) && cell.len() < 16 {
         Ok(cell.iter().fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0')))
+    } else if let Some(defect) = row.cell_defect(column) {
+        Err(Malformed::Row(defect))
     } else {
         let text = row.text(column);
+        let marks = row.kind(column).marks(marks);
         let other = |letter: char| mapping.thousands.contains(&letter) && !matches!(letter, '.' | ',');
         let read = if text.contains(other) { marks.read(&text.replace(other, " ")) } else { marks.read(&text) };
         read.map_err(|why| match why {

@@ -15,9 +15,13 @@ const COLUMNS_LISTED_MAX: usize = 300;
 /// [`TableError`]: the file is nothing that can be read.
 pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String, TableError> {
     let mut table = Table::open(table, format)?;
+    let is_transposed = table.transpose_station_columns()?;
     let heading = table.heading(&[])?;
     let names = heading.names;
     let mut text = String::new();
+    if is_transposed {
+        text += "# The table has a column for each station. Its rows are listed here as columns.\n";
+    }
     let _ = write!(text, "# A mapping for form {} version {}. Columns of the table:\n#\n", form.code, form.version);
     for (name, number) in names.iter().zip(1..).take(COLUMNS_LISTED_MAX) {
         let _ = writeln!(text, "#   {number:>3}  {name}");

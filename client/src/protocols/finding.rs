@@ -63,6 +63,8 @@ pub enum FaultKind {
     NoPrecinct,
     /// The second row of one polling station.
     DuplicatePrecinct,
+    /// The row is hidden or struck through in the workbook.
+    Hidden,
 }
 
 impl FaultKind {
@@ -80,6 +82,7 @@ impl FaultKind {
             Self::TooLarge => "too-large",
             Self::NoPrecinct => "no-precinct",
             Self::DuplicatePrecinct => "duplicate-precinct",
+            Self::Hidden => "hidden",
         }
     }
 }

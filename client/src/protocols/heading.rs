@@ -16,7 +16,9 @@ pub(super) enum Unfit {
     Ends,
     #[error("the table has no protocols below its heading")]
     NoProtocols,
-    #[error("line {line}: the header is longer than {max} bytes: is the separator right?")]
+    #[error(
+        "line {line}: the header is longer than {max} bytes or has more than 4096 columns: is the separator right?"
+    )]
     TooLong { line: u64, max: usize },
     #[error("line {line}: the header is not {encoding}")]
     Encoding { line: u64, encoding: &'static str },
@@ -67,6 +69,7 @@ impl Above {
 
 /// Takes the rows above the figures and finds all columns.
 pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<Columns, CheckError> {
+    table.transpose_station_columns()?;
     // Neither number is above `HEADER_ROWS_MAX`.
     let said = mapping.header_rows.map(|rows| rows as usize);
     let mut above = Vec::new();

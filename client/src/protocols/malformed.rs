@@ -3,7 +3,7 @@
 use super::finding::FaultKind;
 use serde::Serialize;
 use std::fmt;
-use tamga_tables::read::ROW_BYTES_MAX;
+use tamga_tables::read::{Defect, ROW_BYTES_MAX};
 use tamga_words::{Language, say};
 
 /// Why a row cannot be taken.
@@ -47,6 +47,8 @@ pub enum Malformed {
         /// Line of the first.
         first: u64,
     },
+    /// The row cannot be trusted, for a reason that applies to any table.
+    Row(Defect),
 }
 
 impl Malformed {
@@ -64,6 +66,9 @@ impl Malformed {
             Self::TooLarge => FaultKind::TooLarge,
             Self::NoPrecinct => FaultKind::NoPrecinct,
             Self::DuplicatePrecinct { .. } => FaultKind::DuplicatePrecinct,
+            Self::Row(Defect::Hidden | Defect::StruckThrough) => FaultKind::Hidden,
+            Self::Row(Defect::JoinedRows { .. }) => FaultKind::TooLong,
+            Self::Row(_) => FaultKind::NotANumber,
         }
     }
 
@@ -92,6 +97,7 @@ impl Malformed {
             Self::Undecodable { byte, encoding } => {
                 say!(language, "byte {byte} is no letter in {encoding}", byte = format_args!("{byte:#04x}"), encoding)
             }
+            Self::Row(defect) => language.fault(&defect.to_string()),
             Self::Empty => language.say("a figure is missing").to_owned(),
             Self::Blank => language.say("no figure above zero: the protocol is not filled in").to_owned(),
             Self::Negative(text) => say!(language, "{text} is below zero", text),

@@ -13,6 +13,7 @@
 //! | `draft` | [`draft`]: a mapping to fill in, made from a header |
 //! | `check` | [`check`]: the whole file |
 //! | `sums` | rows that are sums of others, and no protocols |
+//! | `stated_sums` | compares totals with their rows, wherever they stand |
 //! | `neighbours` | votes that stand one column too far |
 //! | `notice` | [`Notice`]: what is possible and unlikely |
 //! | `finding` | [`Finding`], [`Report`] |
@@ -30,6 +31,7 @@ mod malformed;
 mod mapping;
 mod neighbours;
 mod notice;
+mod stated_sums;
 mod sums;
 
 pub use check::{CheckError, check};

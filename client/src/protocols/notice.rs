@@ -36,6 +36,10 @@ pub enum Unlikely {
         /// The other one.
         other: String,
     },
+    /// The name of a group of rows: it was left out.
+    Subheading,
+    /// A row without a station number among numbered ones. It may be a total, and was checked as a protocol.
+    Unnumbered,
 }
 
 impl Unlikely {
@@ -58,6 +62,10 @@ impl Unlikely {
             Self::Neighbour => {
                 language.say("votes that are like those of other stations once they are moved by one column").to_owned()
             }
+            Self::Subheading => language.say("subheadings and repeated headings, which were left out").to_owned(),
+            Self::Unnumbered => language
+                .say("rows without a station number, checked as protocols: if they are totals, they do not match their rows")
+                .to_owned(),
             Self::Exchanged { one, other } => {
                 say!(language, "all relations hold if lines {one} and {other} change places", one, other)
             }

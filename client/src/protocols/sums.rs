@@ -46,11 +46,8 @@ impl Sums {
         [&self.part, &self.all].into_iter().any(|sum| sum.rows > 1 && sum.is(figures))
     }
 
-    /// Takes a row that is a sum by its name; whether it is one by its figures, if that can be said.
-    pub(super) fn take(&mut self, figures: &[Option<u64>]) -> Option<bool> {
-        let known = self.all.rows > 0 && self.all.figures.iter().chain(figures).all(Option::is_some);
-        let fits = self.part.is(figures) || self.all.is(figures);
+    /// Starts a new group of rows, below a total or a subheading.
+    pub(super) fn start_group(&mut self) {
         self.part = Sum::default();
-        (fits || known).then_some(fits)
     }
 }

@@ -16,7 +16,7 @@ use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read, Write};
 use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
-use tamga_tables::read::Format;
+use tamga_tables::read::{Format, Omitted};
 
 const HEADER: &[u8] = b"tamga roll v1\n";
 const CONTEXT: &str = "tamga 2025 imported roll v1";
@@ -93,12 +93,26 @@ impl ImportedRoll {
         earlier: Option<Self>,
         progress: impl FnMut(u64, u64),
     ) -> Result<(Self, RollRead), RollFileError> {
+        let file = RollFile::with_columns(table, format.clone(), columns);
+        Self::import_file(file, keys, known, earlier, progress).map(|(roll, read, _)| (roll, read))
+    }
+
+    /// As [`import_table`](Self::import_table), and also returns the rows and columns that were left out.
+    ///
+    /// # Errors
+    /// As [`import`](Self::import).
+    pub fn import_file(
+        file: RollFile<impl Read>,
+        keys: &TagKeys,
+        known: Option<&BTreeSet<u32>>,
+        earlier: Option<Self>,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<(Self, RollRead, Omitted), RollFileError> {
         let earlier = earlier.map_or_else(BTreeMap::new, |earlier| earlier.stations);
         let earlier =
             earlier.into_iter().flat_map(|(station, leaves)| leaves.into_iter().map(move |leaf| (leaf, station)));
-        let file = RollFile::with_columns(table, format.clone(), columns);
-        let (sorted, read) = read_roll_with(file, keys, known, earlier.collect(), progress)?;
-        Ok((Self { election: *keys.election(), stations: by_station(&sorted) }, read))
+        let (sorted, read, omitted) = read_roll_with(file, keys, known, earlier.collect(), progress)?;
+        Ok((Self { election: *keys.election(), stations: by_station(&sorted) }, read, omitted))
     }
 
     /// Whose election.

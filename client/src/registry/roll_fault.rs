@@ -3,6 +3,7 @@
 
 use super::roll_file::{HEADER, LINE_BYTES_MAX};
 use std::fmt;
+use tamga_tables::read::Defect;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
@@ -62,6 +63,8 @@ pub enum RollFaultKind {
     Short,
     /// A spreadsheet has made a date of the station.
     Date,
+    /// The row cannot be trusted, for a reason that applies to any table.
+    Row(Defect),
 }
 
 impl RollFaultKind {
@@ -114,6 +117,7 @@ impl RollFaultKind {
                      text",
                 )
                 .to_owned(),
+            Self::Row(defect) => language.fault(&defect.to_string()),
             Self::SameVoter { first } => say!(language, "the same voter as in line {first}", first),
         }
     }

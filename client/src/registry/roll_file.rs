@@ -9,7 +9,9 @@ use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
 use tamga_ledger::ids::RollLeaf;
-use tamga_tables::read::{Column, Format, Marks, NotWhole, Row, Table, TableError, is_total, plain};
+use tamga_tables::read::{
+    Column, Defect, Format, Marks, NotWhole, Noun, Omitted, Role, Row, Screen, Table, TableError, Usage, plain,
+};
 use zeroize::Zeroizing;
 
 /// Longest line read; a correct one has 14 digits, a comma and a station number.
@@ -128,6 +130,13 @@ pub struct RollFile<R> {
     /// Places of number and station, from 0.
     places: [usize; 2],
     read: RollRead,
+    /// Present from the heading to the last row.
+    screen: Option<Screen>,
+    /// Unread columns that the user has confirmed.
+    ignored: Vec<String>,
+    omitted: Option<Omitted>,
+    /// Faults that only the whole table shows, the last one first.
+    late_faults: Vec<RollFault>,
 }
 
 impl<R: Read> RollFile<R> {
@@ -141,7 +150,24 @@ impl<R: Read> RollFile<R> {
     pub const fn with_columns(reader: R, format: Format, columns: Option<RollColumns>) -> Self {
         let pin = (0, String::new());
         let read = RollRead { pin, station: (0, String::new()), first_line: 0, last_line: 0, sums: Vec::new() };
-        Self { reader: Some(reader), table: None, format, columns, places: [0, 1], read }
+        Self {
+            reader: Some(reader),
+            table: None,
+            format,
+            columns,
+            places: [0, 1],
+            read,
+            screen: None,
+            ignored: Vec::new(),
+            omitted: None,
+            late_faults: Vec::new(),
+        }
+    }
+
+    /// Confirms that these columns, given by heading or number, may be ignored although they look like a status.
+    #[must_use]
+    pub fn ignoring_columns(self, ignored: Vec<String>) -> Self {
+        Self { ignored, ..self }
     }
 
     fn line(&self) -> u64 {
@@ -208,6 +234,12 @@ impl<R: Read> RollFile<R> {
         let [pin, station] =
             self.places.map(|place| (place + 1, heading.names.get(place).cloned().unwrap_or_default()));
         (self.read.pin, self.read.station) = (pin, station);
+        let mut usage = Usage::default();
+        usage.required = self.places.to_vec();
+        match Screen::new(&mut table, &heading, usage) {
+            Ok(screen) => self.screen = Some(screen),
+            Err(error) => return unusable(error),
+        }
         self.table = Some(table);
         Ok(Ok(()))
     }
@@ -218,33 +250,32 @@ impl<R: Read> RollFile<R> {
         {
             return Ok(Some(Err(fault)));
         }
-        let (Some(table), places, mapped) = (&mut self.table, self.places, self.columns.is_some()) else {
-            return Ok(None);
+        let (Some(table), Some(screen)) = (&mut self.table, &mut self.screen) else {
+            return Ok(self.late_faults.pop().map(Err));
         };
+        let mapped = self.columns.is_some();
         loop {
             let row = match table.next_row() {
                 Ok(Some(row)) => row,
-                Ok(None) => return Ok(None),
+                Ok(None) => return self.finish(),
                 Err(error) => {
                     self.table = None;
                     return unusable(error).map(|fault: Result<(), _>| fault.err().map(Err));
                 }
             };
-            if row.is_empty() {
-                continue;
-            }
             let line = row.line;
             // A quotation mark that is never closed: the voters below it are in its cell.
-            if row.too_long && row.lines > 1 {
+            if row.too_long && row.lines > 1 && row.defect().is_none() {
                 return Err(RollFileError::Table(TableError::TooLong { line }));
             }
-            let parsed = parse(&row, places, mapped).map_err(|what| RollFault { line, what });
-            if parsed.as_ref().is_err_and(|_| (0..row.width()).any(|place| is_total(&row.text(place)))) {
-                if self.read.sums.len() < SUMS_LISTED_MAX {
-                    self.read.sums.push(line);
-                }
-                continue;
-            }
+            let parsed = match screen.inspect(&row) {
+                Ok(Role::Data) => parse(&row, self.places, mapped),
+                Ok(_) => continue,
+                // With two columns nothing can shift unnoticed, and `parse` names the cause more exactly.
+                Err(Defect::Width { .. } | Defect::NoHeading { .. }) if !mapped => parse(&row, self.places, mapped),
+                Err(defect) => Err(RollFaultKind::Row(defect)),
+            };
+            let parsed = parsed.map_err(|what| RollFault { line, what });
             if parsed.is_ok() {
                 self.read.last_line = line;
                 if self.read.first_line == 0 {
@@ -253,6 +284,17 @@ impl<R: Read> RollFile<R> {
             }
             return Ok(Some(parsed));
         }
+    }
+
+    /// Checks the table as a whole after its last row, and returns the first fault that this finds.
+    fn finish(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
+        let Some((omitted, defects)) = self.screen.take().map(Screen::finish) else { return Ok(None) };
+        omitted.require_confirmation(&[], &self.ignored).map_err(RollFileError::Table)?;
+        self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
+        self.omitted = Some(omitted);
+        let fault = |(line, defect)| RollFault { line, what: RollFaultKind::Row(defect) };
+        self.late_faults = defects.into_iter().rev().map(fault).collect();
+        Ok(self.late_faults.pop().map(Err))
     }
 }
 
@@ -299,10 +341,12 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
     if !mapped && (0..row.width()).any(|place| place != pin && place != station && !row.text(place).is_empty()) {
         return Err(RollFaultKind::MoreFields);
     }
-    let station = Marks::default().read_among_words(&row.text(station)).map_err(|why| match why {
-        NotWhole::Date => RollFaultKind::Date,
-        _ => RollFaultKind::Station,
-    })?;
+    let station = row.kind(station).marks(Marks::default()).read_as(Noun::Station, &row.text(station)).map_err(
+        |why| match why {
+            NotWhole::Date => RollFaultKind::Date,
+            _ => RollFaultKind::Station,
+        },
+    )?;
     let station = u32::try_from(station).ok().filter(|station| *station > 0).ok_or(RollFaultKind::Station)?;
     Ok(RollLine { line: row.line, number, station })
 }
@@ -356,7 +400,7 @@ pub(super) fn read_roll_with(
     known: Option<&BTreeSet<u32>>,
     earlier: SortedRoll,
     mut progress: impl FnMut(u64, u64),
-) -> Result<(SortedRoll, RollRead), RollFileError> {
+) -> Result<(SortedRoll, RollRead, Omitted), RollFileError> {
     let mut faults = Faults::default();
     // Each with its line; 0 for who was imported earlier.
     let mut voters: Vec<(RollLeaf, u32, u32)> = earlier.into_iter().map(|(leaf, station)| (leaf, station, 0)).collect();
@@ -393,7 +437,11 @@ pub(super) fn read_roll_with(
     }
     faults.into_result()?;
     voters.dedup_by_key(|(leaf, ..)| *leaf);
-    Ok((voters.into_iter().map(|(leaf, station, _)| (leaf, station)).collect(), file.read))
+    Ok((
+        voters.into_iter().map(|(leaf, station, _)| (leaf, station)).collect(),
+        file.read,
+        file.omitted.unwrap_or_default(),
+    ))
 }
 
 /// The first faults by line, and how many there are.
@@ -408,7 +456,13 @@ struct Faults {
 impl Faults {
     fn add(&mut self, fault: RollFault) {
         self.total += 1;
-        if matches!(fault.what, RollFaultKind::Rounded | RollFaultKind::Short | RollFaultKind::Date) {
+        if matches!(
+            fault.what,
+            RollFaultKind::Rounded
+                | RollFaultKind::Short
+                | RollFaultKind::Date
+                | RollFaultKind::Row(Defect::Uncomputed)
+        ) {
             if self.told.contains(&fault.what) {
                 return;
             }

@@ -51,7 +51,9 @@ pub(crate) fn run(arguments: &CeremonyCommand, disk: &Arc<dyn Disk>, output: &Ou
 
 fn json<T: for<'de> Deserialize<'de>>(disk: &Arc<dyn Disk>, path: &Path, what: &str) -> Result<T, Failure> {
     let bytes = read(disk, path, FILE_BYTES_MAX)?;
-    serde_json::from_slice(&bytes).map_err(|error| failed(format!("{} is not {what}: {error}", path.display())))
+    let text = tamga_keys::decode_text(&bytes);
+    serde_json::from_slice(text.as_ref().map_or(&bytes, |text| text.as_bytes()))
+        .map_err(|error| failed(format!("{} is not {what}: {error}", path.display())))
 }
 
 #[derive(Serialize)]

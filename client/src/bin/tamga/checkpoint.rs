@@ -108,6 +108,17 @@ fn wanted(arguments: &Checkpoint, latest: &Opened<'_>) -> Result<Option<TreeSize
     }
 }
 
+/// The longest checkpoint, saved as UTF-16 with CR LF.
+const SAVED_NOTE_BYTES_MAX: usize = 4 * NOTE_BYTES_MAX;
+
+/// Undoes what an editor does to a saved checkpoint: a byte order mark, CR LF, UTF-16, blank space at the end.
+///
+/// A signed note has none of these, so a valid one is returned unchanged. The signatures are verified afterwards.
+pub(crate) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {
+    let text = (bytes.len() <= SAVED_NOTE_BYTES_MAX).then(|| tamga_keys::decode_text(bytes))??;
+    Some([text.trim_end().as_bytes(), b"\n"].concat())
+}
+
 /// The checkpoint that is to be extended.
 fn earlier(
     arguments: &Checkpoint,
@@ -119,7 +130,10 @@ fn earlier(
             let size = TreeSize::new(size).map_err(failed)?;
             opened.files.archived(size)?
         }
-        (None, Some(path)) => read(disk, path, NOTE_BYTES_MAX as u64)?,
+        (None, Some(path)) => {
+            let bytes = read(disk, path, SAVED_NOTE_BYTES_MAX as u64)?;
+            restore_note(&bytes).unwrap_or(bytes)
+        }
         (None, None) => return Ok(None),
     };
     Ok(Some(opened.trust.verify_checkpoint(&note).map_err(VerifyError::from)?))

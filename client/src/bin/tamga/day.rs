@@ -12,6 +12,7 @@ use crate::failure::{Done, Failure, failed, said, said_in};
 use crate::governance::digest_of;
 use crate::output::{Output, open_source, scratch};
 use crate::people::{id_of, key_of};
+use crate::protocols::explain_broken;
 use crate::record::{Family, Proposal, merge, propose, sign};
 use crate::seal::seal;
 use crate::submit::submit;
@@ -88,8 +89,10 @@ pub(crate) fn draft(
             match check_protocol(form, &body) {
                 Ok(broken) => soft = broken,
                 // What stands on a signed paper is a fact; the ledger flags it and keeps it out of the sums.
-                Err(error) if protocol.basis == BasisName::Transcribed => eprintln!("tamga: WARNING: {error}"),
-                Err(error) => return Err(failed(error)),
+                Err(error) if protocol.basis == BasisName::Transcribed => {
+                    eprintln!("tamga: WARNING: {}", explain_broken(&error, form, &body, output.language()));
+                }
+                Err(error) => return Err(said_in(|language| explain_broken(&error, form, &body, language))),
             }
             scribe.draft(scope, &keys, &body)
         }

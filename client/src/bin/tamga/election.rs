@@ -2,10 +2,12 @@
 
 mod copy;
 mod import;
+mod omitted;
 mod second_round;
 mod show;
 
 pub(crate) use import::{left_out, refused};
+pub(crate) use omitted::OmittedView;
 
 use crate::args::{ElectionCommand, ElectionPlace, ElectionSubmit};
 use crate::ceremony::Beside;

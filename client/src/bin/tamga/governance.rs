@@ -59,11 +59,12 @@ pub(crate) fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Seria
     write(disk, path, (serde_json::to_string_pretty(content).map_err(failed)? + "\n").as_bytes())
 }
 
-/// A text that a person wrote, without the mark that some editors put in front.
+/// Reads a text that an editor may have saved with a byte order mark, CR LF or as UTF-16.
 pub(crate) fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String, Failure> {
     let bytes = disk.read(path, max).map_err(|error| unread(path, error))?;
-    let text = String::from_utf8(bytes).map_err(|error| unread(path, error))?;
-    Ok(text.strip_prefix('\u{feff}').map(ToOwned::to_owned).unwrap_or(text))
+    let text = tamga_keys::decode_text(&bytes)
+        .ok_or_else(|| said!("{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display()))?;
+    Ok(text.as_str().to_owned())
 }
 
 /// Of a document, a scan or a photograph.
@@ -162,8 +163,8 @@ struct PublicNode {
 
 /// A node's `public.json`.
 fn node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure> {
-    let bytes = read(disk, path, FILE_BYTES_MAX)?;
-    let node: PublicNode = serde_json::from_slice(&bytes).map_err(|error| {
+    let text = read_text(&**disk, path, FILE_BYTES_MAX)?;
+    let node: PublicNode = serde_json::from_str(&text).map_err(|error| {
         let path = path.display();
         said!("{path} is not a node's public.json: {error}", path, error)
     })?;
@@ -224,8 +225,7 @@ fn change(what: &Change, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<De
             release(version, found)
         }
         Change::Policy { file } => {
-            let text = read(disk, file, RECORD_BYTES_MAX as u64)?;
-            let text = String::from_utf8(text).map_err(|_| said!("a trust policy is UTF-8 text"))?;
+            let text = read_text(&**disk, file, RECORD_BYTES_MAX as u64)?;
             let number = trust.registry().epochs().len() as u32 + 1;
             // What the judge will say, before anybody signs.
             check_epoch(trust.registry(), trust.election(), number, &text).map_err(failed)?;

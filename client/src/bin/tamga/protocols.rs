@@ -14,14 +14,16 @@ use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
+use tamga_client::author::{AuthorError, swapped_lines};
 use tamga_client::election::{FormFile, shipped_form, shipped_forms};
 use tamga_client::evidence::Language;
 use tamga_client::protocols::{
-    Broken, CheckError, Finding, Mapping, Notice, RelationReport, Report, RowFault, check, draft_of,
+    Broken, CheckError, Finding, Mapping, Notice, RelationReport, Report, RowFault, Unlikely, check, draft_of,
 };
 use tamga_client::report::no_formula;
 use tamga_client::streams::{FileReader, StagedFile};
 use tamga_client::verify::Weight;
+use tamga_ledger::kinds::{Form as ProtocolForm, Protocol};
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
 
@@ -38,6 +40,20 @@ pub(crate) fn run(arguments: &Protocols, disk: &Arc<dyn Disk>, output: &Output) 
         Protocols::Enter(arguments) => enter::run(arguments, disk, output),
         Protocols::Draft(arguments) => draft_mapping(arguments, &**disk),
         Protocols::Form { form } => print_form(form.as_deref(), &**disk),
+    }
+}
+
+/// Describes why a protocol fails its form, and names two lines if swapping them would fix it.
+pub(crate) fn explain_broken(
+    error: &AuthorError,
+    form: &ProtocolForm,
+    protocol: &Protocol,
+    language: Language,
+) -> String {
+    let what = language.fault(&error.to_string());
+    match swapped_lines(form, protocol).filter(|_| matches!(error, AuthorError::RelationsBroken(_))) {
+        Some((one, other)) => format!("{what}\n{}", Unlikely::Exchanged { one, other }.in_words(language)),
+        None => what,
     }
 }
 
@@ -91,6 +107,8 @@ struct Content {
     sums: u64,
     broken_hard: u64,
     broken_soft_only: u64,
+    /// Malformed rows that also break a relation. `broken` counts them, the two figures above do not.
+    malformed_and_broken: u64,
     /// Rows that break it, by code of the relation; those that hold everywhere are zero.
     broken: BTreeMap<String, u64>,
     relations: Vec<RelationContent>,
@@ -119,6 +137,9 @@ struct Findings<'a> {
     broken: Vec<Vec<Broken>>,
     faults: Vec<RowFault>,
     out: Out,
+    /// The line of the last fault, until a broken relation is found in the same row.
+    last_malformed: Option<u64>,
+    malformed_and_broken: u64,
 }
 
 /// Where all findings go, besides what is shown.
@@ -216,6 +237,12 @@ const OUT_HEADER: [&str; 13] = [
 impl Findings<'_> {
     fn take(&mut self, finding: Finding) -> io::Result<()> {
         self.out.take(self.form, &finding)?;
+        match &finding {
+            Finding::Fault(fault) => self.last_malformed = Some(fault.place.line),
+            Finding::Broken(broken) => {
+                self.malformed_and_broken += u64::from(self.last_malformed.take() == Some(broken.place.line));
+            }
+        }
         if self.kept == self.list {
             self.not_listed += 1;
             return Ok(());
@@ -276,8 +303,17 @@ fn check_table(arguments: &ProtocolsCheck, disk: &Arc<dyn Disk>, output: &Output
     let out = Out::create(path, &**disk, output.language());
     let out = out.map_err(|error| said!("findings cannot be written: {error}", error))?;
     let broken = form.form.relations.iter().map(|_| Vec::new()).collect();
-    let mut findings =
-        Findings { form: &form, list: arguments.list, kept: 0, not_listed: 0, broken, faults: Vec::new(), out };
+    let mut findings = Findings {
+        form: &form,
+        list: arguments.list,
+        kept: 0,
+        not_listed: 0,
+        broken,
+        faults: Vec::new(),
+        out,
+        last_malformed: None,
+        malformed_and_broken: 0,
+    };
     let bar = output.progress("checking protocols");
     let table = io::BufReader::with_capacity(BUFFER_BYTES, table);
     let report = check(table, &form, &mapping, |finding| findings.take(finding), |done, _| advance(&bar, done, bytes));
@@ -311,6 +347,7 @@ fn content(arguments: &ProtocolsCheck, form: &FormFile, report: Report, findings
         sums: report.sums,
         broken_hard: report.broken_hard,
         broken_soft_only: report.broken_soft_only,
+        malformed_and_broken: findings.malformed_and_broken,
         broken: relations.iter().map(|one| (one.report.code.clone(), one.report.broken)).collect(),
         relations,
         malformed_by_kind: report.faults,

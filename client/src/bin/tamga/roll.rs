@@ -4,7 +4,7 @@ use crate::amend::amend;
 use crate::args::{Roll, RollFind, RollImport, RollKeys, RollListed, RollSubmit};
 use crate::confirm::confirmed;
 use crate::day::known_definition;
-use crate::election::{MAIN_FILE, left_out};
+use crate::election::{MAIN_FILE, OmittedView, left_out};
 use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
 use crate::governance::record_key;
 use crate::output::{Output, advance, open_source};
@@ -19,8 +19,8 @@ use tamga_client::device::Question;
 use tamga_client::election::{ElectionFile, Folder, shipped_election};
 use tamga_client::evidence::Language;
 use tamga_client::registry::{
-    CommissionKey, ImportedRoll, PersonalNumber, RegistryAdapter as _, RegistryKey, RollFault, RollFileError, RollRead,
-    TagKeys,
+    CommissionKey, ImportedRoll, PersonalNumber, RegistryAdapter as _, RegistryKey, RollFault, RollFile, RollFileError,
+    RollRead, TagKeys,
 };
 use tamga_client::streams::{FileReader, StagedFile};
 use tamga_client::verify::{Opened, Weight, prove};
@@ -37,8 +37,8 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 const NAME: &str = "roll";
 const BUFFER_BYTES: usize = 1 << 18;
-/// Longest key file: 64 digits and the end of the line.
-const KEY_FILE_BYTES_MAX: u64 = 80;
+/// Longest key file: 64 digits and the end of the line, in UTF-16.
+const KEY_FILE_BYTES_MAX: u64 = 160;
 
 pub(crate) fn run(arguments: &Roll, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     match arguments {
@@ -59,6 +59,7 @@ fn no_key(path: &Path) -> Failure {
 /// A key of 32 bytes as 64 hexadecimal digits. Error texts do not repeat it.
 fn key(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<[u8; 32]>, Failure> {
     let text = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(|error| unread(path, error))?);
+    let text = tamga_keys::decode_text(&text).ok_or_else(|| no_key(path))?;
     let mut key = Zeroizing::new([0; 32]);
     match hex::decode_to_slice(text.trim_ascii(), key.as_mut_slice()) {
         Ok(()) => Ok(key),
@@ -152,10 +153,12 @@ struct TableContent {
     last_line: u64,
     /// Lines of the first sums, which are left out.
     sums: Vec<u64>,
+    #[serde(flatten)]
+    omitted: OmittedView,
 }
 
 impl TableContent {
-    fn of(read: RollRead) -> Self {
+    fn new(read: RollRead, omitted: OmittedView) -> Self {
         let name = |(number, name): (usize, String)| {
             if name.is_empty() { number.to_string() } else { format!("{number} ({name})") }
         };
@@ -165,14 +168,21 @@ impl TableContent {
             first_line: read.first_line,
             last_line: read.last_line,
             sums: read.sums,
+            omitted,
         }
     }
 }
 
 impl Imported {
     fn text(&self, language: Language) -> String {
-        let TableContent { pin_column: pin, station_column: station, first_line: first, last_line: last, sums } =
-            &self.table;
+        let TableContent {
+            pin_column: pin,
+            station_column: station,
+            first_line: first,
+            last_line: last,
+            sums,
+            omitted,
+        } = &self.table;
         let table = say!(
             language,
             "read: personal numbers from column {pin}, stations from column {station}, voters from line {first} to \
@@ -186,7 +196,12 @@ impl Imported {
         let stations = stations.map_or_else(String::new, |((first, _), (last, _))| {
             say!(language, "the first station is {first}, the last one {last}", first, last) + "\n"
         });
-        format!("{table}\n{stations}{}{}", left_out(sums, language), self.roll.text(false, language))
+        format!(
+            "{table}\n{stations}{}{}{}",
+            left_out(sums, language),
+            omitted.text(language),
+            self.roll.text(false, language)
+        )
     }
 }
 
@@ -237,11 +252,11 @@ fn import(arguments: &RollImport, disk: &dyn Disk, output: &Output) -> Done {
     let table = FileReader::open(disk, &arguments.table).map_err(unread)?;
     let bytes = table.len_bytes().map_err(unread)?;
     let bar = output.progress("importing voters");
-    let (format, columns) = (arguments.of.format(), arguments.of.columns());
+    let file = RollFile::with_columns(table, arguments.of.format(), arguments.of.columns());
     let progress = |_, done| advance(&bar, done, bytes);
-    let imported = ImportedRoll::import_table(table, &format, columns, &keys, known.as_ref(), earlier, progress);
+    let imported = ImportedRoll::import_file(file, &keys, known.as_ref(), earlier, progress);
     bar.finish_and_clear();
-    let (roll, read) = match imported {
+    let (roll, read, omitted) = match imported {
         Ok(imported) => imported,
         Err(RollFileError::Faults { faults, total }) => return Err(refused(&faults, total, output)),
         Err(other) => return Err(failed(other)),
@@ -253,7 +268,7 @@ fn import(arguments: &RollImport, disk: &dyn Disk, output: &Output) -> Done {
     let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
     // Crash before this: no roll under its name, or the earlier one.
     file.finish(disk).map_err(unwritten)?;
-    let content = Imported { roll: Content::of(&roll, digest), table: TableContent::of(read) };
+    let content = Imported { roll: Content::of(&roll, digest), table: TableContent::new(read, omitted.into()) };
     output.print(NAME, "imported", &content, || content.text(output.language()));
     Ok(())
 }

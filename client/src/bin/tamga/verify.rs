@@ -42,6 +42,8 @@ struct Content {
 
 pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let bytes = read(&**disk, &arguments.file, COURT_BYTES_MAX)?;
+    let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
+    let bytes = crate::checkpoint::restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
     let pinned = &arguments.pinned.genesis;
     let (file, changes) = match read_proof(&bytes) {
         Ok(file) => file,

@@ -7,8 +7,9 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Read;
+use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{Column, NotWhole, Record, Table};
+use tamga_tables::read::{Column, NotWhole, Noun, Omitted, Record, Table, has_old_font_letters, is_garbled};
 
 const CONSTITUENCY: usize = 0;
 const PLACE: usize = 1;
@@ -31,7 +32,11 @@ const COLUMNS: [Column<'static>; 11] = [
             "№ в бюллетене",
             "Номер в бюллетене",
             "Место в бюллетене",
+            "Порядковый номер в*бюллетене",
+            "Номер в избирательном бюллетене",
             "Бюллетендеги орду",
+            "Бюллетендеги номери",
+            "Ballot position",
             "Position",
             "Place on the ballot",
             "№",
@@ -71,18 +76,59 @@ const COLUMNS: [Column<'static>; 11] = [
     Column::optional("given name", &["Имя", "Аты", "First name", "Given name"]),
     Column::optional("father's name", &["Отчество", "Атасынын аты", "Patronymic", "Middle name"]),
     Column::due("sex", &["Пол", "Жынысы", "Sex", "Gender"]),
-    Column::optional("status", &["Статус", "Состояние", "Статусу", "Абалы", "Status"]),
+    Column::optional(
+        "status",
+        &[
+            "Статус",
+            "Состояние",
+            "Статусу",
+            "Абалы",
+            "Status",
+            "Статус кандидата",
+            "Статус регистрации",
+            "Талапкердин статусу",
+            "Candidate status",
+        ],
+    ),
     Column::optional(
         "seats",
-        &["Мандаты", "Мандатов", "Число мандатов", "Количество мандатов", "Мандаттар", "Мандаттардын саны", "Seats"],
-    )
-    .down(),
+        &[
+            "Мандаты",
+            "Мандатов",
+            "Число мандатов",
+            "Количество мандатов",
+            "Мандаттар",
+            "Мандаттардын саны",
+            "Seats",
+            "Кол-во мандатов",
+            "Number of seats",
+        ],
+    ),
     Column::optional(
         "title of the constituency",
         &["Название округа", "Наименование округа", "Округдун аталышы", "Title of the constituency"],
-    )
-    .down(),
+    ),
 ];
+
+/// Words in the heading of an unread column that could change a ballot's names, order or number of seats.
+const SIGNIFICANT: &[&str] = &[
+    "бюллетен*",
+    "жереб*",
+    "жребий",
+    "чүчүкулак*",
+    "порядок",
+    "порядковый",
+    "мандат*",
+    "отказ*",
+    "отмен*",
+    "ballot",
+    "lot",
+    "order",
+    "seat*",
+    "registered",
+];
+/// Rows of a table: twice the candidates that all ballots can hold, since some will have withdrawn.
+const ROWS_MAX: usize = 2 * CONSTITUENCIES_MAX * CANDIDATES_MAX;
 
 /// Constituencies as a table says them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -134,23 +180,36 @@ pub fn candidates(
     known: &BTreeMap<u32, (u32, Title)>,
     seats: Option<u32>,
 ) -> Result<Ballots, ImportError> {
-    let mut records = table.records(&COLUMNS)?;
-    let from_above = take_from_above(&mut records.rows, CONSTITUENCY, |_| true);
-    let mut faults = RowFaults::default();
+    read_candidates(table, known, seats, &[]).map(|(ballots, _)| ballots)
+}
+
+/// As [`candidates`], and also returns what was left out. `ignored` has the unread columns that the user has confirmed.
+///
+/// # Errors
+/// As [`candidates`].
+pub fn read_candidates(
+    table: Table<impl Read>,
+    known: &BTreeMap<u32, (u32, Title)>,
+    seats: Option<u32>,
+    ignored: &[String],
+) -> Result<(Ballots, Omitted), ImportError> {
+    let mut table = table.screen(&COLUMNS, COLUMNS.len(), ROWS_MAX)?;
+    table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
+    let from_above = take_from_above(&mut table, CONSTITUENCY, |_| true);
+    let mut faults = RowFaults::from_defects(&table);
+    let records = table.records;
     let mut all: BTreeMap<u32, Constituency> = BTreeMap::new();
     for row in &records.rows {
-        let Some(number) = number_in(row, CONSTITUENCY) else {
+        let Some(number) = number_in(row, Noun::Constituency, CONSTITUENCY) else {
             faults.add(row.line, RowFault::Constituency { text: row.text(CONSTITUENCY).to_owned() });
             continue;
         };
-        let stated = (number_in(row, SEATS), row.text(TITLE));
-        if stated.0.is_none() && !row.text(SEATS).is_empty() && !all.contains_key(&number) {
+        let stated_seats = number_in(row, Noun::Quantity, SEATS);
+        if stated_seats.is_none() && !row.text(SEATS).is_empty() {
             faults.add(row.line, unread(row, SEATS, "Мандаты"));
         }
-        let new =
-            || Constituency { line: row.line, seats: stated.0, title: stated.1.to_owned(), candidates: Vec::new() };
-        let constituency = all.entry(number).or_insert_with(new);
-        if (constituency.seats, constituency.title.as_str()) != stated {
+        let constituency = all.entry(number).or_insert_with(|| Constituency { line: row.line, ..Default::default() });
+        if !constituency.adopt(stated_seats, row.text(TITLE)) {
             faults.add(row.line, RowFault::Otherwise { constituency: number });
         }
         if let Some(one) = candidate(row, &mut faults) {
@@ -158,7 +217,11 @@ pub fn candidates(
         }
     }
     let names = || all.values().flat_map(|one| &one.candidates);
-    faults.add_lost(names().map(|one| (one.line, if has_lost_letters(&one.ky) { &*one.ky } else { &*one.ru })));
+    let is_damaged = |name: &str| has_lost_letters(name) || is_garbled(name);
+    let titles = all.values().map(|one| (one.line, one.title.as_str()));
+    faults.check_letters(
+        names().map(|one| (one.line, if is_damaged(&one.ky) { &*one.ky } else { &*one.ru })).chain(titles),
+    );
     let on_ballot = names().filter(|one| one.status.is_none()).count();
     let mut ballots = Ballots {
         constituencies: all.len(),
@@ -192,7 +255,7 @@ pub fn candidates(
         constituency.in_order(number, &mut faults);
         constituency.write(number, seats, &title, &mut ballots.file);
     }
-    faults.end(ballots)
+    faults.end((ballots, table.omitted))
 }
 
 fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
@@ -205,16 +268,19 @@ fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
         faults.add(row.line, RowFault::Nameless);
         return None;
     }
+    if let Some(name) = [&ky, &ru].into_iter().find(|name| has_old_font_letters(name) && !is_garbled(name)) {
+        faults.add(row.line, RowFault::OldFont { name: name.clone() });
+    }
     let sex = row.text(SEX);
-    let woman = says(sex, &["ж", "жен*", "а", "аял*", "f", "female", "w", "woman"]);
-    if !woman && !says(sex, &["м", "муж*", "э", "эр*", "m", "male", "man"]) {
+    let woman = says(sex, &["ж", "жен*", "а", "аял*", "f", "female", "w", "woman"], &[]);
+    if !woman && !says(sex, &["м", "муж*", "э", "эр*", "m", "male", "man"], &[]) {
         faults.add(row.line, RowFault::Sex { text: sex.to_owned() });
     }
     let status = status(row.text(STATUS)).unwrap_or_else(|| {
         faults.add(row.line, RowFault::Status { text: row.text(STATUS).to_owned() });
         None
     });
-    let place = number_in(row, PLACE);
+    let place = number_in(row, Noun::Quantity, PLACE);
     // Else the order of the rows would be that of the ballot.
     if place.is_none() && status.is_none() && !row.text(PLACE).is_empty() {
         faults.add(row.line, unread(row, PLACE, "№"));
@@ -225,22 +291,76 @@ fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
 
 /// A cell that should be a number.
 fn unread(row: &Record, column: usize, name: &str) -> RowFault {
-    let why = row.figure_among_words(column).err().unwrap_or(NotWhole::Other);
+    let why = row.figure_as(Noun::Quantity, column).err().unwrap_or(NotWhole::Other);
     RowFault::Figure { column: name.to_owned(), why }
 }
 
 /// What keeps somebody from the ballot; none for who is on it, and nothing at all for other words.
 fn status(text: &str) -> Option<Option<&'static str>> {
+    // Words that add a date or a reason without changing the status.
+    const FILLER: &[&str] = &[
+        "в",
+        "с",
+        "по",
+        "от",
+        "из",
+        "г",
+        "года",
+        "свою",
+        "кандидат*",
+        "регистрации",
+        "выборов",
+        "списка",
+        "бюллетеня",
+        "решени*",
+        "постановлени*",
+        "суд*",
+        "цик",
+        "заявлени*",
+        "личному",
+        "собственному",
+        "желанию",
+        "участия",
+        "out",
+        "off",
+        "on",
+        "by",
+        "court",
+        "candidate",
+        "candidacy",
+        "registration",
+    ];
     let kinds: [(Option<&'static str>, &[&str]); 4] = [
         (None, &["", "зарегистрирован*", "катталган", "катталды", "registered"]),
         (Some("withdrawn"), &["выбыл*", "снял*", "отказался", "отказалась", "чыкты", "чыккан", "withdr*"]),
-        (Some("refused"), &["отказано*", "отказ в *", "катталган эмес", "катталбады", "refused"]),
-        (Some("struck-out"), &["исключ*", "снят*", "регистрация отменена", "чыгарылды", "чыгарылган", "struck*"]),
+        (Some("refused"), &["отказано*", "отказ в", "катталган эмес", "катталбады", "refused"]),
+        (
+            Some("struck-out"),
+            &[
+                "исключ*",
+                "снят*",
+                "регистрация отменена",
+                "регистрация аннулирована",
+                "чыгарылды",
+                "чыгарылган",
+                "struck*",
+            ],
+        ),
     ];
-    kinds.into_iter().find(|(_, words)| says(text, words)).map(|(status, _)| status)
+    kinds.into_iter().find(|(_, words)| says(text, words, FILLER)).map(|(status, _)| status)
 }
 
 impl Constituency {
+    /// Takes the seats and the title from one of its rows, where merged cells leave most of them empty. Returns false
+    /// if the row contradicts an earlier one.
+    fn adopt(&mut self, seats: Option<u32>, title: &str) -> bool {
+        self.seats = self.seats.or(seats);
+        if self.title.is_empty() {
+            title.clone_into(&mut self.title);
+        }
+        (seats.is_none() || seats == self.seats) && (title.is_empty() || title == self.title)
+    }
+
     /// Puts the candidates in the order of the ballot: by their places where the table has them, else as they stand.
     fn in_order(&mut self, number: u32, faults: &mut RowFaults) {
         let on_ballot = || self.candidates.iter().filter(|one| one.status.is_none());

@@ -12,15 +12,17 @@ mod folder;
 mod protocols;
 mod stations;
 
-pub use candidates::{Ballots, candidates};
+pub use candidates::{Ballots, candidates, read_candidates};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
-pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols};
-pub use stations::{StationList, stations};
+pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
+pub use stations::{StationList, read_stations, stations};
 
 use super::lists::has_lost_letters;
 use serde::Serialize;
 use std::fmt;
-use tamga_tables::read::{Cell, NotWhole, Record, TableError};
+use tamga_tables::read::{
+    Cell, Defect, NotWhole, Noun, Record, TableContents, TableError, is_garbled, is_one_of, words,
+};
 
 /// The file that has the constituencies with their candidates.
 pub const CONSTITUENCIES_FILE: &str = "constituencies.toml";
@@ -206,6 +208,27 @@ pub enum RowFault {
         /// The cell.
         text: String,
     },
+    /// The row cannot be trusted, for a reason that applies to any table.
+    #[error(transparent)]
+    Row(Defect),
+    /// A name was decoded with the wrong code page.
+    #[error("“{name}” is garbled: this row was saved in another encoding. Save the original as .xlsx or as CSV UTF-8")]
+    Garbled {
+        /// The name.
+        name: String,
+    },
+    /// A name was typed in an old Kyrgyz font, which shows other letters as `ң`, `ү` and `ө`.
+    #[error("“{name}” has letters that neither Kyrgyz nor Russian uses: old fonts put ў, ї, є in place of ң, ү, ө")]
+    OldFont {
+        /// The name.
+        name: String,
+    },
+    /// An ordinary station needs a constituency.
+    #[error("the station has no constituency: fill in the column “Округ”, or mark it as remote or abroad")]
+    NoConstituency,
+    /// The list of stations has a column of personal numbers.
+    #[error("this table has personal numbers, so it is a voter roll and not a list of stations: use tamga roll import")]
+    Roll,
 }
 
 impl Serialize for RowFault {
@@ -226,9 +249,17 @@ impl RowFaults {
         self.list.push((line, fault));
     }
 
-    /// Names that have lost letters are one fault: the whole table was saved so.
-    fn add_lost<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
-        let lost: Vec<_> = names.filter(|(_, name)| has_lost_letters(name)).collect();
+    fn from_defects(table: &TableContents) -> Self {
+        Self { list: table.defects.iter().map(|(line, defect)| (*line, RowFault::Row(*defect))).collect() }
+    }
+
+    /// Reports garbled names by row. Names that have lost letters are one fault: the whole table was saved so.
+    fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
+        let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
+        for (line, name) in garbled {
+            self.add(line, RowFault::Garbled { name: name.to_owned() });
+        }
+        let lost: Vec<_> = others.into_iter().filter(|(_, name)| has_lost_letters(name)).collect();
         if let Some((line, name)) = lost.first() {
             self.add(*line, RowFault::LostLetters { count: lost.len(), name: (*name).to_owned() });
         }
@@ -239,13 +270,15 @@ impl RowFaults {
             return Ok(value);
         }
         self.list.sort_by_key(|(line, _)| *line);
+        // The cells of a row with a defect may be in the wrong columns, so other faults in it would mislead.
+        self.list.dedup_by(|next, first| next.0 == first.0 && matches!(first.1, RowFault::Row(_)));
         Err(ImportError::Rows(self))
     }
 }
 
-/// A number above zero that stands alone, or as the only one in words: `5`, `5.0`, `Округ № 5`.
-fn number_in(row: &Record, column: usize) -> Option<u32> {
-    let number = row.figure_among_words(column).ok();
+/// A number above zero that stands alone, or among words that describe `noun`: `5`, `5.0`, `Округ № 5`.
+fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
+    let number = row.figure_as(noun, column).ok();
     number.and_then(|number| u32::try_from(number).ok()).filter(|number| *number > 0)
 }
 
@@ -253,13 +286,19 @@ fn number_in(row: &Record, column: usize) -> Option<u32> {
 /// the lines of these rows, to be shown: a cell that was forgotten looks the same.
 ///
 /// A column that says the same in two rows, one below the other, has no merged cells: what is empty there is a fault.
-fn take_from_above(rows: &mut [Record], column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
+/// Nothing is taken from above a subheading, but a subheading that names a constituency counts for the rows below it.
+fn take_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
+    let rows = &mut table.records.rows;
+    let mut subheadings = table.subheadings.iter().peekable();
     let repeats = |pair: &[Record]| !pair[0].text(column).is_empty() && pair[0].text(column) == pair[1].text(column);
     if rows.windows(2).any(repeats) {
         return Vec::new();
     }
     let (mut above, mut taken) = (Cell::default(), Vec::new());
     for row in rows {
+        while let Some((_, text)) = subheadings.next_if(|(line, _)| *line < row.line) {
+            above = Cell { text: text.clone(), ..Cell::default() };
+        }
         if !row.text(column).is_empty() {
             above = row.cells[column].clone();
         } else if !above.text.is_empty() && needs_one(row) {
@@ -270,11 +309,17 @@ fn take_from_above(rows: &mut [Record], column: usize, needs_one: impl Fn(&Recor
     taken
 }
 
-/// Whether a cell says one of these words, in any case; a word that ends in `*` may go on.
-fn says(text: &str, words: &[&str]) -> bool {
-    let text = text.to_lowercase();
-    words.iter().any(|word| match word.strip_suffix('*') {
-        Some(start) => text.starts_with(start),
-        None => text.trim_end_matches('.') == *word,
-    })
+/// Returns whether a whole cell says one of `phrases`, followed by nothing but `filler` words, dates and numbers.
+///
+/// Case and punctuation do not matter, and a word that ends in `*` may have any ending. The empty phrase matches only
+/// an empty cell.
+fn says(text: &str, phrases: &[&str], filler: &[&str]) -> bool {
+    let words = words(text);
+    let matches = |phrase: &&str| {
+        let mut words = words.iter();
+        let mut expected = phrase.split(' ');
+        expected.all(|expected| words.next().is_some_and(|word| is_one_of(word, &[expected])))
+            && words.all(|word| is_one_of(word, filler))
+    };
+    if text.is_empty() { phrases.contains(&"") } else { !text.contains('?') && phrases.iter().any(matches) }
 }

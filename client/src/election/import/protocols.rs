@@ -15,7 +15,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Form};
 use tamga_ledger::record::UnitId;
 use tamga_tables::read::{
-    Column, Kind, Marks, NotWhole, Record, Table, TableError, is_date, listed, plain, same_heading,
+    Column, Defect, Kind, Marks, NotWhole, Noun, Omitted, Record, Table, TableContents, TableError, is_date, listed,
+    plain, same_heading,
 };
 
 const STATION: usize = 0;
@@ -24,6 +25,8 @@ const UNIT: usize = 1;
 const LINES: usize = 2;
 /// Rows in which names of candidates are looked for: no table has a longer head.
 const HEAD_ROWS: usize = 50;
+/// Rows of one table: several for each station of the largest election.
+const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 
 /// A protocol that was typed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,7 +63,7 @@ pub struct TypedProtocols {
 /// # Errors
 /// [`ImportError`]: the table as a whole, or every row that cannot be taken.
 pub fn protocols(table: Table<impl Read>, known: &Definition, form: &Form) -> Result<TypedProtocols, ImportError> {
-    typed(table, known, form, false)
+    read_protocols(table, known, form, false).map(|(typed, _)| typed)
 }
 
 /// As [`protocols`], for copies in the hands of observers: of one unit several people may have one.
@@ -68,22 +71,27 @@ pub fn protocols(table: Table<impl Read>, known: &Definition, form: &Form) -> Re
 /// # Errors
 /// As [`protocols`].
 pub fn copies(table: Table<impl Read>, known: &Definition, form: &Form) -> Result<TypedProtocols, ImportError> {
-    typed(table, known, form, true)
+    read_protocols(table, known, form, true).map(|(typed, _)| typed)
 }
 
-fn typed(
+/// As [`copies`] if a unit may have `several` rows, or else as [`protocols`]. Also returns what was left out.
+///
+/// # Errors
+/// As [`protocols`].
+pub fn read_protocols(
     mut table: Table<impl Read>,
     known: &Definition,
     form: &Form,
     several: bool,
-) -> Result<TypedProtocols, ImportError> {
+) -> Result<(TypedProtocols, Omitted), ImportError> {
+    table.transpose_station_columns()?;
     let mut names = names(known, form);
     let end = names.len();
     let called = candidates_called(&mut table, known)?;
     names.extend(called.values().map(|name| vec![name.clone()]));
     let names: Vec<Vec<&str>> = names.iter().map(|names| names.iter().map(String::as_str).collect()).collect();
     let columns: Vec<Column<'_>> = (0..).zip(&names).map(|(place, names)| asked(place, names)).collect();
-    let records = table.records(&columns)?;
+    let TableContents { records, omitted, defects, .. } = table.screen(&columns, LINES, ROWS_MAX)?;
     let heading = &records.heading;
     let at = |column: usize| heading.places.get(column).copied().flatten();
     let named = called.into_keys().zip(end..).filter(|(_, column)| at(*column).is_some()).collect();
@@ -152,8 +160,16 @@ fn typed(
         typed.protocols.push(TypedProtocol { row: row.line, unit, lines, counts });
     }
     let unused = heading.names.iter().enumerate().filter(|(place, name)| !name.is_empty() && !used.contains(place));
-    typed.unused = unused.map(|(_, name)| name.clone()).collect();
-    faults.end(typed)
+    let unnamed = omitted.columns.iter().filter(|column| column.name.is_empty()).map(|column| column.label());
+    typed.unused = unused.map(|(_, name)| name.clone()).chain(unnamed).collect();
+    // A row that only lacks cells at its end is blank, or has already been reported by the figures that are missing.
+    let reported: BTreeSet<u64> = faults.list.iter().map(|(line, _)| line).chain(&typed.blank).copied().collect();
+    let is_explained = |(line, defect): &(u64, Defect)| {
+        matches!(defect, Defect::Width { cells, expected } if cells < expected) && reported.contains(line)
+    };
+    let defects = defects.into_iter().filter(|defect| !is_explained(defect));
+    faults.list.splice(0..0, defects.map(|(line, defect)| (line, RowFault::Row(defect))));
+    faults.end((typed, omitted))
 }
 
 /// What a commission needs of a row before it can record the protocol: all lines of the form, and the votes.
@@ -188,12 +204,12 @@ fn unit(row: &Record) -> Result<UnitId, RowFault> {
         return Err(nowhere());
     }
     if let Some((station, unit)) = text.split_once('/') {
-        let number = |text: &str| u32::try_from(Marks::default().read_among_words(text).ok()?).ok();
-        let both = number(station).zip(number(unit));
+        let number = |noun, text: &str| u32::try_from(Marks::default().read_as(noun, text).ok()?).ok();
+        let both = number(Noun::Station, station).zip(number(Noun::Quantity, unit));
         return both.map(|(station, unit)| UnitId { station, unit }).ok_or_else(nowhere);
     }
-    let station = number_in(row, STATION).ok_or_else(nowhere)?;
-    let unit = if row.text(UNIT).is_empty() { Some(1) } else { number_in(row, UNIT) };
+    let station = number_in(row, Noun::Station, STATION).ok_or_else(nowhere)?;
+    let unit = if row.text(UNIT).is_empty() { Some(1) } else { number_in(row, Noun::Quantity, UNIT) };
     let unit = unit.ok_or_else(|| RowFault::Unit { unit: format!("{station}/{}", row.text(UNIT)) })?;
     Ok(UnitId { station, unit })
 }

@@ -2,12 +2,13 @@
 
 use super::{CONSTITUENCY_NAMES, ImportError, RowFault, RowFaults, number_in, says, take_from_above};
 use crate::election::instant::{offset_minutes, time_of_day};
+use crate::election::lists::STATIONS_MAX;
 use crate::election::second_round::write::quoted;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Read;
-use tamga_tables::read::{Column, Record, Table};
+use tamga_tables::read::{Column, Noun, Omitted, Record, Table, has_old_font_letters};
 
 const NUMBER: usize = 0;
 const CONSTITUENCY: usize = 1;
@@ -61,14 +62,91 @@ const COLUMNS: [Column<'static>; 9] = [
         ],
     ),
     Column::optional("kind", &["Вид", "Тип", "Вид участка", "Тип участка", "Түрү", "Kind", "Type"]),
-    Column::optional("opens", &["Открывается", "Открытие", "Время открытия", "Ачылышы", "Ачылат", "Opens"]),
-    Column::optional("closes", &["Закрывается", "Закрытие", "Время закрытия", "Жабылышы", "Жабылат", "Closes"]),
+    Column::optional(
+        "opens",
+        &[
+            "Открывается",
+            "Открытие",
+            "Время открытия",
+            "Ачылышы",
+            "Ачылат",
+            "Opens",
+            "Время начала голосования",
+            "Начало голосования",
+            "Opening time",
+        ],
+    ),
+    Column::optional(
+        "closes",
+        &[
+            "Закрывается",
+            "Закрытие",
+            "Время закрытия",
+            "Жабылышы",
+            "Жабылат",
+            "Closes",
+            "Время окончания голосования",
+            "Окончание голосования",
+            "Closing time",
+        ],
+    ),
     Column::optional("offset from UTC", &["Часовой пояс", "UTC", "Убакыт алкагы", "Time zone", "utc_offset"]),
-    Column::optional("units", &["Помещений", "Единиц", "Бирдиктер", "Units"]),
+    Column::optional(
+        "units",
+        &["Помещений", "Единиц", "Бирдиктер", "Units", "Количество помещений", "Число помещений"],
+    ),
     Column::optional(
         "mobile boxes",
-        &["Переносных ящиков", "Переносные ящики", "Көчмө урналар", "Mobile boxes", "mobile_units"],
+        &[
+            "Переносных ящиков",
+            "Переносные ящики",
+            "Көчмө урналар",
+            "Mobile boxes",
+            "mobile_units",
+            "Количество переносных ящиков",
+            "Число переносных ящиков",
+            "Кол-во переносных ящиков",
+            "Көчмө урналардын саны",
+        ],
     ),
+];
+
+/// Words in the heading of an unread column that could change a station's constituency, kind, hours or units.
+const SIGNIFICANT: &[&str] = &[
+    "округ*",
+    "вид",
+    "тип",
+    "түр*",
+    "врем*",
+    "час*",
+    "откры*",
+    "закры*",
+    "начал*",
+    "оконч*",
+    "пояс",
+    "убак*",
+    "саат*",
+    "ачыл*",
+    "жабыл*",
+    "ящик*",
+    "урн*",
+    "перенос*",
+    "көчмө",
+    "помещений",
+    "бирдик*",
+    "constituency",
+    "kind",
+    "type",
+    "time",
+    "hour*",
+    "open*",
+    "clos*",
+    "zone",
+    "utc",
+    "gmt",
+    "mobile",
+    "box*",
+    "unit*",
 ];
 
 /// Stations as a table says them.
@@ -92,14 +170,29 @@ pub struct StationList {
 /// # Errors
 /// [`ImportError`]: the table as a whole, or every row that says nothing or more than one thing.
 pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
-    let mut records = table.records(&COLUMNS)?;
-    // Those abroad have no constituency.
-    let from_above = take_from_above(&mut records.rows, CONSTITUENCY, |row| kind_of(row) == Some("ordinary"));
+    read_stations(table, &[]).map(|(list, _)| list)
+}
+
+/// As [`stations`], and also returns what was left out. `ignored` has the unread columns that the user has confirmed.
+///
+/// # Errors
+/// As [`stations`].
+pub fn read_stations(mut table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omitted), ImportError> {
     let mut faults = RowFaults::default();
+    if let Some(line) = first_voter(&mut table)? {
+        faults.add(line, RowFault::Roll);
+        return Err(ImportError::Rows(faults));
+    }
+    let mut table = table.screen(&COLUMNS, COLUMNS.len(), STATIONS_MAX)?;
+    table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
+    // Those abroad have no constituency.
+    let from_above = take_from_above(&mut table, CONSTITUENCY, |row| kind_of(row) == Some("ordinary"));
+    faults = RowFaults::from_defects(&table);
+    let records = table.records;
     let mut lines: BTreeMap<u32, u64> = BTreeMap::new();
     let mut file = String::from("# From a table: `tamga election import` writes this file anew.\n");
     for row in &records.rows {
-        let Some(number) = number_in(row, NUMBER) else {
+        let Some(number) = number_in(row, Noun::Station, NUMBER) else {
             faults.add(row.line, RowFault::Station { text: row.text(NUMBER).to_owned() });
             continue;
         };
@@ -108,39 +201,70 @@ pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
         }
         station(number, row, &mut faults, &mut file);
     }
-    faults.add_lost(records.rows.iter().map(|row| (row.line, row.text(TITLE))));
+    faults.check_letters(records.rows.iter().map(|row| (row.line, row.text(TITLE))));
     let numbers = lines.first_key_value().zip(lines.last_key_value());
     let first_and_last = numbers.map(|((first, _), (last, _))| (*first, *last));
-    faults.end(StationList { stations: lines.len(), first_and_last, totals: records.totals, from_above, file })
+    let list = StationList { stations: lines.len(), first_and_last, totals: records.totals, from_above, file };
+    faults.end((list, table.omitted))
+}
+
+/// Returns the first line with a personal number, if the table starts like a voter roll.
+fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError> {
+    const ROWS: usize = 20;
+    let is_pin = |text: &str| text.len() == 14 && text.bytes().all(|byte| byte.is_ascii_digit());
+    let mut first = None;
+    let mut rows = 0;
+    let mut is_narrow = true;
+    table.look(|row| {
+        rows += 1;
+        if (0..row.width()).any(|place| is_pin(&row.text(place))) {
+            first = first.or(Some(row.line));
+            is_narrow &= row.width() == 2;
+        }
+        rows < ROWS
+    })?;
+    let mut has_pin_heading = false;
+    table.look(|row| {
+        has_pin_heading |=
+            (0..row.width()).any(|place| says(&row.text(place), &["пин", "pin", "жин"], &["избирателя"]));
+        Some(row.line) < first
+    })?;
+    Ok(first.filter(|_| is_narrow || has_pin_heading))
 }
 
 /// None for words that are no kind.
 fn kind_of(row: &Record) -> Option<&'static str> {
+    const FILLER: &[&str] = &["участ*", "избирательный", "уик", "голосовани*", "добуш", "берүү*", "station", "voting"];
     let known: [(&str, &[&str]); 3] = [
         ("ordinary", &["", "обычн*", "кадимки*", "ordinary"]),
         ("remote", &["дистанц*", "аралык*", "remote"]),
-        ("abroad", &["за рубеж*", "зарубеж*", "чет өлк*", "чет эл*", "abroad"]),
+        ("abroad", &["за рубеж*", "за границ*", "зарубеж*", "чет өлк*", "чет эл*", "abroad"]),
     ];
-    known.into_iter().find(|(_, words)| says(row.text(KIND), words)).map(|(name, _)| name)
+    known.into_iter().find(|(_, words)| says(row.text(KIND), words, FILLER)).map(|(name, _)| name)
 }
 
 fn station(number: u32, row: &Record, faults: &mut RowFaults, file: &mut String) {
     let _ = writeln!(file, "\n[[stations]]\nnumber = {number}");
     let (kind, read) = (row.text(KIND), kind_of(row));
     let home = row.text(CONSTITUENCY);
-    match (read, number_in(row, CONSTITUENCY)) {
+    match (read, number_in(row, Noun::Constituency, CONSTITUENCY)) {
         (Some("ordinary"), Some(constituency)) => {
             let _ = writeln!(file, "kind = \"ordinary\"\nconstituency = {constituency}");
         }
         (Some("ordinary"), None) if !home.is_empty() => {
             faults.add(row.line, RowFault::Constituency { text: home.to_owned() });
         }
-        (None | Some("ordinary"), _) => faults.add(row.line, RowFault::Kind { text: kind.to_owned() }),
+        (Some("ordinary"), None) => faults.add(row.line, RowFault::NoConstituency),
+        (None, _) => faults.add(row.line, RowFault::Kind { text: kind.to_owned() }),
         (Some(other), _) => {
             let _ = writeln!(file, "kind = \"{other}\"");
         }
     }
     let title = row.text(TITLE);
+    // An address abroad may be in Ukrainian or Uzbek.
+    if read != Some("abroad") && has_old_font_letters(title) {
+        faults.add(row.line, RowFault::OldFont { name: title.to_owned() });
+    }
     let title = if title.is_empty() { format!("УИК № {number}") } else { title.to_owned() };
     let _ = writeln!(file, "title = {}", quoted(&title));
     for (column, key) in [(OPENS, "opens"), (CLOSES, "closes")] {
@@ -180,9 +304,15 @@ fn time(text: &str) -> Option<String> {
     time_of_day(&text).map(|_| text)
 }
 
-/// `+06:00`, `UTC+6`, `+6` as `+06:00`.
+/// `+06:00`, `UTC+6`, `+6` as `+06:00`. Russian zones are named from Moscow time: `МСК+2` is `+05:00`.
 fn offset(text: &str) -> Option<String> {
-    let text = text.trim_start_matches(|one: char| one.is_alphabetic() || one.is_whitespace()).replace('−', "-");
+    let text = text.to_uppercase().replace(' ', "").replace('−', "-");
+    if let Some(ahead) = ["МСК", "MSK"].iter().find_map(|zone| text.strip_prefix(zone)) {
+        const MOSCOW_HOURS: i8 = 3;
+        let ahead = if ahead.is_empty() { 0 } else { ahead.parse().ok().filter(|_| ahead.starts_with(['+', '-']))? };
+        return (-1..=9_i8).contains(&ahead).then(|| format!("+{:02}:00", MOSCOW_HOURS + ahead));
+    }
+    let text = ["UTC", "GMT"].iter().find_map(|zone| text.strip_prefix(zone)).unwrap_or(&text);
     let (sign, rest) = text.split_at_checked(1)?;
     let (hours, minutes) = rest.split_once(':').unwrap_or((rest, "00"));
     let text = format!("{sign}{hours:0>2}:{minutes}");
@@ -206,9 +336,15 @@ mod tests {
         ] {
             assert_eq!(time(text).as_deref(), due, "{text}");
         }
-        for (text, due) in
-            [("+06:00", Some("+06:00")), ("UTC+9", Some("+09:00")), ("-3:30", Some("-03:30")), ("6", None), ("", None)]
-        {
+        for (text, due) in [
+            ("+06:00", Some("+06:00")),
+            ("UTC+9", Some("+09:00")),
+            ("-3:30", Some("-03:30")),
+            ("6", None),
+            ("", None),
+            ("МСК+2", Some("+05:00")),
+            ("Бишкек -3", None),
+        ] {
             assert_eq!(offset(text).as_deref(), due, "{text}");
         }
     }

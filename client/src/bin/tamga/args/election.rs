@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use tamga_client::author::iso_date;
 use toml::value::{Date, Datetime};
 
 use super::{Place, SubmitAll};
@@ -72,6 +73,9 @@ pub(crate) struct ElectionImport {
     /// Seats of each constituency, where the table does not say them.
     #[arg(long, value_name = "NUMBER", requires = "candidates")]
     pub(crate) seats: Option<u32>,
+    /// Confirm that a column which is not read does not matter. Give its heading or number; may be repeated.
+    #[arg(long, value_name = "COLUMN")]
+    pub(crate) ignore_column: Vec<String>,
 }
 
 /// A day as it is typed.
@@ -126,6 +130,10 @@ pub(crate) struct SecondRoundArguments {
 }
 
 fn date(text: &str) -> Result<Date, String> {
-    let read = text.parse::<Datetime>().ok().filter(|read| read.time.is_none() && read.offset.is_none());
+    let read = iso_date(text)
+        .map_err(|error| error.to_string())?
+        .parse::<Datetime>()
+        .ok()
+        .filter(|read| read.time.is_none() && read.offset.is_none());
     read.and_then(|read| read.date).ok_or_else(|| "a date is like 2027-02-07".to_owned())
 }

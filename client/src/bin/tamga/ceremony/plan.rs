@@ -98,7 +98,7 @@ impl Held {
         let Some(path) = path else {
             return self.plan.clone().ok_or_else(|| failed("a plan or a definition is needed"));
         };
-        let text = String::from_utf8(read(disk, path, PLAN_BYTES_MAX)?).map_err(failed)?;
+        let text = crate::governance::read_text(&**disk, path, PLAN_BYTES_MAX)?;
         let file: PlanFile = toml::from_str(&text).map_err(|error| unfit(path, error))?;
         let decree = file.decree.as_ref().map(|decree| decree.read(disk, path)).transpose()?;
         if let Some(stated) = &self.stated

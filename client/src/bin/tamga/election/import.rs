@@ -1,9 +1,10 @@
 //! `tamga election import`: candidates and stations out of spreadsheets, into the files of a definition.
 
+use super::omitted::{OmittedView, list_rows};
 use super::{MAIN_FILE, NAME, from_disk};
 use crate::args::ElectionImport;
-use crate::failure::{Done, Failure, said, unfit};
-use crate::governance::{read, read_text, write};
+use crate::failure::{Done, Failure, said, unfit, unread};
+use crate::governance::{read_text, write};
 use crate::output::Output;
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -12,22 +13,35 @@ use std::sync::Arc;
 use tamga_client::document::{DOCUMENT_BYTES_MAX, Problems};
 use tamga_client::election::import::{
     Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportError, RowFault, RowFaults, STATIONS_FILE, StationList,
-    candidates, includes, known_constituencies, stations, with_list,
+    includes, known_constituencies, read_candidates, read_stations, with_list,
 };
 use tamga_client::evidence::Language;
+use tamga_client::streams::FileReader;
 use tamga_client::verify::Weight;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{BOOK_BYTES_MAX, Format, Table};
+use tamga_tables::read::{Format, Table};
 use tamga_words::say;
+
+/// Faulty rows that are printed as text. JSON has all of them.
+const FAULTS_SHOWN_MAX: usize = 100;
+
+/// A list that was imported, with what its table had besides.
+#[derive(Serialize)]
+struct ImportedList<T> {
+    #[serde(flatten)]
+    list: T,
+    #[serde(flatten)]
+    omitted: OmittedView,
+}
 
 /// What was taken, and what is still wrong with the definition.
 #[derive(Serialize)]
 struct Taken {
     files: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    candidates: Option<Ballots>,
+    candidates: Option<ImportedList<Ballots>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    stations: Option<StationList>,
+    stations: Option<ImportedList<StationList>>,
     #[serde(flatten)]
     problems: Problems,
 }
@@ -58,20 +72,22 @@ pub(super) fn run(arguments: &ElectionImport, disk: &Arc<dyn Disk>, output: &Out
     let mut taken = Taken { files: Vec::new(), candidates: None, stations: None, problems: Problems::default() };
     let mut put =
         |list, file, text| with_list(&mut files, &main, (list, file, text)).map_err(|error| unfit(&path, error));
+    let open = |table: &Path| {
+        let file = FileReader::open(&**disk, table).map_err(|error| unread(table, error))?;
+        Table::open(file, &format).map_err(|error| unfit(table, error))
+    };
     if let Some(table) = &arguments.candidates {
-        let bytes = read(disk, table, BOOK_BYTES_MAX)?;
-        let opened = Table::open(&bytes[..], &format).map_err(ImportError::from);
-        let made = opened.and_then(|rows| candidates(rows, &known_constituencies(&before), arguments.seats));
-        let made = made.map_err(|error| refused(NAME, table, error, output))?;
-        put("constituency", CONSTITUENCIES_FILE, made.file.clone())?;
-        taken.candidates = Some(made);
+        let known = known_constituencies(&before);
+        let made = read_candidates(open(table)?, &known, arguments.seats, &arguments.ignore_column);
+        let (list, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
+        put("constituency", CONSTITUENCIES_FILE, list.file.clone())?;
+        taken.candidates = Some(ImportedList { list, omitted: omitted.into() });
     }
     if let Some(table) = &arguments.stations {
-        let bytes = read(disk, table, BOOK_BYTES_MAX)?;
-        let opened = Table::open(&bytes[..], &format).map_err(ImportError::from);
-        let made = opened.and_then(stations).map_err(|error| refused(NAME, table, error, output))?;
-        put("stations", STATIONS_FILE, made.file.clone())?;
-        taken.stations = Some(made);
+        let made = read_stations(open(table)?, &arguments.ignore_column);
+        let (list, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
+        put("stations", STATIONS_FILE, list.file.clone())?;
+        taken.stations = Some(ImportedList { list, omitted: omitted.into() });
     }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
         let path = folder.join(name);
@@ -98,7 +114,11 @@ pub(crate) fn refused(command: &str, table: &Path, error: ImportError, output: &
         let row = language.say("row");
         let line =
             |(line, fault): &(u64, RowFault)| format!("{table}, {row} {line}: {}", language.fault(&fault.to_string()));
-        let lines = faults.list.iter().map(line).collect::<Vec<_>>().join("\n");
+        let mut lines: Vec<String> = faults.list.iter().take(FAULTS_SHOWN_MAX).map(line).collect();
+        if faults.list.len() > FAULTS_SHOWN_MAX {
+            lines.push(format!("{} {}", language.say("and more:"), faults.list.len() - FAULTS_SHOWN_MAX));
+        }
+        let lines = lines.join("\n");
         format!("{lines}\n{}", language.say("Nothing was written."))
     });
     Failure::Shown(Weight::Refuted)
@@ -107,17 +127,17 @@ pub(crate) fn refused(command: &str, table: &Path, error: ImportError, output: &
 impl Taken {
     fn text(&self, language: Language) -> String {
         let mut text = String::new();
-        if let Some(Ballots {
-            constituencies,
-            candidates,
-            not_on_ballot,
-            first_and_last,
-            one_language,
-            totals,
-            from_above,
-            ..
-        }) = &self.candidates
-        {
+        if let Some(ImportedList { list, omitted }) = &self.candidates {
+            let Ballots {
+                constituencies,
+                candidates,
+                not_on_ballot,
+                first_and_last,
+                one_language,
+                totals,
+                from_above,
+                ..
+            } = list;
             let (first, last) = first_and_last.clone().unwrap_or_default();
             text += &say!(
                 language,
@@ -136,12 +156,15 @@ impl Taken {
                     names = one_language
                 );
             }
+            text += &omitted.text(language);
             text += &left_out(totals, language);
             text += &taken_from_above(from_above, language);
         }
-        if let Some(StationList { stations, first_and_last, totals, from_above, .. }) = &self.stations {
+        if let Some(ImportedList { list, omitted }) = &self.stations {
+            let StationList { stations, first_and_last, totals, from_above, .. } = list;
             let (first, last) = first_and_last.unwrap_or_default();
             text += &say!(language, "{stations} stations, from {first} to {last}\n", stations, first, last);
+            text += &omitted.text(language);
             text += &left_out(totals, language);
             text += &taken_from_above(from_above, language);
         }
@@ -164,7 +187,7 @@ pub(crate) fn left_out(lines: &[u64], language: Language) -> String {
     if lines.is_empty() {
         return String::new();
     }
-    let rows = lines.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+    let rows = list_rows(lines);
     say!(language, "left out, because they are sums: rows {rows}\n", rows)
 }
 

@@ -112,7 +112,7 @@ pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &O
     let file = SheetFile::asked(&arguments.sheet)?;
     let known = &known_definition(&opened)?;
     let form = the_form(known, arguments.form.as_deref())?;
-    let typed = read_typed((&arguments.table, &arguments.of.format()), (known, form), true, disk, output)?;
+    let (typed, left_out) = read_typed((&arguments.table, &arguments.of.format()), (known, form), true, disk, output)?;
     let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, output.language(), output)?;
     let (mut differing, mut without_protocol, mut compared, mut with_votes) = (Vec::new(), Vec::new(), 0, 0);
     for copy in &typed.protocols {
@@ -138,7 +138,7 @@ pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &O
         })?;
     }
     differing.sort_by_key(|one| Reverse(one.rank()));
-    let (left_out, illegible) = (LeftOut::of(&typed), typed.illegible);
+    let illegible = typed.illegible;
     let content = Content { checkpoint, compared, with_votes, illegible, differing, without_protocol, left_out };
     if let Some(file) = file {
         file.write(&[content.table(known, form, output.language())], disk)?;

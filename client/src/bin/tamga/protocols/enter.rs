@@ -4,6 +4,7 @@
 //! table ─► every doubtful row, once ─► a seed, a part and a draft for each unit ─► numbers that follow each other
 //! ```
 
+use super::explain_broken;
 use super::typed::{LeftOut, read_typed, the_form, unusable_table};
 use crate::args::{BasisName, Figures, ProtocolArguments, ProtocolsEnter};
 use crate::counts::made_seed;
@@ -54,7 +55,8 @@ pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Out
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
     let known = known_definition(&opened)?;
     let form = the_form(&known, arguments.form.as_deref())?;
-    let typed = read_typed((&arguments.table, &arguments.of.format()), (&known, form), false, disk, output)?;
+    let (typed, left_out) =
+        read_typed((&arguments.table, &arguments.of.format()), (&known, form), false, disk, output)?;
     // A table with a fault gives no draft.
     let unusable = |error| unusable_table(&arguments.table, error, output);
     complete(&typed, &known, form).map_err(unusable)?;
@@ -76,7 +78,7 @@ pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Out
     let drafts = drafts.map(|(one, scan)| draft(one, scan, arguments, (&opened, &known, form), disk));
     let drafts = drafts.collect::<Result<Vec<Draft>, Failure>>()?;
     let drafts = ready_all(&opened, drafts, (arguments.sequence, key.as_ref()), output)?;
-    let mut entered = Entered { drafts: Vec::new(), left_out: LeftOut::of(&typed) };
+    let mut entered = Entered { drafts: Vec::new(), left_out };
     for (one, (draft, outlook)) in typed.protocols.iter().zip(drafts) {
         let path = file(&arguments.out, one.unit, "cbor");
         write(disk, &path, draft.bytes())?;
@@ -178,7 +180,7 @@ fn draft(
     let body = protocol_of(&protocol, scope, opened, known, disk)?;
     // What stands on a signed paper is a fact: the ledger flags it and keeps it out of the sums.
     if let Err(error) = check_protocol(form, &body) {
-        eprintln!("tamga: WARNING: row {}: {error}", one.row);
+        eprintln!("tamga: WARNING: row {}: {}", one.row, explain_broken(&error, form, &body, Language::En));
     }
     scribe(opened).draft(scope, &signers(opened, &commission(opened))?, &body).map_err(failed)
 }

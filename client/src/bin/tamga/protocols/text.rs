@@ -26,6 +26,9 @@ pub(super) fn of(content: &Content, language: Language) -> String {
     };
     count(content.rows, language.say("rows"));
     count(content.malformed, language.say("malformed"));
+    if content.malformed_and_broken > 0 {
+        count(content.malformed_and_broken, language.say("  of them also break a relation"));
+    }
     count(content.accepted, language.say("accepted, of them"));
     count(holding, language.say("  hold every relation that could be tested"));
     count(content.broken_hard, language.say("  break a hard relation"));
@@ -42,7 +45,13 @@ pub(super) fn of(content: &Content, language: Language) -> String {
     text.push('\n');
     content.relations.iter().for_each(|relation| text += &of_relation(relation, content.rows, language));
     if !content.malformed_rows.is_empty() || content.malformed > 0 {
-        let _ = writeln!(text, "\n{}", language.say("Malformed rows"));
+        let _ = write!(text, "\n{}", language.say("Malformed rows"));
+        let errors: u64 = content.malformed_by_kind.values().sum();
+        let rows = content.malformed;
+        if errors != rows {
+            text += &say!(language, " (rows: {rows}, errors in them: {errors})", rows, errors);
+        }
+        text.push('\n');
         text += &faults(content, language);
     }
     if !content.notices.is_empty() {
@@ -122,6 +131,7 @@ const fn fault_word(kind: FaultKind, language: Language) -> &'static str {
         FaultKind::Negative => language.say("below zero"),
         FaultKind::NotANumber => language.say("not a whole number"),
         FaultKind::TooLarge => language.say("too large"),
+        FaultKind::Hidden => language.say("hidden or struck through"),
         FaultKind::NoPrecinct => language.say("no polling station"),
         FaultKind::DuplicatePrecinct => language.say("a polling station for the second time"),
     }

@@ -1,6 +1,6 @@
 //! Tables of protocols of an election that the ledger knows.
 
-use crate::election::refused;
+use crate::election::{OmittedView, refused};
 use crate::failure::{Failure, said};
 use crate::governance::read;
 use crate::output::Output;
@@ -8,13 +8,13 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::election::import::{ImportError, TypedProtocols, copies, protocols};
+use tamga_client::election::import::{ImportError, TypedProtocols, read_protocols};
 use tamga_client::evidence::Language;
 use tamga_client::verify::Weight;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{BOOK_BYTES_MAX, Format, Table};
+use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omitted, Table};
 use tamga_words::say;
 
 /// The newest version of the form that was named, or of the only one.
@@ -34,13 +34,14 @@ pub(super) struct LeftOut {
     blank: Vec<u64>,
     /// Rows that are sums.
     sums: Vec<u64>,
-    /// Columns that are none of the form's and none of the ballot's.
-    unused_columns: Vec<String>,
+    #[serde(flatten)]
+    omitted: OmittedView,
 }
 
 impl LeftOut {
-    pub(super) fn of(typed: &TypedProtocols) -> Self {
-        Self { blank: typed.blank.clone(), sums: typed.totals.clone(), unused_columns: typed.unused.clone() }
+    fn new(typed: &TypedProtocols, omitted: Omitted) -> Self {
+        let omitted = OmittedView::from(omitted).with_unused_columns(typed.unused.clone());
+        Self { blank: typed.blank.clone(), sums: typed.totals.clone(), omitted }
     }
 
     /// A line for each kind.
@@ -55,11 +56,7 @@ impl LeftOut {
             let rows = listed(&self.sums);
             let _ = writeln!(text, "{}", say!(language, "rows that are sums: {rows}", rows));
         }
-        if !self.unused_columns.is_empty() {
-            let columns = self.unused_columns.join(", ");
-            let _ = writeln!(text, "{}", say!(language, "columns that were not read: {columns}", columns));
-        }
-        text
+        text + &self.omitted.text(language)
     }
 }
 
@@ -70,16 +67,17 @@ pub(super) fn read_typed(
     several: bool,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Result<TypedProtocols, Failure> {
+) -> Result<(TypedProtocols, LeftOut), Failure> {
     let bytes = read(disk, table, BOOK_BYTES_MAX)?;
     let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
-    let typed = opened.and_then(|rows| if several { copies(rows, known, form) } else { protocols(rows, known, form) });
-    let typed = typed.map_err(|error| unusable_table(table, error, output))?;
+    let typed = opened.and_then(|rows| read_protocols(rows, known, form, several));
+    let (typed, omitted) = typed.map_err(|error| unusable_table(table, error, output))?;
     if typed.protocols.is_empty() {
         let (table, columns) = (table.display(), typed.unused.join(", "));
         return Err(said!("{table}: no row has a figure; columns that were not read: {columns}", table, columns));
     }
-    Ok(typed)
+    let left_out = LeftOut::new(&typed, omitted);
+    Ok((typed, left_out))
 }
 
 /// Says every fault of a table. Nothing was compared or drafted.

@@ -1,0 +1,148 @@
+//! The heading of a counts file, which decides the ballot position that each column belongs to.
+
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_tables::read::{Row, is_one_of, plain, same_heading, words};
+
+/// Columns before the counts: the batch and the constituency.
+pub(super) const KEY_COLUMNS: usize = 2;
+
+const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
+const CANDIDATE: &[&str] =
+    &["к", "k", "c", "p", "т", "no", "кандидат*", "талапкер*", "candidate", "позиция", "pos", "position", "count"];
+/// Words of a heading that spans all counts without naming any.
+const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
+
+/// Why a row's counts do not fit the ballot of constituency `number`.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ArrangeError {
+    #[error(
+        "the heading of column {column} names no position on the ballot of constituency {number}, or names one twice: \
+         use the candidates' names, or K1, K2 and so on"
+    )]
+    Heading { column: usize, number: u32 },
+    #[error("a cell between the counts is empty")]
+    Gap,
+    #[error("{given} counts, but the ballot of constituency {number} has {due} positions")]
+    Length { given: usize, number: u32, due: usize },
+}
+
+/// What a heading says about its column.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Label {
+    /// Nothing: the column's place decides.
+    None,
+    /// A bare number: the position on the ballot, from 1.
+    Position(usize),
+    /// A candidate by position, from 1.
+    Candidate(usize),
+    AgainstAll,
+    Invalid,
+    /// Anything else, which has to be a candidate's name.
+    Name(String),
+}
+
+impl Label {
+    fn parse(text: &str) -> Self {
+        let words = words(text);
+        let has = |list: &[&str]| words.iter().any(|word| is_one_of(word, list));
+        let has_only = |list: &[&str]| words.iter().all(|word| is_one_of(word, list));
+        match text.trim_matches(|letter: char| !letter.is_ascii_digit()).parse::<usize>() {
+            Ok(number) if words.is_empty() => Self::Position(number),
+            Ok(number) if has_only(CANDIDATE) => Self::Candidate(number),
+            _ if has(&["против", "каршы", "against"]) => Self::AgainstAll,
+            _ if has(&["недейств*", "жараксыз*", "invalid"]) => Self::Invalid,
+            Err(_) if has_only(ALL_COUNTS) => Self::None,
+            _ => Self::Name(text.to_owned()),
+        }
+    }
+
+    /// Returns the index among the ballot's counts, if the ballot has what this label names.
+    fn index(&self, column: usize, ballot: &Constituency) -> Option<usize> {
+        let candidates = ballot.candidates.len();
+        match self {
+            Self::None => Some(column).filter(|index| *index < ballot.positions()),
+            Self::Position(number) => number.checked_sub(1).filter(|index| *index < ballot.positions()),
+            Self::Candidate(number) => number.checked_sub(1).filter(|index| *index < candidates),
+            Self::AgainstAll => Some(candidates),
+            Self::Invalid => Some(candidates + 1),
+            Self::Name(text) => {
+                let mut named = ballot.candidates.iter().enumerate().filter(|(_, one)| is_called(one, text));
+                let (index, _) = named.next()?;
+                named.next().is_none().then_some(index)
+            }
+        }
+    }
+}
+
+/// Returns whether a heading is the candidate's full name or surname, with or without the position in front.
+fn is_called(candidate: &Candidate, heading: &str) -> bool {
+    let (number, name) = heading.split_at(heading.find(char::is_alphabetic).unwrap_or(0));
+    let number = number.trim_matches(|letter: char| !letter.is_ascii_digit());
+    let name = same_heading(name);
+    let matches = |full: &String| {
+        same_heading(full) == name || full.split_whitespace().next().is_some_and(|first| same_heading(first) == name)
+    };
+    (number.is_empty() || number.parse() == Ok(candidate.position))
+        && [&candidate.name_ky, &candidate.name_ru].into_iter().any(matches)
+}
+
+/// The heading in force. Without one, counts are in ballot order.
+#[derive(Debug, Default)]
+pub(super) struct CountsHeading {
+    /// Whether the constituency's column comes before the batch's.
+    pub(super) constituency_first: bool,
+    labels: Vec<Label>,
+    /// Whether the labels differ from the order of every ballot.
+    is_reordered: bool,
+}
+
+impl CountsHeading {
+    /// Adds a row of the heading. A lower row overrides the rows above it.
+    pub(super) fn add_row(&mut self, row: &Row<'_>, definition: &Definition) {
+        let is_constituency = |place| words(&row.text(place)).iter().any(|word| is_one_of(word, CONSTITUENCY));
+        if !row.text(1).is_empty() {
+            self.constituency_first = is_constituency(0) && !is_constituency(1);
+        }
+        for place in (KEY_COLUMNS..row.width()).filter(|place| !row.text(*place).is_empty()) {
+            self.labels.resize(self.labels.len().max(place + 1 - KEY_COLUMNS), Label::None);
+            self.labels[place - KEY_COLUMNS] = Label::parse(&plain(&row.text(place)));
+        }
+        let follows = |ballot: &Constituency| {
+            self.labels.iter().enumerate().all(|(column, label)| label.index(column, ballot) == Some(column))
+        };
+        self.is_reordered = !definition.constituencies().iter().any(follows);
+    }
+
+    /// Puts a row's counts into ballot order. `None` is a blank cell.
+    pub(super) fn arrange(&self, cells: &[Option<u64>], ballot: &Constituency) -> Result<Vec<u64>, ArrangeError> {
+        let (number, due) = (ballot.number, ballot.positions());
+        let mut counts = vec![None; due];
+        let mut stray = None;
+        for (column, count) in cells.iter().enumerate().filter_map(|(column, cell)| Some((column, (*cell)?))) {
+            let label = self.labels.get(column).unwrap_or(&Label::None);
+            match label.index(column, ballot) {
+                Some(index) if counts[index].is_none() => counts[index] = Some(count),
+                // Columns of other constituencies' candidates may have zeros.
+                None if count == 0 && matches!(label, Label::Name(_) | Label::Candidate(_)) => {}
+                _ => stray = stray.or(Some(column)),
+            }
+        }
+        if let (None, Some(counts)) = (stray, counts.iter().copied().collect()) {
+            return Ok(counts);
+        }
+        // Below the heading of one ballot, rows of other ballots are simply written in their own order.
+        let names_this_ballot = |label: &Label| matches!(label, Label::Name(_)) && label.index(0, ballot).is_some();
+        let may_be_in_order = !self.is_reordered && !self.labels.iter().any(names_this_ballot);
+        let given: Vec<u64> = cells.iter().flatten().copied().collect();
+        if may_be_in_order && given.len() == due && cells.len() == due {
+            return Ok(given);
+        }
+        let unknown = self.labels.iter().enumerate().position(|(column, label)| label.index(column, ballot).is_none());
+        Err(match stray.or(unknown).filter(|_| self.is_reordered) {
+            Some(column) => ArrangeError::Heading { column: column + KEY_COLUMNS + 1, number },
+            None if given.len() == due => ArrangeError::Gap,
+            None => ArrangeError::Length { given: given.len(), number, due },
+        })
+    }
+}
