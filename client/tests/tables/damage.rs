@@ -1,0 +1,261 @@
+//! Valid tables of each kind are damaged at random. The result is the clean one, or an error that names the cause.
+
+use super::{PROTOCOL_HEADING, SMALL, candidates, counts, open, protocol_row, protocols, roll, stations, workbook};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use tamga_client::election::import;
+use tamga_client::protocols::{Finding, Unlikely};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Roll,
+    Stations,
+    Candidates,
+    Counts,
+    TypedProtocols,
+    CheckedProtocols,
+}
+
+/// A valid table.
+struct Sample {
+    heading: String,
+    rows: Vec<String>,
+    /// A correct total, without its name.
+    total: String,
+    /// A column of numbers that the importer reads.
+    number_column: usize,
+}
+
+impl Kind {
+    fn sample(self, seeds: &[u64]) -> Sample {
+        let (count, sum) = (seeds.len() as u64, seeds.iter().sum::<u64>());
+        let (heading, total, number_column) = match self {
+            Self::Roll => ("ПИН;Адрес;УИК;Округ", format!(";;{count};"), 2),
+            Self::Stations => ("УИК;Адрес;Округ;Помещений", format!(";{count};;"), 2),
+            Self::Candidates => ("Округ;ФИО;Пол;Статус", format!(";{count};;"), 0),
+            Self::Counts => (
+                "Партия;Округ;К1;К2;К3;Против всех;Недействительные",
+                format!(";;{sum};{};{};{count};{}", 2 * sum, 3 * sum, 7 * count),
+                2,
+            ),
+            Self::TypedProtocols => (
+                "УИК;К1;К2;К3;Против всех;Недействительные",
+                format!(";{sum};{};{};{count};{}", 2 * sum, 3 * sum, 7 * count),
+                1,
+            ),
+            Self::CheckedProtocols => (PROTOCOL_HEADING, protocol_row("", seeds), 11),
+        };
+        let row = |(number, seed): (u64, &u64)| match self {
+            Self::Roll => format!("1010119900{number:04};ул. Мисал {seed};{};{}", 1 + seed % 9, 1 + seed % 2),
+            Self::Stations => format!("{};Школа № {seed};{};{}", 1000 + number, 1 + seed % 2, 1 + seed % 3),
+            Self::Candidates => {
+                format!("{};Мисалов {seed}-{number};м;{}", 1 + seed % 2, ["", "выбыл"][(seed % 3 / 2) as usize])
+            }
+            Self::Counts => format!("{number};1;{seed};{};{};1;7", 2 * seed, 3 * seed),
+            Self::TypedProtocols => format!("{};{seed};{};{};1;7", [1, 3][(number % 2) as usize], 2 * seed, 3 * seed),
+            Self::CheckedProtocols => protocol_row(&(1000 + number).to_string(), &[*seed]),
+        };
+        Sample { heading: heading.to_owned(), rows: (1..).zip(seeds).map(row).collect(), total, number_column }
+    }
+
+    /// Returns everything that the import produces, without line numbers.
+    fn import(self, table: &str) -> Result<String, String> {
+        match self {
+            Self::Roll => roll(table).map(|(roll, _)| format!("{:?}", roll.stations())),
+            Self::Stations => stations(table).map(|(file, _)| file),
+            Self::Candidates => candidates(table).map(|(file, _)| file),
+            Self::Counts => counts(table).map(|counts| format!("{counts:?}")),
+            Self::TypedProtocols => {
+                let form = SMALL.definition().forms().values().next().unwrap();
+                let typed = import::copies(open(table.as_bytes())?, SMALL.definition(), form);
+                let typed = typed.map_err(|error| error.to_string())?;
+                if let Some((row, fault)) = typed.illegible.first() {
+                    return Err(format!("row {row}: {fault}"));
+                }
+                Ok(typed.protocols.iter().map(|one| format!("{} {:?}\n", one.unit, one.counts)).collect())
+            }
+            Self::CheckedProtocols => {
+                let (report, findings) = protocols(table)?;
+                match (findings.first(), report.notices.iter().any(|notice| notice.what == Unlikely::WrongSum)) {
+                    (Some(Finding::Fault(fault)), _) => Err(format!("line {}: {}", fault.place.line, fault.what)),
+                    (_, true) => Err("the total is wrong".to_owned()),
+                    _ => Ok(format!("{} {:?}", report.rows, report.relations)),
+                }
+            }
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Damage {
+    ExtraCell,
+    MissingCell,
+    StrayQuotes,
+    ErrorValue,
+    Remark,
+    LostRow,
+    HiddenRow,
+    StruckRow,
+    UncomputedFormula,
+    Fraction,
+    RoundingError,
+    TotalBelow,
+    TotalAbove,
+    Subheading,
+    RepeatedHeading,
+    SwappedColumns,
+    Transposed,
+}
+
+const DAMAGES: [Damage; 17] = {
+    use Damage::*;
+    [
+        ExtraCell,
+        MissingCell,
+        StrayQuotes,
+        ErrorValue,
+        Remark,
+        LostRow,
+        HiddenRow,
+        StruckRow,
+        UncomputedFormula,
+        Fraction,
+        RoundingError,
+        TotalBelow,
+        TotalAbove,
+        Subheading,
+        RepeatedHeading,
+        SwappedColumns,
+        Transposed,
+    ]
+};
+
+fn edit_cells(row: &mut String, edit: impl FnOnce(&mut Vec<String>)) {
+    let mut cells: Vec<String> = row.split(';').map(str::to_owned).collect();
+    edit(&mut cells);
+    *row = cells.join(";");
+}
+
+impl Damage {
+    /// Damages the row `at`, which is not the last one. Returns the file, and words of which an error must have one.
+    /// Without such words, only the clean result is right.
+    fn apply(self, kind: Kind, sample: Sample, at: usize, total_name: &str) -> (String, &'static [&'static str]) {
+        let Sample { mut heading, mut rows, total, number_column: column } = sample;
+        let total = format!("{total_name}{total}");
+        let not_a_number = &["number", "figure"];
+        let causes: &[&str] = match self {
+            Self::ExtraCell => {
+                edit_cells(&mut rows[at], |cells| cells.insert(2, "2".to_owned()));
+                &["cells", "6 counts"]
+            }
+            Self::MissingCell => {
+                edit_cells(&mut rows[at], |cells| drop(cells.remove(cells.len() - 2)));
+                &["cells", "4 counts", "a figure is missing"]
+            }
+            Self::StrayQuotes => {
+                edit_cells(&mut rows[at], |cells| cells[1].insert(0, '"'));
+                edit_cells(rows.last_mut().unwrap(), |cells| cells[1].push('"'));
+                &["quotation mark"]
+            }
+            Self::ErrorValue => {
+                edit_cells(&mut rows[at], |cells| {
+                    cells[if at.is_multiple_of(2) { 0 } else { column }] = "#N/A".to_owned()
+                });
+                &["#N/A"]
+            }
+            Self::Remark => {
+                edit_cells(&mut rows[at], |cells| cells[column] += " (исправлено)");
+                not_a_number
+            }
+            Self::LostRow => {
+                rows.remove(at);
+                rows.push(total);
+                &["the total"]
+            }
+            Self::HiddenRow => {
+                rows[at].insert(0, '~');
+                &["hidden"]
+            }
+            Self::StruckRow => {
+                rows[at].insert(0, '/');
+                &["struck-through"]
+            }
+            Self::UncomputedFormula => {
+                edit_cells(&mut rows[at], |cells| cells[column] = "=".to_owned());
+                &["never computed"]
+            }
+            Self::Fraction => {
+                edit_cells(&mut rows[at], |cells| cells[column] += ".512");
+                not_a_number
+            }
+            Self::RoundingError => {
+                edit_cells(&mut rows[at], |cells| cells[column] += ".00000000000006");
+                &[]
+            }
+            Self::TotalBelow | Self::TotalAbove => {
+                rows.insert(if matches!(self, Self::TotalAbove) { 0 } else { rows.len() }, total);
+                &[]
+            }
+            Self::Subheading => {
+                rows.insert(at, "Избирательный округ № 2".to_owned());
+                if kind == Kind::Counts { not_a_number } else { &[] }
+            }
+            Self::RepeatedHeading => {
+                rows.insert(at + 1, heading.clone());
+                &[]
+            }
+            // A mapping names columns by number, so their order is the user's statement.
+            Self::SwappedColumns if kind != Kind::CheckedProtocols => {
+                rows.iter_mut().chain([&mut heading]).for_each(|row| edit_cells(row, |cells| cells.swap(2, 3)));
+                &[]
+            }
+            Self::Transposed if matches!(kind, Kind::TypedProtocols | Kind::CheckedProtocols) => {
+                let columns: Vec<String> = rows.iter().map(|row| format!("УИК № {row}")).collect();
+                let line = |(place, title): (usize, &str)| {
+                    let cells = columns.iter().map(|column| column.split(';').nth(place).unwrap());
+                    [title].into_iter().chain(cells).collect::<Vec<_>>().join(";") + "\n"
+                };
+                return (heading.split(';').enumerate().map(line).collect(), &[]);
+            }
+            Self::SwappedColumns | Self::Transposed => &[],
+        };
+        let text = format!("{heading}\n{}\n", rows.join("\n"));
+        let needs_workbook =
+            matches!(self, Self::HiddenRow | Self::StruckRow | Self::UncomputedFormula | Self::Fraction);
+        (if needs_workbook { workbook(&text) } else { text }, causes)
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 12,
+        rng_seed: RngSeed::Fixed(39),
+        failure_persistence: None,
+        max_shrink_iters: 0,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn a_damaged_table_gives_the_clean_result_or_names_the_cause(
+        seeds in prop::collection::vec(1..90_u64, 3..9),
+        at in any::<prop::sample::Index>(),
+        total_name in prop::sample::select(vec!["Итого", "По району всего", "Район боюнча бардыгы", "Grand total"]),
+    ) {
+        let mut failures = Vec::new();
+        for kind in [Kind::Roll, Kind::Stations, Kind::Candidates, Kind::Counts, Kind::TypedProtocols, Kind::CheckedProtocols] {
+            let sample = kind.sample(&seeds);
+            let clean = kind.import(&format!("{}\n{}\n", sample.heading, sample.rows.join("\n"))).unwrap();
+            for damage in DAMAGES {
+                let (table, causes) = damage.apply(kind, kind.sample(&seeds), at.index(seeds.len() - 1), total_name);
+                // A person who looks at the sheet does not see the clean table.
+                let must_fail = matches!(damage, Damage::HiddenRow | Damage::StruckRow);
+                match kind.import(&table) {
+                    Ok(result) if result == clean && !must_fail => {}
+                    Err(error) if causes.iter().any(|cause| error.contains(cause)) => {}
+                    result => failures.push(format!("{kind:?}, {damage:?}: {result:?}\n{table:.600}")),
+                }
+            }
+        }
+        prop_assert!(failures.is_empty(), "{}", failures.join("\n"));
+    }
+}

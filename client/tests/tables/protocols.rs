@@ -1,0 +1,137 @@
+//! Tables of protocols.
+
+use super::{MAPPING, PROTOCOL_HEADING, SMALL, assert_error, open, protocol_row, protocols, tamga, workbook};
+use tamga_client::author;
+use tamga_client::election::import::copies;
+use tamga_client::protocols::{Finding, Report, Unlikely};
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::kinds::Protocol;
+
+fn table(rows: &[(&str, &[u64])]) -> String {
+    rows.iter().fold(format!("{PROTOCOL_HEADING}\n"), |table, (name, seeds)| table + &protocol_row(name, seeds) + "\n")
+}
+
+fn lines_of(report: &Report, what: &Unlikely) -> Vec<u64> {
+    let notices = report.notices.iter().filter(|notice| notice.what == *what);
+    notices.flat_map(|notice| &notice.places).map(|place| place.line).collect()
+}
+
+fn faults(findings: &[Finding]) -> Vec<(u64, &str)> {
+    let fault = |finding: &Finding| match finding {
+        Finding::Fault(fault) => Some((fault.place.line, fault.kind.code())),
+        Finding::Broken(_) => None,
+    };
+    findings.iter().filter_map(fault).collect()
+}
+
+#[test]
+fn rounding_errors_are_whole_numbers_and_fractions_are_not() {
+    let clean = table(&[("1011", &[0]), ("1012", &[1])]);
+    let unrounded = clean.replace(";200;", ";199.99999999999994;").replace(";303;", ";303.00000000000006;");
+    for table in [workbook(&unrounded), unrounded] {
+        assert!(protocols(table).unwrap().0.is_clean());
+    }
+    let (_, findings) = protocols(workbook(&clean.replacen(";1500;", ";1.512;", 1))).unwrap();
+    assert_eq!(faults(&findings), [(2, "not-a-number")]);
+}
+
+#[test]
+fn one_station_is_found_under_different_spellings() {
+    for spelling in ["УИК № 1012", "1012.0", "1012-участок", "Polling station 01012"] {
+        let (_, findings) = protocols(table(&[("1012", &[0]), ("1013", &[1]), (spelling, &[0])])).unwrap();
+        assert_eq!(faults(&findings), [(4, "duplicate-precinct")], "{spelling}");
+    }
+}
+
+#[test]
+fn totals_are_recognised_above_below_and_on_several_levels() {
+    let (report, _) = protocols(table(&[("Кыргызская Республика", &[1, 2]), ("11", &[1]), ("12", &[2])])).unwrap();
+    assert_eq!((report.rows, lines_of(&report, &Unlikely::Sum)), (2, vec![2]));
+    let (report, _) = protocols(table(&[("11", &[1]), ("12", &[2]), ("Округ боюнча бардыгы", &[1, 3])])).unwrap();
+    assert_eq!((report.rows, lines_of(&report, &Unlikely::WrongSum)), (2, vec![4]));
+    let (report, _) =
+        protocols(table(&[("Ош", &[1, 5]), ("11", &[1]), ("12", &[2]), ("Итого", &[1, 5, 1, 2])])).unwrap();
+    assert_eq!((report.rows, lines_of(&report, &Unlikely::Unnumbered)), (3, vec![2]));
+    assert_eq!(lines_of(&report, &Unlikely::Sum), [5]);
+    let region = |seeds: [u64; 4]| {
+        let station = |place: usize| protocol_row(&seeds[place].to_string(), &seeds[place..=place]);
+        let district = |seeds: &[u64]| protocol_row("Итого по ТИК", seeds);
+        let total = protocol_row("Итого по области", &seeds);
+        [station(0), station(1), district(&seeds[..2]), station(2), station(3), district(&seeds[2..]), total].join("\n")
+    };
+    let (report, _) =
+        protocols(format!("{PROTOCOL_HEADING}\n{}\n{}", region([1, 2, 4, 8]), region([16, 32, 33, 35]))).unwrap();
+    assert_eq!((report.rows, lines_of(&report, &Unlikely::Sum).len(), report.notices.len()), (8, 6, 1));
+}
+
+fn transposed(table: &str) -> Vec<String> {
+    let rows: Vec<Vec<&str>> = table.lines().map(|row| row.split(';').collect()).collect();
+    (0..rows[0].len()).map(|column| rows.iter().map(|row| row[column]).collect::<Vec<_>>().join(";")).collect()
+}
+
+#[test]
+fn a_table_may_have_a_column_for_each_station() {
+    for names in [["УИК № 1011", "УИК № 1012"], ["1011", "1012"]] {
+        let rows = transposed(&table(&[("Итого", &[1, 2]), (names[0], &[1]), (names[1], &[2])]));
+        let numbered: Vec<String> = rows.iter().zip(0..).map(|(row, number)| format!("{number};{row}")).collect();
+        let numbered = format!("Протокол\n{}", numbered.join("\n").replacen("0;", ";", 1));
+        for table in [rows.join("\n"), workbook(&numbered)] {
+            let (report, _) = protocols(&table).unwrap();
+            assert_eq!((report.rows, report.accepted, report.sums, report.is_clean()), (2, 2, 1, true), "{table}");
+        }
+    }
+    let typed = ";УИК № 1;УИК № 3\nК1;3;6\nК2;2;5\nК3;1;4\nПротив всех;0;1\nНедействительные;0;2\n";
+    let form = SMALL.definition().forms().values().next().unwrap();
+    let typed = copies(open(typed.as_bytes()).unwrap(), SMALL.definition(), form).unwrap();
+    assert_eq!((typed.protocols[1].unit.station, &typed.protocols[1].counts), (3, &[6, 5, 4, 1, 2].map(Some).to_vec()));
+}
+
+#[test]
+fn formulas_without_values_stop_the_check_unless_they_are_totals() {
+    let clean = table(&[("11", &[1]), ("12", &[2])]);
+    assert_error(protocols(workbook(&clean.replacen(";1500;", ";=;", 1))), "line 2: the workbook has formulas");
+    let (report, _) = protocols(workbook(&format!("{clean}Ընդամենը{}", ";=".repeat(13)))).unwrap();
+    assert_eq!((report.rows, report.sums, report.is_clean()), (2, 1, true));
+}
+
+#[test]
+fn swapped_lines_are_suggested_when_one_of_them_is_also_the_invalid_ballots() {
+    let (report, _) = protocols(table(&[("11", &[0])]).replace(";4;511;", ";511;4;")).unwrap();
+    assert_eq!(lines_of(&report, &Unlikely::Exchanged { one: "9".to_owned(), other: "10".to_owned() }), [2]);
+}
+
+#[test]
+fn swapped_lines_are_found_in_a_protocol_that_is_to_be_signed() {
+    let form = SMALL.definition().forms().values().next().unwrap();
+    let suggestion = |figures: [u64; 10]| {
+        let protocol = Protocol {
+            form: form.code.clone(),
+            form_version: form.version,
+            basis: 0,
+            lines: author::lines_of(form, |code| figures[code.parse::<usize>().unwrap() - 1]),
+            counts: vec![30, 10, 5, 2, 3],
+            cells: Vec::new(),
+            seals: Vec::new(),
+            present: Vec::new(),
+            dissenting: Vec::new(),
+            scan: Maybe(None),
+            closing_salt: Maybe(None),
+            explanation: 0,
+        };
+        author::swapped_lines(form, &protocol)
+    };
+    assert_eq!(suggestion([90, 50, 0, 50, 0, 0, 50, 0, 47, 3]), Some(("9".to_owned(), "10".to_owned())));
+    assert_eq!(suggestion([90, 50, 0, 50, 0, 0, 50, 0, 3, 48]), None);
+}
+
+#[test]
+fn the_summary_accounts_for_the_details() {
+    let folder = tempfile::tempdir().unwrap();
+    let [mapping, file] = ["mapping.toml", "table.csv"].map(|name| folder.path().join(name).display().to_string());
+    std::fs::write(&mapping, MAPPING).unwrap();
+    std::fs::write(&file, table(&[("11", &[0])]).replace(";1500;515;", ";x;y;").replace(";200;", ";201;")).unwrap();
+    let (_, printed) = tamga(&["protocols", "check", "--form", "kg-2025-rehearsal", "--mapping", &mapping, &file]);
+    for expected in ["1   of them also break a relation", "broken in 1 of 1", "(rows: 1, errors in them: 2)"] {
+        assert!(printed.contains(expected), "{expected}\n{printed}");
+    }
+}

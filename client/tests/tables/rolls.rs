@@ -1,0 +1,48 @@
+//! Tables of voters.
+
+use super::{assert_error, roll, roll_ignoring, workbook};
+
+#[test]
+fn a_shifted_row_does_not_move_a_voter_to_another_station() {
+    let table = "ПИН,Адрес,УИК\n10101199000001,ул. Мисал 7,1\n10101199000002,ул. Мисал, 3,1\n";
+    assert_error(roll(table), "line 3: the row has 4 cells, but the heading has 3");
+    let table = "ПИН,Отчество,УИК,Округ\n10101199000001,Мисалович,3,1\n10101199000002,3,1\n";
+    assert_error(roll(table), "line 3: the row has 3 cells, but the heading has 4");
+    assert_error(roll("ПИН;УИК\n10101199000001;дом 2\n"), "line 2: the station is not a number");
+}
+
+#[test]
+fn a_stray_quotation_mark_does_not_swallow_voters() {
+    let table = "ПИН;Адрес;УИК\n10101199000001;\"Мисал, дом 1;1\n10101199000002;дом 2;1\n10101199000003;Үлгү\";2\n";
+    assert_error(roll(table), "line 2: a quotation mark joins all rows up to line 4");
+}
+
+#[test]
+fn totals_are_compared_with_the_voters() {
+    let voters = |numbers: std::ops::Range<u32>| numbers.map(|n| format!("101011990000{n:02};1\n")).collect::<String>();
+    let (first, second) = (voters(0..3), voters(3..6));
+    assert_error(roll(format!("ПИН;УИК\n{first}{second}Всего избирателей;9\n")), "line 8: the total says 9");
+    assert_error(roll(format!("ПИН;УИК\nБардыгы: 7;\n{first}{second}")), "(the table has 6)");
+    let (imported, omitted) =
+        roll(format!("ПИН;УИК\nУИК № 1;\n{first}Итого;3\nПИН;УИК\n{second}Итого;3\nВсего;6\n")).unwrap();
+    assert_eq!(imported.voters(), 6);
+    assert_eq!((omitted.subheadings, omitted.totals, omitted.repeated_headings), (vec![2], vec![6, 11, 12], vec![7]));
+    // The rows below a subtotal do not excuse the ones that are missing above it.
+    assert_error(roll(format!("ПИН;УИК\n{}Итого;3\n{second}Итого;3\n", voters(0..2))), "line 4: the total says 3");
+}
+
+#[test]
+fn a_status_column_needs_confirmation() {
+    let table = "ПИН;ФИО;УИК;Статус\n10101199000001;Асанов;1;\n10101199000002;Бекова;1;выбыла\n";
+    assert_error(roll(table), "could change the result: \"Статус\"");
+    let (_, omitted) = roll_ignoring(table.as_bytes(), &["4"]).unwrap();
+    assert_eq!(omitted.columns.iter().map(|column| column.label()).collect::<Vec<_>>(), ["ФИО", "Статус"]);
+}
+
+#[test]
+fn hidden_voters_and_formulas_without_values_are_errors() {
+    let table = |row: &str| workbook(&format!("ПИН;УИК\n10101199000001;1\n{row}\n"));
+    assert_error(roll(table("~10101199000002;1")), "line 3: the row is hidden");
+    assert_error(roll(table("=;=")), "line 3: the workbook has formulas that were never computed");
+    assert_error(roll(table("10101199000002;1.512")), "line 3: the station is not a number");
+}
