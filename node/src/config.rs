@@ -3,6 +3,8 @@
 //! Relative paths are meant from the folder of the file itself, so that a node's folder can be moved as a whole. Unknown
 //! fields are refused: a misspelt limit must not silently be the default.
 
+mod address;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -13,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 
+pub use self::address::PublicAddress;
 use crate::core::Tuning;
 
 /// Longest configuration file.
@@ -116,7 +119,8 @@ pub struct Limits {
     /// How long requests in flight may go on when the node shuts down, in milliseconds.
     pub drain_ms: u64,
     /// What one address (of IPv6, one /64) may cost the public HTTP side in a second: 1 for a tile or a checkpoint, 5 for a proof,
-    /// 10 for a page. 0 switches the limit off, for a node behind a proxy, whose address is everybody's.
+    /// 10 for a page. Use 0 behind a proxy, whose address all readers share: it switches off this limit and the
+    /// per-address shares of the node's memory for readers.
     pub cost_per_second: u32,
     /// How much of it one address may save up.
     pub cost_burst: u32,

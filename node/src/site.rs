@@ -12,18 +12,27 @@ use tamga_ledger::note::Checkpoint;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagCode, Refusal};
-use tamga_platform::blocking::BlockingExt as _;
+use tamga_site::download::TableFile;
 use tamga_site::{Lang, Ledger, PAGES, Page, Scene, SeenNode, encoded};
 
 use crate::api::address::OwnAddress;
 use crate::api::problem::Problem;
+use crate::api::tables::{self, TableRequest};
 use crate::api::{Site, SiteState, middleware};
 use crate::core::Core;
+use crate::server::Caller;
+
+const TABLES: &str = "/{lang}/tables/{file}";
+const CHARTS: &str = "/{lang}/chart/{file}";
+const CHANGES: &str = "/{lang}/changes";
 
 /// Every address of the site, with its handler.
 pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     let pages = PAGES.into_iter().map(|(path, page)| {
-        (path, get(move |State(site): SiteState, request: Request| async move { show(site, page, request).await }))
+        (
+            path,
+            get(move |State(site): SiteState, request: Request| async move { show(site, path, page, request).await }),
+        )
     });
     let others = [("/", get(choose)), ("/{lang}", get(home)), ("/p/{code}", get(short)), ("/site/{file}", get(asset))];
     others.into_iter().chain(pages).collect()
@@ -99,15 +108,16 @@ pub(crate) fn lost(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Respons
     sent(headers, tamga_site::lost(&site.pages, lang))
 }
 
-/// A page, made where it may block: some read the ledger, and a table of all stations takes its time.
-async fn show(site: Arc<Site>, page: Page, request: Request) -> Response {
+/// Renders a page on a blocking thread, because some pages read the ledger.
+async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Response {
     let (mut parts, _) = request.into_parts();
     let segments = match RawPathParams::from_request_parts(&mut parts, &site).await {
         Ok(found) => found.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect::<Vec<_>>(),
         Err(refused) => return refused.into_response(),
     };
     let lang = segments.iter().find(|(name, _)| name == "lang").and_then(|(_, value)| Lang::parse(value));
-    let Ok(OwnAddress(own)) = OwnAddress::from_request_parts(&mut parts, &()).await;
+    let Ok(address) = OwnAddress::from_request_parts(&mut parts, &site).await;
+    let caller = parts.extensions.get::<Caller>().copied();
     let headers = parts.headers;
     let Some(lang) = lang else { return lost(&site, &headers, parts.uri.path()) };
     if site.serves().is_err() {
@@ -115,14 +125,40 @@ async fn show(site: Arc<Site>, page: Page, request: Request) -> Response {
     }
     let Ok(published) = site.published() else { return sent(&headers, tamga_site::nothing_yet(&site.pages, lang)) };
     let query = Query::try_from_uri(&parts.uri).map_or_else(|_| Vec::new(), |Query(all)| all);
-    let own = own.unwrap_or_else(|| "http://HOST".to_owned());
+    // Tables and charts do not show the site's address, so they can be shared even if none is configured.
+    let shows_address = ![TABLES, CHARTS].contains(&route);
+    let own = address.url.clone().filter(|_| shows_address).unwrap_or_else(|| "http://HOST".to_owned());
     let request = tamga_site::Request { lang, segments, query, own };
+    let file = request.segments.iter().find(|(name, _)| route == TABLES && name == "file");
+    if let Some(file) = file.and_then(|(_, file)| TableFile::parse(&site.pages, lang, file)) {
+        return tables::respond(&site, &headers, TableRequest { file, caller, page, request }).await.into_response();
+    }
+    if let Err(busy) = load_moments(&site, route, &request, caller).await {
+        return busy.into_response();
+    }
     let pages = Arc::clone(&site.pages);
-    let made = site.core.blocking().run(move || match Scene::new(&pages, published, request) {
-        Ok(scene) => page(scene),
-        Err(refused) => *refused,
-    });
-    sent(&headers, made.await)
+    let rendered = site.read(move |_| Scene::new(&pages, published, request).map_or_else(|refused| *refused, page));
+    let response = sent(&headers, rendered.await);
+    if shows_address { address.restrict_caching(response) } else { response }
+}
+
+/// Loads the past moments that a page needs, so that rendering it does not occupy a reader's thread for long.
+async fn load_moments(
+    site: &Site,
+    route: &str,
+    request: &tamga_site::Request,
+    caller: Option<Caller>,
+) -> Result<(), Problem> {
+    let at = request.parameter("at").and_then(|at| site.moments.find(at));
+    let since = match request.parameter("since") {
+        _ if route != CHANGES => None,
+        Some(since) => site.moments.find(since),
+        None => site.moments.usual(),
+    };
+    for size in [at, since].into_iter().flatten() {
+        site.moment(size, caller).await?;
+    }
+    Ok(())
 }
 
 /// The answer, or "not modified" for those who have it.

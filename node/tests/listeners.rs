@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -302,4 +303,39 @@ async fn ask_http1_if_open(mut stream: TcpStream) -> bool {
     let mut answer = Vec::new();
     let asked = stream.write_all(b"GET / HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n").await;
     asked.is_ok() && stream.read_to_end(&mut answer).await.is_ok() && answer.ends_with(b"hello")
+}
+
+/// The socket stays healthy, so only a limit on the response itself can end this.
+#[tokio::test]
+async fn an_http2_reader_that_stops_taking_a_response_is_disconnected() {
+    let router = Router::new().route("/", get(|| async { vec![0_u8; 1 << 20] }));
+    let listener = PublicListener { server: server(router), write_stall_max: PATIENCE, ..public_listener(true) };
+    let running = Running::start(listener, Gate::new(8, 8)).await;
+    let mut client = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
+    client.initial_stream_window_size(1_000);
+    let (mut sender, connection) = client.handshake(TokioIo::new(connect(&running).await)).await.unwrap();
+    let connection = tokio::spawn(connection);
+    let request = http::Request::get("http://node/").body(Body::empty()).unwrap();
+    let _unread = sender.send_request(request).await;
+    let _closed_somehow = timeout(SOON, connection).await.expect("the server never closed");
+    running.stop().await;
+}
+
+#[tokio::test]
+async fn strangers_cannot_take_the_places_of_nodes_on_the_peer_port() {
+    let one = identity();
+    let two = identity();
+    let pins = pins(&[(&one, 1), (&two, 2)]);
+    let patient = PeerListener { handshake_timeout: 100 * SOON, ..peer_listener(&two, &pins) };
+    let running = Running::start(patient.with_handshake_limit(2), Gate::new(4, 4)).await;
+    let mut silent = VecDeque::from([connect(&running).await, connect(&running).await]);
+    for _ in 0..10 {
+        silent.push_back(connect(&running).await);
+        let displaced = timeout(SOON, silent.pop_front().unwrap().read(&mut [0])).await.unwrap();
+        assert!(matches!(displaced, Ok(0) | Err(_)), "{displaced:?}");
+    }
+    let stream = dial(&one, &pins, 2, running.address).await.unwrap();
+    assert_eq!(get_http2(stream).await.unwrap(), "Some(PeerIdentity(NodeId(1)))");
+    drop(silent);
+    running.stop().await;
 }

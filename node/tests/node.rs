@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
+#[path = "node/readers.rs"]
+mod readers;
 mod support;
 
 use std::net::{SocketAddr, TcpListener};

@@ -72,7 +72,12 @@ pub fn asset(file: &str, query: Option<&str>) -> Option<Response> {
     let asset = ALL.iter().find(|asset| asset.name == file)?;
     let tag = tag_of(asset.text.as_bytes());
     let named = query.is_some_and(|query| asset.address().ends_with(&format!("?{query}")));
-    let cache = if named { "public, max-age=31536000, immutable" } else { "no-cache" };
+    let cache = match query {
+        _ if named => "public, max-age=31536000, immutable",
+        // Made-up queries must not fill a cache.
+        Some(_) => "no-store",
+        None => "no-cache",
+    };
     let answer = respond([(header::CONTENT_TYPE, asset.media)], asset.text);
     Some(guarded(tagged(answer, tag, cache), "default-src 'none'; style-src 'unsafe-inline'"))
 }

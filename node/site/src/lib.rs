@@ -22,6 +22,7 @@
 //! | `decisions` | acts in order of time, cases, summary tables; which concern a place |
 //! | `hyphens` | where long Kyrgyz and Russian words may break |
 //! | `tables` | what the pages show as files; a feed |
+//! | [`download`] | what a server needs to cache those files |
 //! | `equipment` | custody: what a station has, the history of one piece |
 //! | `check` | how to check this yourself; verification in the browser |
 //! | `assets` | stylesheet and scripts, with their integrity hashes |
@@ -39,6 +40,7 @@ mod check;
 mod codes;
 mod constituency;
 mod decisions;
+pub mod download;
 mod drawn;
 mod equipment;
 pub mod files;
@@ -278,6 +280,14 @@ pub struct Request {
     pub own: String,
 }
 
+impl Request {
+    /// Returns the first value of a query parameter.
+    #[must_use]
+    pub fn parameter(&self, name: &str) -> Option<&str> {
+        self.query.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+}
+
 /// What a page is made of: one checkpoint, the definition as far as it is published, and what was asked for.
 #[derive(Debug)]
 pub struct Scene {
@@ -303,6 +313,7 @@ impl Scene {
     /// # Errors
     /// The page that says that this moment is not kept, or that the node has only begun to read its ledger.
     pub fn new(site: &Arc<Site>, latest: Arc<Published>, request: Request) -> Result<Self, Box<Response>> {
+        let at = request.parameter("at").map(str::to_owned);
         let Request { lang, segments, query, own } = request;
         let (definition, has_read, has_begun) = {
             let lists = site.record_index.now();
@@ -312,7 +323,6 @@ impl Scene {
         if !has_read && !has_begun {
             return Err(Box::new(not_read(site, lang)));
         }
-        let at = query.iter().find(|(name, _)| name == "at").map(|(_, value)| value.clone());
         let published = match &at {
             None => latest,
             Some(at) => site

@@ -25,8 +25,8 @@ use crate::{Ledger, Published, Source};
 const KEPT_MAX: usize = 256;
 /// In memory.
 pub const KEPT_IN_MEMORY_MAX: usize = 96;
-/// States read from the disk that stay in memory, beside the present one.
-const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(4).unwrap();
+/// States read from the disk that stay in memory, beside the present one. A page needs at most two.
+const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
 /// Bishkek has had UTC+6 without summer time since 2005.
 const BISHKEK_MS: u64 = 6 * HOUR_MS;
@@ -39,6 +39,8 @@ pub struct Moments {
     files: MomentFiles,
     kept: RwLock<Kept>,
     open: Mutex<LruCache<u64, Arc<Published>>>,
+    /// Held while a state is read from disk, which takes several times the memory of the state itself.
+    loading: Mutex<()>,
 }
 
 #[derive(Debug, Default)]
@@ -65,7 +67,7 @@ impl Moments {
     #[must_use]
     pub fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>) -> Self {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
-        Self { files, kept: RwLock::default(), open: Mutex::new(LruCache::new(OPEN_MAX)) }
+        Self { files, kept: RwLock::default(), open: Mutex::new(LruCache::new(OPEN_MAX)), loading: Mutex::default() }
     }
 
     /// Finds what was kept before this start. Blocks.
@@ -141,13 +143,21 @@ impl Moments {
         self.find(SINCE).or_else(|| self.kept.read().moments.first().map(|first| first.size))
     }
 
-    /// The state of a moment, if the ledger still has the same roots there. Blocks.
+    /// Returns the state of a moment if it is in memory.
+    pub fn loaded(&self, size: u64) -> Option<Arc<Published>> {
+        let latest = self.kept.read().last.clone().filter(|latest| latest.checkpoint.size.get() == size);
+        latest.or_else(|| self.open.lock().get(&size).cloned())
+    }
+
+    /// The state of a moment, if the ledger still has the same roots there. Loads one moment at a time. Blocks.
     pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<Published>> {
-        if let Some(now) = self.kept.read().last.as_ref().filter(|now| now.checkpoint.size.get() == size) {
-            return Some(Arc::clone(now));
+        if let Some(loaded) = self.loaded(size) {
+            return Some(loaded);
         }
-        if let Some(open) = self.open.lock().get(&size) {
-            return Some(Arc::clone(open));
+        let _loading = self.loading.lock();
+        // Another reader may have loaded it while this one waited.
+        if let Some(loaded) = self.loaded(size) {
+            return Some(loaded);
         }
         let found = self.files.get(size)?;
         if !ledger.has(&found.checkpoint) {

@@ -5,9 +5,10 @@ use maud::{Markup, PreEscaped, html};
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::{Shares, shares};
 use tamga_platform::calendar::iso_utc;
-use tamga_tables::write::{Cell, Column, Form, Table};
+use tamga_tables::write::{Cell, Column, Table};
 
 use super::answer::{Response, respond, tag_of, tagged};
+use super::download::TableFile;
 use super::frame::{Page, not_found, trouble};
 use super::race::{self, Outlook, Race};
 use super::{Scene, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
@@ -16,7 +17,7 @@ use super::{Scene, chart, check, constituency, decisions, files, find, guarded, 
 const FEED_MAX: usize = 50;
 
 /// Tables by their names in addresses.
-const NAMES: [&str; 5] = ["candidates", "stations", "constituencies", "turnout", "acts"];
+pub(super) const NAMES: [&str; 5] = ["candidates", "stations", "constituencies", "turnout", "acts"];
 
 fn title(scene: &Scene, name: &str) -> &'static str {
     let language = scene.lang.language();
@@ -60,11 +61,8 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// `GET /{lang}/tables/{file}`.
 pub(super) fn file(scene: Scene) -> Response {
-    let asked = scene.segment("file").to_owned();
-    let Some((name, form)) = asked.rsplit_once('.').and_then(|(name, ending)| Some((name, Form::of_ending(ending)?)))
-    else {
-        return not_found(&scene);
-    };
+    let Some(file) = TableFile::parse(&scene.site, scene.lang, scene.segment("file")) else { return not_found(&scene) };
+    let TableFile { name, form, .. } = file;
     let races = race::all(&scene);
     let table = match name {
         "candidates" => candidates(&scene, &races),
@@ -77,7 +75,7 @@ pub(super) fn file(scene: Scene) -> Response {
     drop(races);
     let Ok(bytes) = table.write(form) else { return trouble(&scene) };
     let size = scene.published.checkpoint.size;
-    let tag = format!("W/\"{asked}-{}-{size}\"", scene.lang.code());
+    let tag = file.tag(size.get());
     let disposition = format!("attachment; filename=\"{name}-{size}.{}\"", form.ending());
     let fields = [(header::CONTENT_TYPE, form.media_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)];
     guarded(tagged(respond(fields, bytes), tag, "no-cache"), "default-src 'none'")

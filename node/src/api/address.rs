@@ -1,26 +1,39 @@
-//! The address at which this node was asked, for texts that lead back to it: commands on pages, and QR codes on paper.
+//! The site's public address, for texts that lead back to it: commands on pages, and QR codes on paper.
+//!
+//! It comes from the configuration. Without one it is taken from the request, which the reader controls, so such a
+//! response is marked private: a shared cache would otherwise show one reader's address to everybody.
 
 use std::convert::Infallible;
+use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
-use http::Uri;
-use http::header::{HOST, HeaderMap};
+use axum::response::Response;
+use http::header::{CACHE_CONTROL, HOST, HeaderMap, VARY};
 use http::request::Parts;
+use http::{HeaderValue, Uri};
 use serde_json::{Value, json};
 use tamga_ledger::summary::paper_address;
 
+use super::Site;
 use crate::server::Secure;
 use crate::view::UnitView;
 
-/// `https://example.org`; none if the request does not say it, as over gRPC.
+/// The address to show in one response.
 #[derive(Debug, Clone)]
-pub(crate) struct OwnAddress(pub(crate) Option<String>);
+pub(crate) struct OwnAddress {
+    /// `https://example.org`; `None` if neither the configuration nor the request names one, as over gRPC.
+    pub(crate) url: Option<String>,
+    is_configured: bool,
+}
 
-impl<S: Sync> FromRequestParts<S> for OwnAddress {
+impl FromRequestParts<Arc<Site>> for OwnAddress {
     type Rejection = Infallible;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
-        Ok(Self(asked_at(&parts.headers, &parts.uri, parts.extensions.get() == Some(&Secure(true)))))
+    async fn from_request_parts(parts: &mut Parts, site: &Arc<Site>) -> Result<Self, Infallible> {
+        let configured = site.address.as_ref().map(|address| address.as_str().to_owned());
+        let is_configured = configured.is_some();
+        let secure = parts.extensions.get() == Some(&Secure(true));
+        Ok(Self { url: configured.or_else(|| asked_at(&parts.headers, &parts.uri, secure)), is_configured })
     }
 }
 
@@ -38,7 +51,18 @@ fn asked_at(headers: &HeaderMap, uri: &Uri, secure: bool) -> Option<String> {
 }
 
 impl OwnAddress {
-    /// Units as programs read them. What the QR code on a protocol says is an address of the node that was asked.
+    /// Keeps a response out of shared caches if the address in it came from the request.
+    pub(crate) fn restrict_caching(&self, mut response: Response) -> Response {
+        let headers = response.headers_mut();
+        if !self.is_configured && headers.get(CACHE_CONTROL).is_none_or(|value| value != "no-store") {
+            headers.insert(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
+            // For proxies that are configured to ignore `Cache-Control`.
+            headers.append(VARY, HeaderValue::from_static("host, x-forwarded-host, x-forwarded-proto"));
+        }
+        response
+    }
+
+    /// Units as programs read them. What the QR code on a protocol says is an address on this site.
     pub(super) fn units<'a>(&self, units: impl Iterator<Item = &'a UnitView>) -> Vec<Value> {
         units.map(|unit| self.unit(unit)).collect()
     }
@@ -47,7 +71,7 @@ impl OwnAddress {
         let mut shown = json!(unit);
         for basis in ["machine", "hand"] {
             let Some(protocol) = shown.get_mut(basis).and_then(Value::as_object_mut) else { continue };
-            if let (Some(own), Some(code)) = (&self.0, protocol.get("code").and_then(Value::as_str)) {
+            if let (Some(own), Some(code)) = (&self.url, protocol.get("code").and_then(Value::as_str)) {
                 let address = paper_address(own, code);
                 protocol.insert("qr".to_owned(), address.into());
             }
@@ -58,8 +82,6 @@ impl OwnAddress {
 
 #[cfg(test)]
 mod tests {
-    use http::HeaderValue;
-
     use super::*;
 
     #[test]

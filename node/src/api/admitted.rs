@@ -22,11 +22,15 @@ async fn buckets(site: &Arc<Site>) -> Result<Arc<Site>, Problem> {
     if !site.core.confidential_is_public() {
         return Err(Problem::confidential());
     }
-    let own = Arc::clone(site);
-    site.read(move |core| own.admitted.0.get_or_init(|| core.admitted()).is_some())
-        .await
-        .then(|| Arc::clone(site))
-        .ok_or_else(|| Problem::internal(&"the list of admitted voters cannot be made"))
+    if site.admitted.0.get().is_none() {
+        let shared = Arc::clone(site);
+        let turn = site.capacity.heavy_turn(None).await?;
+        turn.run(move || shared.admitted.0.get_or_init(|| shared.core.admitted()).is_some()).await;
+    }
+    match site.admitted.0.get() {
+        Some(Some(_)) => Ok(Arc::clone(site)),
+        _ => Err(Problem::internal(&"the list of admitted voters cannot be made")),
+    }
 }
 
 impl Site {

@@ -53,8 +53,18 @@ fn small(name: &str, text: &str) -> Result<u32, Problem> {
 
 /// An answer that is a function of the entries below the published size, which is its tag; or "not modified".
 pub(super) fn figures(headers: &HeaderMap, published: &Published, what: &str, answer: Value) -> Response {
+    lazy_figures(headers, published, what, || answer)
+}
+
+/// Like [`figures`], for a large answer: it is only computed if the caller does not have it.
+pub(super) fn lazy_figures(
+    headers: &HeaderMap,
+    published: &Published,
+    what: &str,
+    answer: impl FnOnce() -> Value,
+) -> Response {
     let tag = format!("W/\"{what}-{}\"", published.checkpoint.size);
-    middleware::conditional(headers, tag, "no-cache", || Json(answer).into_response())
+    middleware::conditional(headers, tag, "no-cache", || Json(answer()).into_response())
 }
 
 /// Lists and the definition grow behind the checkpoint, so that their own size belongs into the tag.
@@ -171,7 +181,7 @@ pub(super) async fn station(
     let here = published.view.units.iter().map(|unit| &**unit);
     let units = own.units(here.filter(|unit| unit.unit.station == wanted));
     let answer = json!({ "checkpoint": Source::of(&published), "station": station, "units": units });
-    Ok(figures(&headers, &published, &format!("station-{wanted}"), answer))
+    Ok(own.restrict_caching(figures(&headers, &published, &format!("station-{wanted}"), answer)))
 }
 
 /// `GET /api/v1/stations/{number}/records?from=&limit=`: phases, batches, openings, protocols, in order.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::extract::State;
 use axum::response::Response;
 use http::{HeaderMap, Uri};
@@ -13,9 +14,15 @@ use super::catalogue::{line_json, listed};
 use super::checkpoint::Source;
 use super::problem::Problem;
 use super::{SiteState, parameters};
+use crate::server::Caller;
 
 /// `GET /api/v1/changes?since=`.
-pub(super) async fn changes(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+pub(super) async fn changes(
+    State(site): SiteState,
+    uri: Uri,
+    headers: HeaderMap,
+    caller: Option<Extension<Caller>>,
+) -> Result<Response, Problem> {
     let given = parameters(&uri, &["since"])?;
     let now = site.published()?;
     let size = match given.get("since") {
@@ -23,7 +30,9 @@ pub(super) async fn changes(State(site): SiteState, uri: Uri, headers: HeaderMap
         None => site.moments.usual(),
     };
     let then = match size {
-        Some(size) => site.moment(size).await.ok_or_else(Problem::moment_not_kept)?,
+        Some(size) => {
+            site.moment(size, caller.map(|Extension(caller)| caller)).await?.ok_or_else(Problem::moment_not_kept)?
+        }
         None => Arc::clone(&now),
     };
     let (changes, covered) = {

@@ -23,6 +23,9 @@ use crate::site::{flag_text, refusal_text};
 /// Where.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";
 
+/// Longest request body: the largest record in base64, with room for a reservation.
+pub(super) const BODY_BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Asked {

@@ -24,15 +24,13 @@ use serde_json::{Value, json};
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::tree::TreeSize;
 use tamga_site::record_index::{self, MOMENT_ENTRIES};
-use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::sync::watch;
 
 use super::checkpoint::Source;
 use super::problem::Problem;
 use super::{Site, SiteState, catalogue, figures};
 use crate::core::Published;
 
-/// Streams of one node. Each costs a connection and little else; beyond them pages ask again by themselves.
-pub(super) const STREAMS_MAX: usize = 2_048;
 /// Proxies close what is silent for a minute.
 const KEEP_ALIVE: Duration = Duration::from_secs(25);
 /// Protocols sent again to a reader who comes back; a whole election has some six thousand.
@@ -41,10 +39,9 @@ const AGAIN_MAX: usize = 1_000;
 /// `GET /api/v1/events`. A slow reader misses checkpoints in between, never the latest, and no protocol.
 pub(super) async fn stream(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     site.serves()?;
-    let place = Arc::clone(&site.streams).try_acquire_owned().map_err(|_| Problem::too_many_streams())?;
     let last = headers.get("last-event-id").and_then(|value| value.to_str().ok()?.parse().ok());
     let stop = site.stop.stopped();
-    let feed = Feed::new(site, last, place);
+    let feed = Feed::new(site, last);
     let events = futures::stream::unfold(feed, async |mut feed| {
         let event = feed.next().await?;
         Some((Ok::<_, Infallible>(event), feed))
@@ -69,8 +66,6 @@ struct Feed {
     /// Identified and roll, as last told.
     told: Option<(u64, u64)>,
     ready: VecDeque<(&'static str, Value)>,
-    /// The place is given back when the stream ends.
-    _place: OwnedSemaphorePermit,
 }
 
 /// The leaf from which on a reader is told of protocols, where `size` entries are published. Lists have fewer for a while after
@@ -82,7 +77,7 @@ fn begins(last: Option<u64>, size: u64) -> u64 {
 }
 
 impl Feed {
-    fn new(site: Arc<Site>, last: Option<u64>, place: OwnedSemaphorePermit) -> Self {
+    fn new(site: Arc<Site>, last: Option<u64>) -> Self {
         let mut published = site.core.published();
         // So that the first event is the checkpoint that there is.
         published.mark_changed();
@@ -109,7 +104,7 @@ impl Feed {
                 _ => from,
             }
         };
-        Self { site, published, covered, next_leaf, size: None, told: None, ready, _place: place }
+        Self { site, published, covered, next_leaf, size: None, told: None, ready }
     }
 
     /// The next event; none when the node stops, or serves nothing any more.

@@ -14,8 +14,9 @@ use tamga_ledger::store::StoredTree;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileKind, TreeHash as _};
 use tokio::time::Instant;
 
+use super::metering::REQUEST_BYTES;
 use super::middleware::{self, Counted};
-use super::{Site, proofs, tiles};
+use super::{Site, caching, proofs, tiles};
 use crate::server::Caller;
 
 const SHA256: &str = "/tile/{*path}";
@@ -49,7 +50,7 @@ impl FastPath {
             return None;
         }
         let (started, path) = (Instant::now(), request.uri().path());
-        let (counted, found) = if let Some(tile) = path.strip_prefix("/tile/") {
+        let (counted, mut found) = if let Some(tile) = path.strip_prefix("/tile/") {
             (&self.sha256, self.tile::<Sha256Tree>(tile)?)
         } else if let Some(tile) = path.strip_prefix("/blake3/tile/") {
             (&self.blake3, self.tile::<Blake3Tree>(tile)?)
@@ -59,10 +60,14 @@ impl FastPath {
         } else {
             return None;
         };
-        let caller = request.extensions().get::<Caller>().map(|caller| caller.0);
-        if caller.is_some_and(|caller| !self.site.budgets.pays(caller, counted.route)) {
+        if !caching::is_canonical(counted.route, request.uri()) {
             return None;
         }
+        let caller = request.extensions().get::<Caller>().copied();
+        let Site { capacity, budgets, .. } = &*self.site;
+        let lease = capacity.responses.lease(caller, REQUEST_BYTES + found.body.len()).ok()?;
+        budgets.charge(caller, middleware::cost(counted.route) + budgets.price_of_bytes(found.body.len())).ok()?;
+        found.body = Arc::new(lease).attach(found.body);
         counted.answered(started);
         Some(self.complete(found))
     }
@@ -72,7 +77,7 @@ impl FastPath {
         let tile = tiles::parse(path, published).ok()?;
         let body = match tile.kind() {
             TileKind::Hashes(_) => self.site.tile_cache.kept::<H>(&tile)?.bytes.clone(),
-            TileKind::Entries if H::NAME == Sha256Tree::NAME => self.site.tile_cache.kept_bundle(&tile)?,
+            TileKind::Entries if H::NAME == Sha256Tree::NAME => self.site.bundles.whole(&tile)?,
             TileKind::Entries => return None,
         };
         Some(Found { content_type: "application/octet-stream", cache: tiles::cache_of(&tile), body })

@@ -10,7 +10,7 @@ use tamga_ledger::state::HourCount;
 use tamga_ledger::tally::share;
 
 use super::address::OwnAddress;
-use super::catalogue::figures;
+use super::catalogue::{figures, lazy_figures};
 use super::checkpoint::Source;
 use super::problem::Problem;
 use super::{SiteState, number};
@@ -63,13 +63,15 @@ pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> 
 pub(super) async fn results(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.published()?;
     let results = &published.view.results;
-    let answer = json!({
-        "checkpoint": Source::of(&published),
-        // Machine counts are always preliminary; the whole is as long as a hand count is missing or made again.
-        "preliminary": !published.view.is_counted(),
-        "results": results,
-    });
-    Ok(figures(&headers, &published, "results", answer))
+    let answer = || {
+        json!({
+            "checkpoint": Source::of(&published),
+            // Machine counts are always preliminary; the whole is as long as a hand count is missing or made again.
+            "preliminary": !published.view.is_counted(),
+            "results": results,
+        })
+    };
+    Ok(lazy_figures(&headers, &published, "results", answer))
 }
 
 /// `GET /api/v1/units/{station}`: the units of one station.
@@ -87,7 +89,7 @@ pub(super) async fn units(
         return Err(Problem::no_such_station(station));
     }
     let answer = json!({ "checkpoint": Source::of(&published), "units": units });
-    Ok(figures(&headers, &published, &format!("units-{station}"), answer))
+    Ok(own.restrict_caching(figures(&headers, &published, &format!("units-{station}"), answer)))
 }
 
 #[cfg(test)]

@@ -30,7 +30,18 @@ use crate::proto::{
     GetPolicyHistoryRequest, GetReceiptReply, GetReceiptRequest, InquireReply, InquireRequest, StreamEntriesRequest,
     SubmitReply, SubmitRequest, Unavailable, WatchCheckpointsRequest, submit_reply,
 };
-use crate::server::Caller;
+use crate::server::{Caller, RefusalMark};
+
+/// The same prices as over HTTP.
+const CHECKPOINT_COST: u32 = 1;
+const HISTORY_COST: u32 = 2;
+pub(super) const RECEIPT_COST: u32 = 5;
+/// A refusal is signed, and an unknown key makes the node ask a quorum first.
+const REFUSAL_COST: u32 = 20;
+
+fn caller<T>(request: &Request<T>) -> Option<Caller> {
+    request.extensions().get().copied()
+}
 
 /// The gRPC service `Submission`.
 #[derive(Debug, Clone)]
@@ -44,11 +55,36 @@ impl SubmissionService {
     }
 }
 
-async fn answer(site: Arc<Site>, request: SubmitRequest) -> SubmitReply {
+/// The connection that a submission came from.
+#[derive(Debug, Clone)]
+struct Sender {
+    caller: Option<Caller>,
+    refused_before: RefusalMark,
+}
+
+impl Sender {
+    fn from_request<T>(request: &Request<T>) -> Self {
+        Self { caller: caller(request), refused_before: request.extensions().get().cloned().unwrap_or_default() }
+    }
+}
+
+/// Answers one submission. Only refused submissions are charged, and an empty budget stops only connections that have
+/// had a refusal: polling stations may share their address with whoever spent it.
+async fn answer(site: Arc<Site>, sender: Sender, request: SubmitRequest) -> SubmitReply {
     let SubmitRequest { correlation, submission, wait_ms } = request;
+    if sender.refused_before.is_set() && !site.device_budgets.can_pay(sender.caller, REFUSAL_COST) {
+        let text = "too many submissions from your address were refused; try again shortly".to_owned();
+        let busy = Unavailable { text, retry_after_ms: 1_000, code: "busy".to_owned() };
+        return SubmitReply { correlation, answer: Some(submit_reply::Answer::Unavailable(busy)) };
+    }
     let answer = match site.core.submit(submission, site.wait(wait_ms)).await {
         Answer::Promise(signed) => submit_reply::Answer::Promise(signed.into()),
-        Answer::Refusal { signed, .. } => submit_reply::Answer::Refusal(signed.into()),
+        Answer::Refusal { signed, .. } => {
+            sender.refused_before.set();
+            // The work is done, so the refusal is sent even if the budget cannot cover it.
+            let _ = site.device_budgets.charge(sender.caller, REFUSAL_COST);
+            submit_reply::Answer::Refusal(signed.into())
+        }
         Answer::Unavailable { code, text, retry_after_ms } => {
             submit_reply::Answer::Unavailable(Unavailable { text, retry_after_ms, code: code.to_owned() })
         }
@@ -59,14 +95,13 @@ async fn answer(site: Arc<Site>, request: SubmitRequest) -> SubmitReply {
 #[tonic::async_trait]
 impl Submission for SubmissionService {
     async fn submit(&self, request: Request<SubmitRequest>) -> Result<Response<SubmitReply>, Status> {
-        Ok(Response::new(answer(Arc::clone(&self.site), request.into_inner()).await))
+        let sender = Sender::from_request(&request);
+        Ok(Response::new(answer(Arc::clone(&self.site), sender, request.into_inner()).await))
     }
 
     async fn inquire(&self, request: Request<InquireRequest>) -> Result<Response<InquireReply>, Status> {
         // The same question costs the same over HTTP.
-        let caller = request.extensions().get::<Caller>().map(|caller| caller.0);
-        let charged = caller.map_or(Ok(()), |caller| self.site.budgets.charge(caller, INQUIRIES));
-        charged.map_err(|after_s| Problem::too_many_requests(after_s).into_grpc())?;
+        self.site.budgets.charge(caller(&request), middleware::cost(INQUIRIES)).map_err(Problem::into_grpc)?;
         match self.site.core.inquire(request.into_inner().inquiry).await {
             Ok(answer) => Ok(Response::new(InquireReply { answer: answer.into() })),
             Err(InquiryFailed::Refused(why @ (InquiryError::Codec(_) | InquiryError::Content))) => {
@@ -85,12 +120,14 @@ impl Submission for SubmissionService {
     ) -> Result<Response<Self::SubmitStreamStream>, Status> {
         let site = Arc::clone(&self.site);
         let in_flight_max = site.limits.stream_submissions_max as usize;
+        let sender = Sender::from_request(&request);
         // After the signal nothing more is read; what is in flight is still answered, then the stream ends.
         let requests = request.into_inner().take_until(site.stop.stopped());
         let replies = requests.map(move |request| {
             let site = Arc::clone(&site);
+            let sender = sender.clone();
             match request {
-                Ok(request) => future::Either::Left(async move { Ok(answer(site, request).await) }),
+                Ok(request) => future::Either::Left(async move { Ok(answer(site, sender, request).await) }),
                 Err(status) => future::Either::Right(future::ready(Err(status))),
             }
         });
@@ -103,7 +140,7 @@ impl Submission for SubmissionService {
 
 /// Most entries of one message, and bytes of entries and of confidential bodies.
 const BUNDLE_ENTRIES_MAX: u64 = 256;
-const BUNDLE_BYTES_MAX: usize = 1 << 20;
+const BUNDLE_BYTES_MAX: usize = 64 * 1024;
 
 /// Most bytes of a document; with its frame below the 4 MiB that gRPC clients take unless told otherwise.
 const DOCUMENT_BYTES_MAX: usize = 4_000_000;
@@ -141,13 +178,25 @@ impl ReadingService {
         }
         let Ok(answer) = self.documents.clone().oneshot(asked).await;
         let (head, body) = answer.into_parts();
-        let body = to_bytes(body, DOCUMENT_BYTES_MAX).await;
-        let body = body.map_err(|_| Status::out_of_range("the document is too large for gRPC: ask the HTTP side"))?;
+        let too_large = || Status::out_of_range("the document is too large for gRPC: ask the HTTP side");
+        // A streamed document becomes one message here, so its memory must be reserved before it is read.
+        let length = head.headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
+        let length: usize = length.unwrap_or(0);
+        if length > DOCUMENT_BYTES_MAX {
+            return Err(too_large());
+        }
+        let _memory = self.site.capacity.responses.lease(caller, length).map_err(Problem::into_grpc)?;
+        let body = to_bytes(body, DOCUMENT_BYTES_MAX).await.map_err(|_| too_large())?;
         if head.status != StatusCode::OK {
             return Err(problem::grpc_status(head.status, &body, address));
         }
         let field = |name| head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned();
         Ok(GetDocumentReply { content_type: field(header::CONTENT_TYPE), etag: field(header::ETAG), body })
+    }
+
+    /// Charges a call that polling devices depend on.
+    fn charge_device<T>(&self, request: &Request<T>, cost: u32) -> Result<(), Status> {
+        self.site.device_budgets.charge(caller(request), cost).map_err(Problem::into_grpc)
     }
 
     /// The leaf a receipt is wanted for.
@@ -168,7 +217,11 @@ type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
 #[tonic::async_trait]
 impl Reading for ReadingService {
-    async fn get_checkpoint(&self, _: Request<GetCheckpointRequest>) -> Result<Response<GetCheckpointReply>, Status> {
+    async fn get_checkpoint(
+        &self,
+        request: Request<GetCheckpointRequest>,
+    ) -> Result<Response<GetCheckpointReply>, Status> {
+        self.charge_device(&request, CHECKPOINT_COST)?;
         let published = self.site.published().map_err(Problem::into_grpc)?;
         Ok(Response::new(GetCheckpointReply { note: published.note.clone() }))
     }
@@ -177,8 +230,9 @@ impl Reading for ReadingService {
 
     async fn watch_checkpoints(
         &self,
-        _: Request<WatchCheckpointsRequest>,
+        request: Request<WatchCheckpointsRequest>,
     ) -> Result<Response<Self::WatchCheckpointsStream>, Status> {
+        self.site.budgets.charge(caller(&request), middleware::cost(openapi::EVENTS)).map_err(Problem::into_grpc)?;
         self.site.serves().map_err(Problem::into_grpc)?;
         let site = Arc::clone(&self.site);
         let published = WatchStream::new(self.site.core.published());
@@ -192,27 +246,29 @@ impl Reading for ReadingService {
 
     async fn get_receipt(&self, request: Request<GetReceiptRequest>) -> Result<Response<GetReceiptReply>, Status> {
         self.site.serves().map_err(Problem::into_grpc)?;
+        self.charge_device(&request, RECEIPT_COST)?;
         let GetReceiptRequest { what, wait_ms } = request.into_inner();
         let leaf = self.wanted_leaf(what)?;
         let wait = self.site.wait(wait_ms).unwrap_or(Duration::ZERO);
-        let receipt = self.site.core.receipt(leaf, wait).await;
+        let receipt = self.site.receipt(leaf, wait, &self.site.capacity.device_threads).await;
         let receipt = receipt.map_err(|error| Problem::receipt(&error).into_grpc())?;
         Ok(Response::new(GetReceiptReply { receipt: receipt.to_bytes().into() }))
     }
 
     async fn get_policy_history(
         &self,
-        _: Request<GetPolicyHistoryRequest>,
+        request: Request<GetPolicyHistoryRequest>,
     ) -> Result<Response<GetPolicyHistoryReply>, Status> {
         self.site.serves().map_err(Problem::into_grpc)?;
-        let history = self.site.read(crate::core::Core::history).await;
+        self.charge_device(&request, HISTORY_COST)?;
+        let core = Arc::clone(&self.site.core);
+        let history = self.site.capacity.device_threads.run(move || core.history()).await;
         let history = history.map_err(|error| Problem::internal(&error).into_grpc())?;
         Ok(Response::new(GetPolicyHistoryReply { history: Bytes::copy_from_slice(&history) }))
     }
 
     async fn get_document(&self, request: Request<GetDocumentRequest>) -> Result<Response<GetDocumentReply>, Status> {
-        let caller = request.extensions().get::<Caller>().copied();
-        Ok(Response::new(self.document(&request.get_ref().address, caller).await?))
+        Ok(Response::new(self.document(&request.get_ref().address, caller(&request)).await?))
     }
 
     type StreamEntriesStream = Answers<EntryBundle>;
@@ -221,6 +277,8 @@ impl Reading for ReadingService {
         &self,
         request: Request<StreamEntriesRequest>,
     ) -> Result<Response<Self::StreamEntriesStream>, Status> {
+        let caller = caller(&request);
+        self.site.budgets.charge(caller, CHECKPOINT_COST).map_err(Problem::into_grpc)?;
         let StreamEntriesRequest { first_leaf, count } = request.into_inner();
         let published = self.site.published_size().map_err(Problem::into_grpc)?;
         let first = problem::size(first_leaf, published).map_err(Problem::into_grpc)?;
@@ -234,12 +292,23 @@ impl Reading for ReadingService {
                 return Ok(None);
             }
             let bundle = next_bundle(&site, next, end).await?;
+            pay_for_bundle(&site, caller, &bundle).await?;
             let after = TreeSize::new(next.get() + bundle.entries.len() as u64);
             let after = after.map_err(|error| Status::internal(error.to_string()))?;
             Ok(Some((bundle, (site, after))))
         });
         Ok(Response::new(Box::pin(bundles.take_until(self.site.stop.stopped()))))
     }
+}
+
+/// Charges for one message of a stream. A caller whose budget is empty is slowed down first, and refused only if it is
+/// still empty afterwards.
+async fn pay_for_bundle(site: &Site, caller: Option<Caller>, bundle: &EntryBundle) -> Result<(), Status> {
+    let bytes = bundle.entries.iter().chain(&bundle.confidential).map(Bytes::len).sum();
+    let cost = site.budgets.price_of_bytes(bytes).max(1);
+    let Err(refused) = site.budgets.charge(caller, cost) else { return Ok(()) };
+    tokio::time::sleep(Duration::from_secs(refused.retry_after_s.unwrap_or(1).into())).await;
+    site.budgets.charge(caller, cost).map_err(Problem::into_grpc)
 }
 
 async fn next_bundle(site: &Arc<Site>, next: TreeSize, end: TreeSize) -> Result<EntryBundle, Status> {

@@ -6,7 +6,7 @@
 
 use std::cell::Cell;
 use std::collections::HashMap;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -21,12 +21,14 @@ use tokio::time::Instant;
 
 use super::SiteState;
 use super::problem::Problem;
-use crate::server::Caller;
+use crate::server::{Caller, caller_network};
 
 /// Names the request in its answer, in problems and in the node's log.
 pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 /// Addresses whose budgets are remembered. One that is forgotten starts anew, which costs less than memory without end.
 const CALLERS_MAX: usize = 100_000;
+/// Bytes of a bundle or table that cost one unit, on top of the cost of the request.
+const BYTES_PER_UNIT: usize = 32 * 1024;
 
 tokio::task_local! {
     static CURRENT: Cell<u64>;
@@ -91,7 +93,7 @@ impl Counted {
 }
 
 /// What a request costs, in units of "a small answer from memory".
-fn cost(route: &str) -> u32 {
+pub(super) fn cost(route: &str) -> u32 {
     match route {
         // Written by hand for caches: a copy of the whole ledger must be possible.
         "/checkpoint" | "/tile/{*path}" | "/blake3/tile/{*path}" | "/site/{file}" => 1,
@@ -122,14 +124,25 @@ impl Budgets {
         Self { per_second: per_second.into(), burst: burst.max(per_second).into(), left: Mutex::default() }
     }
 
-    /// Takes what a route costs from a caller's budget, if it is there.
-    pub(crate) fn pays(&self, caller: IpAddr, route: &str) -> bool {
-        self.charge(caller, route).is_ok()
+    /// Takes `cost` from a caller's budget, or returns the 429 problem. A request without a caller is free.
+    pub(crate) fn charge(&self, caller: Option<Caller>, cost: u32) -> Result<(), Problem> {
+        let spent = caller.map_or(Ok(()), |caller| self.spend(caller.0, cost, Instant::now()));
+        spent.map_err(Problem::too_many_requests)
     }
 
-    /// As [`pays`](Self::pays), or in how many seconds it will be there.
-    pub(crate) fn charge(&self, caller: IpAddr, route: &str) -> Result<(), u32> {
-        self.spend(caller, cost(route), Instant::now())
+    /// Charges for the size of a response. The price is capped at half the burst, so that every file can be afforded.
+    pub(super) fn charge_bytes(&self, caller: Option<Caller>, bytes: usize) -> Result<(), Problem> {
+        self.charge(caller, self.price_of_bytes(bytes))
+    }
+
+    pub(super) fn price_of_bytes(&self, bytes: usize) -> u32 {
+        ((bytes / BYTES_PER_UNIT) as f64).min(self.burst / 2.0) as u32
+    }
+
+    /// Whether the caller could pay `cost` now.
+    pub(super) fn can_pay(&self, caller: Option<Caller>, cost: u32) -> bool {
+        let account = caller.and_then(|caller| self.left.lock().get(&caller_network(caller.0)).copied());
+        account.is_none_or(|(budget, since)| budget + since.elapsed().as_secs_f64() * self.per_second >= cost.into())
     }
 
     /// Takes `cost` from a caller's budget, or says in how many seconds it will be there.
@@ -147,7 +160,7 @@ impl Budgets {
                 left.clear();
             }
         }
-        let (budget, since) = left.entry(network(caller)).or_insert((self.burst, now));
+        let (budget, since) = left.entry(caller_network(caller)).or_insert((self.burst, now));
         let earned = now.saturating_duration_since(*since).as_secs_f64() * self.per_second;
         *budget = (*budget + earned).min(self.burst);
         *since = now;
@@ -160,24 +173,12 @@ impl Budgets {
     }
 }
 
-/// One household or server: an address, or the /64 of one.
-fn network(address: IpAddr) -> IpAddr {
-    match address {
-        IpAddr::V4(_) => address,
-        IpAddr::V6(address) => {
-            let [a, b, c, d, ..] = address.segments();
-            address.to_ipv4_mapped().map_or(IpAddr::V6(Ipv6Addr::new(a, b, c, d, 0, 0, 0, 0)), IpAddr::V4)
-        }
-    }
-}
-
 /// Refuses what is beyond the caller's budget.
 pub(crate) async fn within_budget(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str);
-    let caller = request.extensions().get::<Caller>().map(|caller| caller.0);
-    match caller.map_or(Ok(()), |caller| site.budgets.charge(caller, route)) {
+    match site.budgets.charge(request.extensions().get().copied(), cost(route)) {
         Ok(()) => as_problem(next.run(request).await),
-        Err(after_s) => Problem::too_many_requests(after_s).into_response(),
+        Err(problem) => problem.into_response(),
     }
 }
 

@@ -5,6 +5,8 @@
 //! | `checkpoint` | `/checkpoint`, `/api/v1/checkpoint`, `/api/v1/genesis` |
 //! | `archive` | `/checkpoints/{size}`, `/api/v1/checkpoints`, `/history` |
 //! | `tiles` | `/tile/…`, `/blake3/tile/…`, `/tile/entries/…`, `/tile/confidential/…` (C2SP tlog-tiles) |
+//! | `bundles` | entry bundles: cached if small, streamed if large |
+//! | `tables` | `/{lang}/tables/{file}`: each table is built once and shared |
 //! | `tile_cache` | tiles in memory, for those addresses and for proofs |
 //! | `fast_path` | some of those at once, before the router |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
@@ -18,9 +20,11 @@
 //! | `drafts` | `POST /api/v1/authors/{key}/drafts`: a number for a draft, and what the ledger would say of it |
 //! | `events` | `/api/v1/events`: checkpoints, turnout and protocols as they come |
 //! | `changes` | `/api/v1/changes`: what is new since a moment of the day |
-//! | `address` | the address at which the caller asked, for QR codes and commands |
+//! | `address` | the site's public address, for QR codes and commands |
 //! | `openapi` | `/api/openapi.json`, and the table of routes it is checked against |
 //! | `middleware` | request ids, budgets, tags: what all answers have in common |
+//! | `capacity`, `quota`, `metering` | limits on the memory and threads that readers use at once |
+//! | `caching` | keeps made-up addresses out of shared caches |
 //! | [`peer`] | the gRPC service for the other nodes |
 //! | `grpc` | the gRPC services for authors and readers |
 //! | `submit` | their call `Submit`, past the router |
@@ -33,6 +37,9 @@
 pub(crate) mod address;
 mod admitted;
 mod archive;
+mod bundles;
+mod caching;
+mod capacity;
 mod catalogue;
 mod changes;
 mod checkpoint;
@@ -45,13 +52,16 @@ mod fast_path;
 mod figures;
 mod grpc;
 mod inquiry;
+mod metering;
 pub(crate) mod middleware;
 mod openapi;
 pub mod peer;
 pub(crate) mod problem;
 mod proofs;
+mod quota;
 mod receipts;
 pub(crate) mod submit;
+pub(crate) mod tables;
 mod tile_cache;
 pub(crate) mod tiles;
 
@@ -61,16 +71,17 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{MatchedPath, Query, Request, State};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use http::{HeaderValue, Method, Uri, header};
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 use tamga_platform::clock::Clock;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tonic::server::NamedService;
 use tonic::service::Routes;
@@ -80,19 +91,21 @@ use tower_http::compression::CompressionLayer;
 use tower_http::compression::predicate::{DefaultPredicate, NotForContentType, Predicate};
 use tower_http::cors::{Any, CorsLayer, Vary};
 
-use crate::config::Limits;
-use crate::core::{Core, Published};
+use crate::config::{Limits, PublicAddress};
+use crate::core::{Core, Published, ReceiptError};
 use crate::proto::DESCRIPTORS;
 use crate::proto::reading_server::ReadingServer;
 use crate::proto::receipts_server::ReceiptsServer;
 use crate::proto::submission_server::SubmissionServer;
-use crate::server::Stop;
+use crate::server::{Caller, Stop};
 use problem::Problem;
 use tamga_site::moments::Moments;
 use tamga_site::record_index::RecordIndex;
 
 /// Longest gRPC message from outside: a submission (about 75 KiB) with room for its frame.
 const REQUEST_BYTES_MAX: usize = 128 * 1024;
+/// Longest gRPC message of a reader: 256 record ids, or an address.
+const READ_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// How often gRPC's health is brought up to date.
 const HEALTH_EVERY: Duration = Duration::from_secs(1);
 
@@ -112,10 +125,14 @@ pub struct Site {
     pub(crate) pages: Arc<tamga_site::Site>,
     requests: middleware::Requests,
     budgets: middleware::Budgets,
+    /// A second account of each address, for the gRPC calls of polling devices, which may share it with readers.
+    device_budgets: middleware::Budgets,
+    capacity: capacity::Capacity,
+    address: Option<PublicAddress>,
     admitted: admitted::Admitted,
     tile_cache: Arc<tile_cache::TileCache>,
-    /// Places of streams that go on for ever.
-    streams: Arc<Semaphore>,
+    bundles: bundles::BundleCache,
+    tables: tables::TableCache,
 }
 
 pub(crate) type SiteState = State<Arc<Site>>;
@@ -130,10 +147,25 @@ impl Site {
         limits: Limits,
         stop: Stop,
     ) -> Arc<Self> {
+        Self::with_address(core, blocking, clock, limits, stop, None)
+    }
+
+    /// Like [`new`](Self::new), with the address that pages show in QR codes and commands. Without one they show the
+    /// address of each request, and shared caches may not store them.
+    #[must_use]
+    pub fn with_address(
+        core: Arc<Core>,
+        blocking: Arc<dyn Blocking>,
+        clock: Arc<dyn Clock>,
+        limits: Limits,
+        stop: Stop,
+        address: Option<PublicAddress>,
+    ) -> Arc<Self> {
         let budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
+        let device_budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
+        let capacity = capacity::Capacity::new(&blocking, limits.cost_per_second > 0);
         let (record_index, moments) = (Arc::<RecordIndex>::default(), Arc::new(Moments::new(core.past())));
         let requests = middleware::Requests::default();
-        let (admitted, streams) = (admitted::Admitted::default(), Arc::new(Semaphore::new(events::STREAMS_MAX)));
         let tile_cache = Arc::default();
         let pages = Arc::new(tamga_site::Site {
             core: Arc::clone(&core) as Arc<dyn tamga_site::Ledger>,
@@ -153,9 +185,13 @@ impl Site {
             pages,
             requests,
             budgets,
-            admitted,
+            device_budgets,
+            capacity,
+            address,
+            admitted: admitted::Admitted::default(),
             tile_cache,
-            streams,
+            bundles: bundles::BundleCache::default(),
+            tables: tables::TableCache::default(),
         });
         // A record that makes them panic costs the lists of records, on all nodes alike, and no node.
         let lists = Arc::clone(&site);
@@ -188,16 +224,31 @@ impl Site {
         self.record_index.now().has_read(published.checkpoint.size)
     }
 
-    /// Runs a read of the ledger where it may block.
+    /// Runs a short read of the ledger on one of the readers' blocking threads.
     pub(crate) async fn read<T: Send + 'static>(&self, work: impl FnOnce(&Core) -> T + Send + 'static) -> T {
         let core = Arc::clone(&self.core);
-        self.blocking.run(move || work(&core)).await
+        self.capacity.reader_threads.run(move || work(&core)).await
     }
 
-    /// What was published at a moment that is kept, by its size.
-    pub(crate) async fn moment(&self, size: u64) -> Option<Arc<Published>> {
+    /// Waits up to `wait` for a checkpoint that covers the leaf, then builds its receipt on one of `threads`.
+    async fn receipt(
+        &self,
+        leaf: LeafIndex,
+        wait: Duration,
+        threads: &capacity::Threads,
+    ) -> Result<Receipt, ReceiptError> {
+        self.core.covering(leaf, wait).await?;
+        let _thread = threads.reserve().await;
+        self.core.receipt(leaf, Duration::ZERO).await
+    }
+
+    /// Returns what was published at a kept moment, by its size. Loading one from disk is a heavy job.
+    pub(crate) async fn moment(&self, size: u64, caller: Option<Caller>) -> Result<Option<Arc<Published>>, Problem> {
+        if let Some(loaded) = self.moments.loaded(size) {
+            return Ok(Some(loaded));
+        }
         let pages = Arc::clone(&self.pages);
-        self.blocking.run(move || pages.moment(size)).await
+        Ok(self.capacity.heavy_turn(caller).await?.run(move || pages.moment(size)).await)
     }
 
     /// Follows the published checkpoint until the node stops.
@@ -280,6 +331,7 @@ pub fn router(site: &Arc<Site>) -> Router {
         // Before the layers: a browser's preflight (OPTIONS) is no method that a route has, and CORS has to see it.
         .method_not_allowed_fallback(wrong_method)
         .layer(from_fn_with_state(Arc::clone(site), middleware::within_budget))
+        .layer(from_fn(caching::uncached_if_made_up))
         .layer(CompressionLayer::new().compress_when(worth_compressing()))
         .layer(reading)
         .with_state(Arc::clone(site));
@@ -288,6 +340,7 @@ pub fn router(site: &Arc<Site>) -> Router {
         .merge(pages)
         .fallback(async move |request: Request| no_such_route(lost, request).await)
         .method_not_allowed_fallback(wrong_method)
+        .layer(from_fn_with_state(Arc::clone(site), metering::within_capacity))
         .layer(from_fn_with_state(Arc::clone(site), bounded))
         .layer(from_fn_with_state(Arc::clone(site), middleware::identified))
 }
@@ -297,6 +350,9 @@ fn worth_compressing() -> impl Predicate {
     DefaultPredicate::new()
         .and(NotForContentType::const_new("application/octet-stream"))
         .and(NotForContentType::const_new("application/cbor"))
+        // Tables are compressed once, when they are built.
+        .and(NotForContentType::const_new("text/csv"))
+        .and(NotForContentType::const_new("application/vnd.openxmlformats"))
 }
 
 fn submission_service(site: &Arc<Site>) -> SubmissionServer<grpc::SubmissionService> {
@@ -304,21 +360,20 @@ fn submission_service(site: &Arc<Site>) -> SubmissionServer<grpc::SubmissionServ
 }
 
 fn services(site: &Arc<Site>) -> Router {
-    let reading =
-        ReadingServer::new(grpc::ReadingService::new(Arc::clone(site))).max_decoding_message_size(REQUEST_BYTES_MAX);
+    let reading = ReadingServer::new(grpc::ReadingService::new(Arc::clone(site)))
+        .max_decoding_message_size(READ_REQUEST_BYTES_MAX);
     let receipts = ReceiptsServer::new(receipts::ReceiptsService::new(Arc::clone(site)))
-        .max_decoding_message_size(REQUEST_BYTES_MAX);
+        .max_decoding_message_size(READ_REQUEST_BYTES_MAX);
     let health = tonic_health::server::HealthService::from_health_reporter(health(site));
-    let mut routes = Routes::new(submission_service(site))
-        .add_service(reading)
-        .add_service(receipts)
-        .add_service(tonic_health::pb::health_server::HealthServer::new(health));
+    let mut routes = Routes::new(submission_service(site)).add_service(reading).add_service(receipts).add_service(
+        tonic_health::pb::health_server::HealthServer::new(health).max_decoding_message_size(READ_REQUEST_BYTES_MAX),
+    );
     let reflection = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(DESCRIPTORS)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         .build_v1();
     match reflection {
-        Ok(reflection) => routes = routes.add_service(reflection),
+        Ok(reflection) => routes = routes.add_service(reflection.max_decoding_message_size(READ_REQUEST_BYTES_MAX)),
         Err(error) => tracing::error!(%error, "gRPC reflection is not available"),
     }
     std::mem::take(routes.axum_router_mut())

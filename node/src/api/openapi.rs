@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{DefaultBodyLimit, State};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{MethodRouter, get, post};
 use http::{HeaderMap, header};
@@ -57,7 +57,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
         ("/api/v1/nodes", get(catalogue::nodes)),
         (EVENTS, get(events::stream)),
         (inquiry::INQUIRIES, post(inquiry::ask)),
-        (drafts::DRAFTS, post(drafts::ask)),
+        (drafts::DRAFTS, post(drafts::ask).layer(DefaultBodyLimit::max(drafts::BODY_BYTES_MAX))),
         ("/api/v1/admitted", get(admitted::summary)),
         ("/admitted/index", get(admitted::index)),
         ("/admitted/leaves/{*path}", get(admitted::leaves)),

@@ -151,6 +151,12 @@ impl Problem {
         Self::new(status, "too-many-requests", "Too many requests", detail).retry(after_s)
     }
 
+    pub(crate) fn busy() -> Self {
+        let detail =
+            "This node is serving as many readers as it can. Try again shortly, or use another node or a mirror.";
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "This node is busy", detail).retry(1)
+    }
+
     pub(crate) fn too_many_streams() -> Self {
         let detail =
             "This node keeps as many streams open as it may. Ask another node, or ask /checkpoint from time to time.";

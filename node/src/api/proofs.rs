@@ -216,7 +216,7 @@ pub(super) async fn receipt(
     let leaf = LeafIndex::new(index).map_err(|error| Problem::bad_parameter(error.to_string()))?;
     let wait_ms = given.get("wait_ms").map_or(Ok(0), |text| number("wait_ms", text))?;
     let wait_ms = wait_ms.min(u64::from(site.limits.wait_ms_max));
-    let receipt = site.core.receipt(leaf, Duration::from_millis(wait_ms)).await;
+    let receipt = site.receipt(leaf, Duration::from_millis(wait_ms), &site.capacity.reader_threads).await;
     let receipt = receipt.map_err(|error| Problem::receipt(&error))?;
     let wants_json = match given.get("format").map(String::as_str) {
         Some("json") => true,

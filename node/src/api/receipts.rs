@@ -11,6 +11,7 @@ use tamga_ledger::tree::{InclusionProof, LeafIndex, ProveError, TreeSize, TwinIn
 use tonic::{Request, Response, Status};
 
 use super::Site;
+use super::grpc::RECEIPT_COST;
 use super::problem::Problem;
 use super::tile_cache::{ProofTiles, TileCache};
 use crate::core::Published;
@@ -19,6 +20,8 @@ use crate::proto::{GetReceiptsReply, GetReceiptsRequest};
 
 /// Most records of one request.
 const RECORDS_MAX: usize = 256;
+/// Records of a request that cost one unit.
+const RECORDS_PER_UNIT: usize = 4;
 /// When an answer has so many bytes, nothing is added to it. gRPC clients take 4 MiB unless told otherwise.
 const REPLY_BYTES: usize = 1 << 20;
 
@@ -38,11 +41,15 @@ impl ReceiptsService {
 impl Receipts for ReceiptsService {
     async fn get_receipts(&self, request: Request<GetReceiptsRequest>) -> Result<Response<GetReceiptsReply>, Status> {
         self.site.serves().map_err(Problem::into_grpc)?;
+        let caller = request.extensions().get().copied();
         let GetReceiptsRequest { record_ids, wait_ms } = request.into_inner();
         if record_ids.len() > RECORDS_MAX {
             let asked = record_ids.len();
             return Err(Status::invalid_argument(format!("{asked} records; ask for {RECORDS_MAX} at most")));
         }
+        // Receipts of one request share their tiles, so each further one costs little.
+        let cost = RECEIPT_COST + (record_ids.len() / RECORDS_PER_UNIT) as u32;
+        self.site.device_budgets.charge(caller, cost).map_err(Problem::into_grpc)?;
         let ids = record_ids.iter().map(|id| {
             RecordId::try_from(&id[..])
                 .map_err(|_| Status::invalid_argument(format!("a record id has 32 bytes, not {}", id.len())))
@@ -59,7 +66,8 @@ impl Receipts for ReceiptsService {
         let Some(published) = covering.or_else(|| self.site.published().ok()) else { return Ok(none()) };
         leaves.retain(|leaf| leaf.within(published.checkpoint.size).is_ok());
         let cache = Arc::clone(&self.site.tile_cache);
-        let receipts = self.site.read(move |core| many(&cache, core.store(), leaves, &published)).await;
+        let store = Arc::clone(self.site.core.store());
+        let receipts = self.site.capacity.device_threads.run(move || many(&cache, &store, leaves, &published)).await;
         let receipts = receipts.map_err(|error| Problem::internal(&error).into_grpc())?;
         Ok(Response::new(GetReceiptsReply { receipts }))
     }

@@ -15,12 +15,8 @@ use parking_lot::Mutex;
 use tamga_ledger::store::{Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 
-/// Hash tiles kept: 10 KiB each, 40 MiB; both trees over half a million entries.
-const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(4_096).unwrap();
-/// Entry bundles kept.
-const BUNDLES_KEPT: NonZeroUsize = NonZeroUsize::new(256).unwrap();
-/// Largest bundle kept, so that all of them take 64 MiB at most.
-const BUNDLE_BYTES_MAX: usize = 256 * 1024;
+/// Hash tiles kept: 10 KiB each, 10 MiB in total; enough for both trees over 130,000 entries.
+const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
 /// Lower subtrees are hashed when they are asked for: four hashes for a proof, and three quarters less to keep.
 const HEIGHT_KEPT_MIN: u8 = 3;
 
@@ -69,12 +65,11 @@ impl Tile {
 #[derive(Debug)]
 pub(super) struct TileCache {
     tiles: Mutex<LruCache<(&'static str, TilePath), Arc<Tile>>>,
-    bundles: Mutex<LruCache<u64, Bytes>>,
 }
 
 impl Default for TileCache {
     fn default() -> Self {
-        Self { tiles: Mutex::new(LruCache::new(TILES_KEPT)), bundles: Mutex::new(LruCache::new(BUNDLES_KEPT)) }
+        Self { tiles: Mutex::new(LruCache::new(TILES_KEPT)) }
     }
 }
 
@@ -101,23 +96,6 @@ impl TileCache {
             tiles.put((H::NAME, *path), Arc::clone(&tile));
         }
         Ok(tile)
-    }
-
-    /// A full entry bundle, if it is here.
-    pub(super) fn kept_bundle(&self, path: &TilePath) -> Option<Bytes> {
-        if path.width() != TileWidth::Full {
-            return None;
-        }
-        self.bundles.lock().get(&path.index()).cloned()
-    }
-
-    /// An entry bundle, from the store if it is not here. May block.
-    pub(super) fn bundle(&self, store: &Store, path: &TilePath) -> Result<Bytes, StoreError> {
-        let bundle = Bytes::from(store.entry_bundle(path.index(), path.width())?);
-        if path.width() == TileWidth::Full && bundle.len() <= BUNDLE_BYTES_MAX {
-            self.bundles.lock().put(path.index(), bundle.clone());
-        }
-        Ok(bundle)
     }
 
     /// The tiles at `paths`, if all are here.

@@ -5,16 +5,18 @@
 
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
-use http::header;
+use http::{HeaderName, header};
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::store::{Confidential, Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 
 use super::problem::Problem;
-use super::{Site, SiteState};
+use super::{Site, SiteState, bundles};
+use crate::server::Caller;
 
 /// For what never changes.
 pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
@@ -22,7 +24,12 @@ pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 const PARTIAL: &str = "public, max-age=3600";
 
 /// `GET /tile/{*path}`.
-pub(crate) async fn sha256(State(site): SiteState, Path(path): Path<String>) -> Result<Response, Problem> {
+pub(crate) async fn sha256(
+    State(site): SiteState,
+    Path(path): Path<String>,
+    caller: Option<Extension<Caller>>,
+) -> Result<Response, Problem> {
+    let caller = caller.map(|Extension(caller)| caller);
     let published = site.published_size()?;
     if let Some(rest) = path.strip_prefix("confidential/") {
         let tile = parse(&format!("entries/{rest}"), published)?;
@@ -30,21 +37,13 @@ pub(crate) async fn sha256(State(site): SiteState, Path(path): Path<String>) -> 
             return Err(Problem::confidential());
         }
         let bundle = site.read(move |core| confidential_bundle(core.store(), &tile)).await;
+        site.budgets.charge_bytes(caller, bundle.as_ref().map_or(0, Vec::len))?;
         return answer(&tile, bundle.map(Bytes::from), published);
     }
     let tile = parse(&path, published)?;
     match tile.kind() {
         TileKind::Hashes(_) => hashes::<Sha256Tree>(&site, &tile, published).await,
-        TileKind::Entries => {
-            let bytes = match site.tile_cache.kept_bundle(&tile) {
-                Some(bundle) => Ok(bundle),
-                None => {
-                    let tile_cache = Arc::clone(&site.tile_cache);
-                    site.read(move |core| tile_cache.bundle(core.store(), &tile)).await
-                }
-            };
-            answer(&tile, bytes, published)
-        }
+        TileKind::Entries => bundles::respond(site, caller, tile, published).await,
     }
 }
 
@@ -82,12 +81,19 @@ pub(crate) fn parse(path: &str, published: TreeSize) -> Result<TilePath, Problem
 }
 
 fn answer(tile: &TilePath, bytes: Result<Bytes, StoreError>, published: TreeSize) -> Result<Response, Problem> {
-    let bytes = bytes.map_err(|error| match error {
+    let bytes = bytes.map_err(|error| store_problem(tile, error, published))?;
+    Ok((headers(tile), bytes).into_response())
+}
+
+pub(super) fn store_problem(tile: &TilePath, error: StoreError, published: TreeSize) -> Problem {
+    match error {
         StoreError::NoSuchTile { .. } | StoreError::NoSuchLeaf { .. } => Problem::no_such_tile(tile, published),
         other => Problem::internal(&other),
-    })?;
-    let headers = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, cache_of(tile))];
-    Ok((headers, bytes).into_response())
+    }
+}
+
+pub(super) fn headers(tile: &TilePath) -> [(HeaderName, &'static str); 2] {
+    [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, cache_of(tile))]
 }
 
 /// How long a tile may be kept.

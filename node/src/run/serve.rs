@@ -74,6 +74,8 @@ pub(super) fn serve_peers(
         handshake_timeout: header_timeout(config),
         write_stall_max: Duration::from_millis(config.limits.write_stall_ms_max),
     };
+    // Half of the places are reserved for connections that have authenticated.
+    let handler = handler.with_handshake_limit(config.limits.peer_connections_max as usize / 2);
     let gate = Gate::new(config.limits.peer_connections_max, config.limits.peer_connections_max);
     Ok(spawn(core.supervisor(), "peers' listener", listener, Arc::new(handler), gate, stop, PEER_DRAIN))
 }

@@ -1,7 +1,7 @@
 //! How many connections there may be, in all and from one address.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
@@ -31,8 +31,17 @@ fn locked(inside: &Mutex<Inside>) -> MutexGuard<'_, Inside> {
     inside.lock()
 }
 
+/// Returns the unit by which callers are limited: an IPv4 address, or the /64 of an IPv6 address, because a single
+/// subscriber controls a whole /64.
+pub(crate) fn caller_network(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        ipv4 @ IpAddr::V4(_) => ipv4,
+    }
+}
+
 impl Gate {
-    /// At most `max` connections, at most `per_address_max` of them from one address.
+    /// At most `max` connections, at most `per_address_max` of them from one IPv4 address or IPv6 /64.
     #[must_use]
     pub fn new(max: u32, per_address_max: u32) -> Self {
         Self { max, per_address_max, inside: Arc::default() }
@@ -41,8 +50,7 @@ impl Gate {
     /// A place for a connection from `address`, if there is one.
     #[must_use]
     pub fn enter(&self, address: IpAddr) -> Option<Pass> {
-        // One person is one address, whichever way the system writes it.
-        let address = address.to_canonical();
+        let address = caller_network(address);
         let mut inside = locked(&self.inside);
         let from_here = inside.by_address.get(&address).copied().unwrap_or(0);
         if inside.all >= self.max || from_here >= self.per_address_max {
@@ -76,6 +84,15 @@ impl Drop for Pass {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_ipv6_network_counts_as_one_address() {
+        let gate = Gate::new(8, 1);
+        let enter = |address: &str| gate.enter(address.parse().unwrap());
+        let _first = enter("2001:db8:0:1::1").unwrap();
+        assert!(enter("2001:db8:0:1:ffff::2").is_none());
+        assert!(enter("2001:db8:0:2::1").is_some());
+    }
 
     #[test]
     fn places_are_bounded_and_given_back() {

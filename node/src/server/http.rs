@@ -1,14 +1,16 @@
 //! HTTP/1.1 and HTTP/2 over one stream, with every bound set.
 
 use std::convert::Infallible;
+use std::error::Error;
+use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
 use axum::body::Body;
-use futures::FutureExt as _;
 use futures::future::{BoxFuture, Either};
+use futures::{FutureExt as _, TryFutureExt as _};
 use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
@@ -17,12 +19,15 @@ use tamga_consensus::Stream;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::ServiceExt as _;
 
+use super::pacing::Pacer;
 use super::stop::Stop;
 
 /// Most bytes of a request's head.
 const HEAD_BYTES_MAX: u32 = 16 * 1024;
 /// Bytes of an answer that may wait in memory for a slow reader, a stream.
 const SEND_BUFFER_BYTES: usize = 256 * 1024;
+/// Size of the read and write buffers of an HTTP/1.1 connection.
+const HTTP1_BUFFER_BYTES: usize = 64 * 1024;
 /// Bytes a client may send ahead of our reading, on one connection; a stream gets a quarter. What strangers can make us
 /// hold is this times the connections a gate lets in.
 const WINDOW_BYTES: u32 = 1024 * 1024;
@@ -97,16 +102,59 @@ impl HttpServer {
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
         P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
     {
+        self.serve_with(stream, version, stop, prepare, |body| body).await
+    }
+
+    /// Like [`serve`](Self::serve), but closes the connection when a response makes no progress for `stall_max`.
+    pub(super) async fn serve_paced<S, P>(
+        &self,
+        stream: S,
+        version: Version,
+        stop: &Stop,
+        prepare: P,
+        stall_max: Duration,
+    ) -> Result<(), Box<dyn Error + Send + Sync>>
+    where
+        S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
+        P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
+    {
+        let pacer = Pacer::default();
+        let watched = pacer.clone();
+        tokio::select! {
+            biased;
+            served = self.serve_with(stream, version, stop, prepare, move |body| Body::new(pacer.pace(body))) => {
+                Ok(served?)
+            }
+            () = watched.stalled(stall_max) => Err(io::Error::from(io::ErrorKind::TimedOut).into()),
+        }
+    }
+
+    /// Serves a stream, and passes each response body through `wrap`.
+    async fn serve_with<S, P, W>(
+        &self,
+        stream: S,
+        version: Version,
+        stop: &Stop,
+        prepare: P,
+        wrap: W,
+    ) -> hyper::Result<()>
+    where
+        S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
+        P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
+        W: Fn(Body) -> Body + Clone + Send + 'static,
+    {
         let (router, quick, shortcut) = (self.router.clone(), self.quick.clone(), self.shortcut.clone());
         let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
             prepare(&mut request);
             if let Some(answer) = quick.as_ref().and_then(|quick| quick(&request)) {
-                return Either::Left(std::future::ready(Ok::<_, Infallible>(answer)));
+                return Either::Left(std::future::ready(Ok::<_, Infallible>(answer.map(&wrap))));
             }
-            Either::Right(match shortcut.as_ref().filter(|shortcut| shortcut.takes(&request)) {
+            let answer = match shortcut.as_ref().filter(|shortcut| shortcut.takes(&request)) {
                 Some(shortcut) => Either::Left(Arc::clone(shortcut).answer(request).map(Ok)),
                 None => Either::Right(router.clone().oneshot(request)),
-            })
+            };
+            let wrap = wrap.clone();
+            Either::Right(answer.map_ok(move |answer| answer.map(wrap)))
         });
         let io = TokioIo::new(stream);
         match version {
@@ -130,7 +178,7 @@ impl HttpServer {
             .timer(TokioTimer::new())
             .header_read_timeout(self.header_timeout)
             .max_header_size(HEAD_BYTES_MAX as usize)
-            .max_buf_size(SEND_BUFFER_BYTES)
+            .max_buf_size(HTTP1_BUFFER_BYTES)
             .half_close(false);
         builder
     }

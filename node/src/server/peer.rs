@@ -4,16 +4,23 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use tamga_consensus::{NodeId, PeerIdentity, Stream};
 use tamga_ledger::ids::Digest;
+use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::accept::Guarded;
 use super::accept::Handler;
+use super::handshakes::Handshakes;
 use super::http::{HttpServer, Version};
 use super::stop::Stop;
 use super::tls::LivePins;
+
+/// Warnings about refused connections that are logged in each [`WARNING_PERIOD`].
+const WARNINGS_MAX: u32 = 10;
+const WARNING_PERIOD: Duration = Duration::from_secs(60);
 
 /// Serves connections of other nodes.
 pub struct PeerListener {
@@ -40,30 +47,29 @@ impl PeerListener {
         let (_, connection) = stream.get_ref();
         self.pins.node_and_pin(connection.peer_certificates()?.first()?)
     }
-}
 
-fn refused(from: SocketAddr, reason: &str) {
-    metrics::counter!("tamga_peer_connections_refused_total").increment(1);
-    tracing::warn!(%from, reason, "refused a connection to the listener for nodes");
-}
-
-#[async_trait]
-impl Handler for PeerListener {
-    fn name(&self) -> &'static str {
-        "peer"
+    /// Adds the protection that a port on an open network needs: at most `handshakes_max` unauthenticated connections,
+    /// and a limit on the warnings about refused ones. Keep `handshakes_max` below the limit of the listener's gate, so
+    /// that the remaining places are reserved for nodes.
+    #[must_use]
+    pub fn with_handshake_limit(self, handshakes_max: usize) -> impl Handler {
+        GuardedPeerListener { listener: self, handshakes: Handshakes::new(handshakes_max), warnings: Mutex::default() }
     }
 
-    async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
+    /// Runs the TLS handshake. The error is the reason for the log.
+    async fn authenticate(&self, stream: Box<dyn Stream>) -> Result<NodeConnection, String> {
         let stream = Guarded::new(stream, self.write_stall_max);
         let stream = match tokio::time::timeout(self.handshake_timeout, self.tls.accept(stream)).await {
             Ok(Ok(stream)) => stream,
-            Ok(Err(error)) => return refused(from, &format!("the TLS handshake failed: {error}")),
-            Err(_) => return refused(from, "the TLS handshake took too long"),
+            Ok(Err(error)) => return Err(format!("the TLS handshake failed: {error}")),
+            Err(_) => return Err("the TLS handshake took too long".to_owned()),
         };
         // The verifier let only pinned certificates pass, so this always finds one.
-        let Some((node, pin)) = self.identity(&stream) else {
-            return refused(from, "the certificate is not that of a node of this election");
-        };
+        let (node, pin) = self.identity(&stream).ok_or("the certificate is not that of a node of this election")?;
+        Ok(NodeConnection { stream, node, pin })
+    }
+
+    async fn serve_node(&self, NodeConnection { stream, node, pin }: NodeConnection, from: SocketAddr, stop: &Stop) {
         tracing::debug!(%from, peer = node.0, "a node connected");
         let identify = move |request: &mut http::Request<_>| {
             request.extensions_mut().insert(PeerIdentity(node));
@@ -77,5 +83,103 @@ impl Handler for PeerListener {
                 tracing::debug!(%from, peer = node.0, %error, "a node's connection ended");
             },
         }
+    }
+}
+
+/// A connection whose certificate belongs to a node.
+struct NodeConnection {
+    stream: TlsStream<Guarded>,
+    node: NodeId,
+    pin: Digest,
+}
+
+#[async_trait]
+impl Handler for PeerListener {
+    fn name(&self) -> &'static str {
+        "peer"
+    }
+
+    async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
+        match self.authenticate(stream).await {
+            Ok(authenticated) => self.serve_node(authenticated, from, stop).await,
+            Err(reason) => report_refusal(from, &reason, Some(0)),
+        }
+    }
+}
+
+/// See [`PeerListener::with_handshake_limit`].
+struct GuardedPeerListener {
+    listener: PeerListener,
+    handshakes: Handshakes,
+    warnings: Mutex<WarningLimit>,
+}
+
+#[async_trait]
+impl Handler for GuardedPeerListener {
+    fn name(&self) -> &'static str {
+        self.listener.name()
+    }
+
+    async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
+        let outcome = tokio::select! {
+            biased;
+            _ = self.handshakes.begin(from.ip()) => Err("too many TLS handshakes are in progress".to_owned()),
+            outcome = self.listener.authenticate(stream) => outcome,
+        };
+        match outcome {
+            Ok(authenticated) => {
+                self.handshakes.mark_proven(from.ip());
+                self.listener.serve_node(authenticated, from, stop).await;
+            }
+            Err(reason) => {
+                let suppressed = self.warnings.lock().admit(Instant::now());
+                report_refusal(from, &reason, suppressed);
+            }
+        }
+    }
+}
+
+/// Counts a refused connection, and logs it if `suppressed`, the number of warnings skipped before it, is given.
+fn report_refusal(from: SocketAddr, reason: &str, suppressed: Option<u64>) {
+    metrics::counter!("tamga_peer_connections_refused_total").increment(1);
+    if let Some(suppressed) = suppressed {
+        tracing::warn!(%from, reason, suppressed, "refused a connection to the listener for nodes");
+    }
+}
+
+/// Keeps strangers from filling the log.
+#[derive(Debug, Default)]
+struct WarningLimit {
+    period_start: Option<Instant>,
+    logged: u32,
+    suppressed: u64,
+}
+
+impl WarningLimit {
+    /// Returns `None` if this warning must be skipped, and otherwise how many were skipped since the last one.
+    fn admit(&mut self, now: Instant) -> Option<u64> {
+        if self.period_start.is_none_or(|start| now.duration_since(start) >= WARNING_PERIOD) {
+            self.period_start = Some(now);
+            self.logged = 0;
+        }
+        if self.logged == WARNINGS_MAX {
+            self.suppressed += 1;
+            return None;
+        }
+        self.logged += 1;
+        Some(std::mem::take(&mut self.suppressed))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flood_of_refusals_logs_a_few_lines_and_then_its_size() {
+        let mut limit = WarningLimit::default();
+        let now = Instant::now();
+        assert_eq!((0..1_000).filter_map(|_| limit.admit(now)).collect::<Vec<_>>(), [0; 10]);
+        assert_eq!(limit.admit(now + WARNING_PERIOD), Some(990));
     }
 }

@@ -2,6 +2,8 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -20,6 +22,9 @@ const TLS_NEEDED: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\
     Content-Length: 63\r\n\r\nThis port speaks TLS only. Use https:// with the same address.\n";
 
+/// Encrypted bytes that may wait for a slow reader: one TLS record.
+const TLS_BUFFER_BYTES: usize = 16 * 1024;
+
 /// Who asks, in the extensions of every public request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Caller(pub IpAddr);
@@ -27,6 +32,20 @@ pub struct Caller(pub IpAddr);
 /// Whether the request came under TLS, in the extensions of every public request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Secure(pub bool);
+
+/// Records whether a submission on this connection has been refused. Every public request has it in its extensions.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RefusalMark(Arc<AtomicBool>);
+
+impl RefusalMark {
+    pub(crate) fn set(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_set(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
 
 /// The listener for the public.
 pub struct PublicListener {
@@ -63,7 +82,8 @@ impl PublicListener {
         let mut stream = Guarded::new(stream, self.write_stall_max);
         let version = match stream.opening().await? {
             Opening::Tls => {
-                let stream = self.tls.accept(stream).await?;
+                let mut stream = self.tls.accept(stream).await?;
+                stream.get_mut().1.set_buffer_limit(Some(TLS_BUFFER_BYTES));
                 let http2 = stream.get_ref().1.alpn_protocol() == Some(b"h2");
                 return Ok(Ready::Tls(Box::new(stream), if http2 { Version::Two } else { Version::One }));
             }
@@ -94,13 +114,20 @@ impl Handler for PublicListener {
     async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
         let opened = tokio::time::timeout(self.handshake_timeout, self.open(stream)).await;
         let (caller, secure) = (Caller(from.ip()), Secure(matches!(opened, Ok(Ok(Ready::Tls(..))))));
+        let refusal_mark = RefusalMark::default();
         let known = move |request: &mut http::Request<_>| {
             request.extensions_mut().insert(caller);
             request.extensions_mut().insert(secure);
+            request.extensions_mut().insert(refusal_mark.clone());
         };
+        let stall_max = self.write_stall_max;
         let served = match opened {
-            Ok(Ok(Ready::Tls(stream, version))) => self.server.serve(stream, version, stop, known).await,
-            Ok(Ok(Ready::Plain(stream, version))) => self.server.serve(stream, version, stop, known).await,
+            Ok(Ok(Ready::Tls(stream, version))) => {
+                self.server.serve_paced(stream, version, stop, known, stall_max).await
+            }
+            Ok(Ok(Ready::Plain(stream, version))) => {
+                self.server.serve_paced(stream, version, stop, known, stall_max).await
+            }
             Ok(Ok(Ready::Refused)) => return tracing::debug!(%from, "refused plaintext where TLS is needed"),
             Ok(Err(error)) => return tracing::debug!(%from, %error, "a connection did not come about"),
             Err(_) => return tracing::debug!(%from, "a connection took too long to say what it speaks"),

@@ -110,7 +110,15 @@ var Tamga = (() => {
 
     // Some servers answer for files that are not there with a page of their own and status 200.
     async bytes(path) {
-      const answer = await fetch(`${this.url}/${path}`, { credentials: "omit", referrerPolicy: "no-referrer" });
+      const ask = () => fetch(`${this.url}/${path}`, { credentials: "omit", referrerPolicy: "no-referrer" });
+      let answer = await ask();
+      // A busy node says when to try again.
+      for (let retries = 5; retries > 0 && [429, 503].includes(answer.status); retries--) {
+        const seconds = Number(answer.headers.get("retry-after"));
+        if (!(seconds > 0 && seconds <= 5)) break;
+        await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+        answer = await ask();
+      }
       if (!answer.ok) throw Object.assign(new Error(`${answer.status} /${path}`), { status: answer.status });
       if (/^text\/html/i.test(answer.headers.get("content-type") ?? "")) throw Object.assign(new Error(`404 /${path}`), { status: 404 });
       return new Uint8Array(await answer.arrayBuffer());

@@ -1,0 +1,60 @@
+//! Helps a server cache the tables: parses their file names, computes their entity tags, and compresses them.
+
+use std::io::{self, BufRead, Read, Write as _};
+
+use flate2::Compression;
+use flate2::bufread::GzDecoder;
+use flate2::write::GzEncoder;
+use tamga_ledger::kinds::Kind;
+use tamga_tables::write::Form;
+
+use crate::{Lang, Site, tables};
+
+/// Identifies the content of a table file, apart from the size of the ledger.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TableFile {
+    pub(crate) name: &'static str,
+    pub(crate) form: Form,
+    lang: Lang,
+    /// Names come from the definition, which a node reads in the background and may not have finished.
+    definition_parts: usize,
+}
+
+impl TableFile {
+    /// Parses a file name such as `stations.xlsx`. Returns `None` if the site has no such table.
+    #[must_use]
+    pub fn parse(site: &Site, lang: Lang, file: &str) -> Option<Self> {
+        let (name, ending) = file.rsplit_once('.')?;
+        let name = tables::NAMES.into_iter().find(|known| *known == name)?;
+        let definition_parts = site.record_index.now().kind(Kind::DefinitionPart as u16).len();
+        Some(Self { name, form: Form::of_ending(ending)?, lang, definition_parts })
+    }
+
+    /// Returns the table's entity tag at a size of the ledger, without building the table.
+    #[must_use]
+    pub fn tag(&self, size: u64) -> String {
+        let Self { name, form, lang, definition_parts } = self;
+        format!("W/\"{name}.{}-{}-{size}-{definition_parts}\"", form.ending(), lang.code())
+    }
+
+    /// Whether the file is text, and therefore worth compressing.
+    #[must_use]
+    pub fn is_text(&self) -> bool {
+        self.form != Form::Workbook
+    }
+}
+
+/// Compresses a file with gzip.
+///
+/// # Errors
+/// If the compressor fails.
+pub fn gzip(plain: &[u8]) -> io::Result<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(plain)?;
+    encoder.finish()
+}
+
+/// Decompresses the output of [`gzip`] as it is read.
+pub fn gunzip<R: BufRead + Send>(compressed: R) -> impl Read + Send {
+    GzDecoder::new(compressed)
+}

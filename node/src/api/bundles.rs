@@ -1,0 +1,245 @@
+//! Entry bundles over HTTP. Small ones are cached whole; large ones are streamed from the ledger in pieces.
+//!
+//! A bundle of the voter roll has about 7 MB, too much to hold for each slow reader. It is read once to verify it and
+//! to measure it before the response begins. The response therefore has a `Content-Length`, and no cache can mistake an
+//! interrupted download for the whole bundle.
+
+use std::num::NonZeroUsize;
+use std::ops::Range;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use futures::{StreamExt as _, stream};
+use http::header;
+use lru::LruCache;
+use parking_lot::Mutex;
+use tamga_ledger::store::{Store, StoreError};
+use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TilePath, TileWidth, TreeSize};
+
+use super::metering::{REQUEST_BYTES, StreamLease};
+use super::problem::Problem;
+use super::{Site, tiles};
+use crate::server::Caller;
+
+/// Largest bundle that is sent whole. Bundles of identifications are smaller.
+const WHOLE_BYTES_MAX: usize = 256 * 1024;
+/// Memory for cached bundles.
+const CACHE_BYTES_MAX: usize = 4 << 20;
+/// Large bundles whose layout is cached: up to 1 KiB each.
+const LAYOUTS_KEPT: NonZeroUsize = NonZeroUsize::new(256).unwrap();
+/// Largest piece of a streamed bundle: the largest entry with its length prefix.
+const PIECE_BYTES_MAX: usize = PREFIX_BYTES + u16::MAX as usize;
+const PREFIX_BYTES: usize = 2;
+/// Bytes of entries that are read at once while a bundle is measured.
+const SCAN_BYTES_MAX: usize = 1 << 20;
+
+/// How a bundle is served.
+#[derive(Debug, Clone)]
+enum Bundle {
+    Whole(Bytes),
+    Streamed(Arc<Layout>),
+}
+
+/// The length of a large bundle, and where its pieces begin.
+#[derive(Debug)]
+struct Layout {
+    bytes: usize,
+    /// The first leaf of each piece, followed by the leaf after the bundle.
+    boundaries: Vec<u64>,
+}
+
+impl Layout {
+    fn piece(&self, index: usize) -> Option<Range<u64>> {
+        Some(*self.boundaries.get(index)?..*self.boundaries.get(index + 1)?)
+    }
+}
+
+/// Recently read bundles. A published bundle never changes.
+#[derive(Debug)]
+pub(super) struct BundleCache {
+    whole: Mutex<WholeBundles>,
+    layouts: Mutex<LruCache<TilePath, Arc<Layout>>>,
+}
+
+#[derive(Debug)]
+struct WholeBundles {
+    by_index: LruCache<u64, Bytes>,
+    bytes: usize,
+}
+
+impl Default for BundleCache {
+    fn default() -> Self {
+        let whole = WholeBundles { by_index: LruCache::unbounded(), bytes: 0 };
+        Self { whole: Mutex::new(whole), layouts: Mutex::new(LruCache::new(LAYOUTS_KEPT)) }
+    }
+}
+
+impl BundleCache {
+    /// Returns a full bundle if it is in memory.
+    pub(super) fn whole(&self, path: &TilePath) -> Option<Bytes> {
+        let is_full = path.width() == TileWidth::Full;
+        is_full.then(|| self.whole.lock().by_index.get(&path.index()).cloned()).flatten()
+    }
+
+    fn get(&self, path: &TilePath) -> Option<Bundle> {
+        self.whole(path).map(Bundle::Whole).or_else(|| self.layouts.lock().get(path).cloned().map(Bundle::Streamed))
+    }
+
+    /// Returns a bundle from the cache, or reads and caches it. Blocks.
+    fn load(&self, store: &Store, path: &TilePath) -> Result<Bundle, StoreError> {
+        if let Some(cached) = self.get(path) {
+            return Ok(cached);
+        }
+        let bundle = scan(store, path)?;
+        match &bundle {
+            Bundle::Whole(bytes) if path.width() == TileWidth::Full => self.whole.lock().insert(path.index(), bytes),
+            Bundle::Whole(_) => {}
+            Bundle::Streamed(layout) => drop(self.layouts.lock().put(*path, Arc::clone(layout))),
+        }
+        Ok(bundle)
+    }
+}
+
+impl WholeBundles {
+    fn insert(&mut self, index: u64, bundle: &Bytes) {
+        self.bytes += bundle.len();
+        self.bytes -= self.by_index.put(index, bundle.clone()).map_or(0, |replaced| replaced.len());
+        while self.bytes > CACHE_BYTES_MAX
+            && let Some((_, evicted)) = self.by_index.pop_lru()
+        {
+            self.bytes -= evicted.len();
+        }
+    }
+}
+
+/// `GET /tile/entries/…`, for a bundle within the published checkpoint.
+pub(super) async fn respond(
+    site: Arc<Site>,
+    caller: Option<Caller>,
+    path: TilePath,
+    published: TreeSize,
+) -> Result<Response, Problem> {
+    let bundle = match site.bundles.get(&path) {
+        Some(cached) => cached,
+        None => {
+            let shared = Arc::clone(&site);
+            let loaded = site.read(move |core| shared.bundles.load(core.store(), &path)).await;
+            loaded.map_err(|error| tiles::store_problem(&path, error, published))?
+        }
+    };
+    let layout = match bundle {
+        Bundle::Whole(bytes) => {
+            site.budgets.charge_bytes(caller, bytes.len())?;
+            return Ok((tiles::headers(&path), bytes).into_response());
+        }
+        Bundle::Streamed(layout) => layout,
+    };
+    // One piece is being sent while the next one is read.
+    let buffers = site.capacity.downloads.lease(caller, REQUEST_BYTES + 2 * PIECE_BYTES_MAX)?;
+    site.budgets.charge_bytes(caller, layout.bytes)?;
+    let length = [(header::CONTENT_LENGTH, layout.bytes)];
+    let pieces = stream::iter((0..).map_while(move |index| layout.piece(index))).then(move |leaves| {
+        let site = Arc::clone(&site);
+        async move { site.read(move |core| read_piece(core.store(), leaves)).await }
+    });
+    let mut response = (tiles::headers(&path), length, Body::from_stream(pieces)).into_response();
+    response.extensions_mut().insert(StreamLease(Arc::new(buffers)));
+    Ok(response)
+}
+
+/// Reads and verifies a whole bundle, and keeps its bytes only if it is small. Blocks.
+fn scan(store: &Store, path: &TilePath) -> Result<Bundle, StoreError> {
+    let mut leaf = path.index() * TILE_WIDTH;
+    let end = leaf + path.width().count() as u64;
+    let mut layout = Layout { bytes: 0, boundaries: vec![leaf] };
+    let mut piece_bytes = 0;
+    let mut whole = Vec::new();
+    while leaf < end {
+        // The store returns at least one entry of a range that is not empty.
+        for entry in read_entries(store, leaf..end, SCAN_BYTES_MAX)? {
+            let length = PREFIX_BYTES + entry.len();
+            if piece_bytes + length > PIECE_BYTES_MAX {
+                layout.boundaries.push(leaf);
+                piece_bytes = 0;
+            }
+            piece_bytes += length;
+            layout.bytes += length;
+            if layout.bytes <= WHOLE_BYTES_MAX {
+                append_entry(&mut whole, &entry);
+            }
+            leaf += 1;
+        }
+    }
+    if layout.bytes <= WHOLE_BYTES_MAX {
+        return Ok(Bundle::Whole(whole.into_boxed_slice().into()));
+    }
+    layout.boundaries.push(end);
+    Ok(Bundle::Streamed(Arc::new(layout)))
+}
+
+fn read_piece(store: &Store, leaves: Range<u64>) -> Result<Bytes, StoreError> {
+    let mut piece = Vec::with_capacity(PIECE_BYTES_MAX);
+    for entry in read_entries(store, leaves, PIECE_BYTES_MAX)? {
+        append_entry(&mut piece, &entry);
+    }
+    Ok(piece.into())
+}
+
+fn read_entries(store: &Store, leaves: Range<u64>, bytes_max: usize) -> Result<Vec<Vec<u8>>, StoreError> {
+    let index = |leaf| LeafIndex::new(leaf).map_err(|_| StoreError::NoSuchLeaf { leaf, size: store.size() });
+    store.entries(index(leaves.start)?..index(leaves.end)?, bytes_max)
+}
+
+/// Appends an entry behind its big-endian length (C2SP tlog-tiles). The store holds no entry longer than `u16::MAX`.
+fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) {
+    bundle.extend_from_slice(&(entry.len() as u16).to_be_bytes());
+    bundle.extend_from_slice(entry);
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use tamga_ledger::store::{LogPosition, NewEntry, Options};
+    use tamga_platform::disk::MemDisk;
+
+    use super::*;
+
+    #[test]
+    fn the_pieces_of_a_bundle_equal_the_bundle_of_the_store() {
+        let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
+        let lengths = [1, 65_535, 300, 27_000, 27_000, 27_000, 40].into_iter().cycle().take(70);
+        for (index, length) in (1_u8..).zip(lengths) {
+            let position = LogPosition { term: 1, leader: 1, index: index.into() };
+            store.append(position, &[NewEntry::public(&vec![index; length])]).unwrap();
+        }
+        for (width, is_streamed) in [(1, false), (8, false), (20, true), (70, true)] {
+            let path: TilePath = format!("tile/entries/000.p/{width}").parse().unwrap();
+            let served = match scan(&store, &path).unwrap() {
+                Bundle::Whole(bytes) => vec![bytes],
+                Bundle::Streamed(layout) => {
+                    let ranges = (0..).map_while(|index| layout.piece(index));
+                    let pieces: Vec<Bytes> = ranges.map(|leaves| read_piece(&store, leaves).unwrap()).collect();
+                    assert!(pieces.iter().all(|piece| piece.len() <= PIECE_BYTES_MAX));
+                    assert_eq!(pieces.iter().map(Bytes::len).sum::<usize>(), layout.bytes);
+                    pieces
+                }
+            };
+            assert_eq!(served.len() > 1, is_streamed, "{width}");
+            assert!(served.concat() == store.entry_bundle(0, path.width()).unwrap(), "{width}");
+        }
+    }
+
+    #[test]
+    fn the_cache_is_bounded_in_bytes() {
+        let cache = BundleCache::default();
+        let bundle = Bytes::from(vec![0; WHOLE_BYTES_MAX]);
+        let mut whole = cache.whole.lock();
+        for index in (0..100).chain([99, 99]) {
+            whole.insert(index, &bundle);
+        }
+        assert_eq!((whole.bytes, whole.by_index.len()), (CACHE_BYTES_MAX, CACHE_BYTES_MAX / WHOLE_BYTES_MAX));
+    }
+}

@@ -1,0 +1,167 @@
+//! How much memory and how many threads the public may use at once.
+//!
+//! Each kind of traffic has its own quota, so slow downloads cannot block pages, and neither can block the receipts of
+//! polling devices. Submissions use none of these: the intake limits them. docs/API.md lists the same numbers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::problem::Problem;
+use super::quota::Quota;
+use crate::server::Caller;
+
+/// Size of each of the four memory quotas.
+const QUOTA_BYTES: usize = 8 << 20;
+/// Streams that never end: server-sent events and `WatchCheckpoints`.
+const STREAMS_MAX: usize = 2_048;
+/// Blocking threads for readers, and as many for devices. Each thread also makes the allocator keep memory.
+const THREADS_MAX: usize = 4;
+/// Readers' handlers that may be queued on the async runtime ahead of a submission.
+const SCHEDULED_MAX: usize = 16;
+/// Requests that may wait for a heavy job.
+const HEAVY_QUEUE_MAX: usize = 96;
+/// How long a request waits for its turn at a heavy job.
+const HEAVY_WAIT_MAX: Duration = Duration::from_secs(20);
+/// Longest pause after a heavy job.
+const HEAVY_PAUSE_MAX: Duration = Duration::from_secs(2);
+
+/// The quotas and threads of one public listener.
+#[derive(Debug)]
+pub(super) struct Capacity {
+    /// Bytes of readers' requests and of responses that are held whole.
+    pub(super) responses: Arc<Quota>,
+    /// Bytes of the buffers of streamed responses.
+    pub(super) downloads: Arc<Quota>,
+    /// Bytes of finished tables, counted once however many readers share them.
+    pub(super) tables: Arc<Quota>,
+    /// Bytes of the requests and responses that polling devices and authors depend on.
+    pub(super) devices: Arc<Quota>,
+    /// Places for endless streams.
+    pub(super) streams: Arc<Quota>,
+    pub(super) reader_threads: Threads,
+    pub(super) device_threads: Threads,
+    heavy_thread: Threads,
+    heavy_queue: Arc<Quota>,
+    scheduled: Semaphore,
+}
+
+impl Capacity {
+    pub(super) fn new(blocking: &Arc<dyn Blocking>, per_address: bool) -> Self {
+        let memory = || Quota::new(QUOTA_BYTES, per_address);
+        let threads = |count| Threads { blocking: Arc::clone(blocking), permits: Arc::new(Semaphore::new(count)) };
+        Self {
+            responses: memory(),
+            downloads: memory(),
+            tables: memory(),
+            devices: memory(),
+            streams: Quota::new(STREAMS_MAX, per_address),
+            reader_threads: threads(THREADS_MAX),
+            device_threads: threads(THREADS_MAX),
+            heavy_thread: threads(1),
+            heavy_queue: Quota::new(HEAVY_QUEUE_MAX, per_address),
+            scheduled: Semaphore::new(SCHEDULED_MAX),
+        }
+    }
+
+    /// Lets only a few readers through in each round of the async scheduler.
+    ///
+    /// Handlers serialise and compress on the threads that also answer submissions. Without this, a submission would
+    /// wait behind every reader that arrived before it.
+    pub(super) async fn yield_to_devices(&self) {
+        let _permit = self.scheduled.acquire().await;
+        tokio::task::yield_now().await;
+    }
+
+    /// Waits for the right to run a heavy job, such as building a table. Returns the 503 problem if the queue is full
+    /// or too slow. Check again whether the job is still needed: the previous holder may have done it.
+    pub(super) async fn heavy_turn(&self, caller: Option<Caller>) -> Result<HeavyTurn, Problem> {
+        let _place = self.heavy_queue.lease(caller, 1)?;
+        let permit = timeout(HEAVY_WAIT_MAX, self.heavy_thread.reserve()).await.map_err(|_| Problem::busy())?;
+        Ok(HeavyTurn { blocking: Arc::clone(&self.heavy_thread.blocking), permit })
+    }
+}
+
+/// A limited share of the blocking thread pool.
+#[derive(Debug)]
+pub(super) struct Threads {
+    blocking: Arc<dyn Blocking>,
+    permits: Arc<Semaphore>,
+}
+
+impl Threads {
+    /// Waits for a free thread and runs `work` on it. The thread counts as busy even if the caller goes away.
+    pub(super) async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        let permit = self.reserve().await;
+        let counted = move || {
+            let _permit = permit;
+            work()
+        };
+        self.blocking.run(counted).await
+    }
+
+    /// Waits for a free thread, for a call that starts its own blocking work. The semaphore is never closed, so the
+    /// result is always `Some`.
+    pub(super) async fn reserve(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.permits).acquire_owned().await.ok()
+    }
+}
+
+/// The right to run one heavy job. Only one exists at a time.
+#[derive(Debug)]
+pub(super) struct HeavyTurn {
+    blocking: Arc<dyn Blocking>,
+    permit: Option<OwnedSemaphorePermit>,
+}
+
+impl HeavyTurn {
+    /// Runs `work`, then delays the next job by as long as this one took, so that heavy jobs use about half a core.
+    pub(super) async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        let Self { blocking, permit } = self;
+        let (finished, has_finished) = tokio::sync::oneshot::channel::<()>();
+        // A separate task holds the permit, so that a caller who disconnects cannot skip the pause.
+        tokio::spawn(async move {
+            let started = Instant::now();
+            let _ = has_finished.await;
+            sleep(started.elapsed().min(HEAVY_PAUSE_MAX)).await;
+            drop(permit);
+        });
+        let reported = move || {
+            let _finished = finished;
+            work()
+        };
+        blocking.run(reported).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::future::join_all;
+    use tamga_platform::blocking::Inline;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn heavy_jobs_run_one_at_a_time_behind_a_bounded_queue() {
+        let capacity = Capacity::new(&(Arc::new(Inline) as Arc<dyn Blocking>), false);
+        let running = capacity.heavy_turn(None).await.unwrap();
+        let started = Instant::now();
+        let wait = async || (capacity.heavy_turn(None).await.is_err(), started.elapsed());
+        let waits = join_all((0..HEAVY_QUEUE_MAX + 5).map(|_| wait())).await;
+        assert!(waits.iter().all(|(refused, _)| *refused));
+        assert_eq!(waits.iter().filter(|(_, waited)| waited.is_zero()).count(), 5);
+        assert_eq!(running.run(|| 7).await, 7);
+        assert!(capacity.heavy_turn(None).await.is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn busy_reader_threads_do_not_delay_devices() {
+        let capacity = Capacity::new(&(Arc::new(Inline) as Arc<dyn Blocking>), true);
+        let _busy = join_all((0..THREADS_MAX).map(|_| capacity.reader_threads.reserve())).await;
+        assert!(timeout(HEAVY_WAIT_MAX, capacity.reader_threads.run(|| ())).await.is_err());
+        assert!(timeout(HEAVY_WAIT_MAX, capacity.device_threads.run(|| ())).await.is_ok());
+    }
+}

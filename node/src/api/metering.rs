@@ -1,0 +1,165 @@
+//! Counts every request, and the response that it holds in memory, against a quota. Beyond the quota the answer is 503,
+//! or `UNAVAILABLE` over gRPC.
+//!
+//! A lease is attached to the response bytes themselves, so it ends only when the connection has sent or dropped them.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use http::{HeaderValue, Method, header};
+use http_body_util::{BodyExt as _, StreamBody};
+use hyper::body::{Body as HttpBody, Frame, SizeHint};
+
+use super::problem::Problem;
+use super::quota::Lease;
+use super::{Site, SiteState, drafts, is_grpc, openapi};
+use crate::server::Caller;
+
+/// Estimated memory of one reader's request without its response.
+pub(super) const REQUEST_BYTES: usize = 8 * 1024;
+/// The same for a device's call. It is set low because every station may be waiting for a receipt at the same time.
+const DEVICE_REQUEST_BYTES: usize = 2 * 1024;
+/// Buffers of a gRPC stream: a message, its encoding, and the unsent end of the previous one.
+const GRPC_STREAM_BYTES: usize = 320 * 1024;
+
+/// Marks a response whose body is produced piece by piece. The lease covers its buffers.
+#[derive(Debug, Clone)]
+pub(super) struct StreamLease(pub(super) Arc<Lease>);
+
+/// Which quota a request uses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Traffic {
+    /// Limited by the intake.
+    Submission,
+    /// A call that a polling device or an author depends on, with the memory to reserve for it.
+    Device(usize),
+    /// A balancer's endless health check.
+    HealthWatch,
+    /// An endless stream of small messages.
+    Subscription,
+    /// A gRPC stream of large messages.
+    Download,
+    Reader,
+}
+
+fn classify(request: &Request) -> Traffic {
+    let path = request.uri().path();
+    match path {
+        "/tamga.v1.Submission/Submit" | "/tamga.v1.Submission/SubmitStream" => Traffic::Submission,
+        "/tamga.v1.Submission/Inquire"
+        | "/tamga.v1.Reading/GetCheckpoint"
+        | "/tamga.v1.Reading/GetReceipt"
+        | "/tamga.v1.Reading/GetPolicyHistory"
+        | "/tamga.v1.Receipts/GetReceipts"
+        | "/grpc.health.v1.Health/Check"
+        | super::inquiry::INQUIRIES => Traffic::Device(DEVICE_REQUEST_BYTES),
+        "/grpc.health.v1.Health/Watch" => Traffic::HealthWatch,
+        "/tamga.v1.Reading/WatchCheckpoints" | openapi::EVENTS => Traffic::Subscription,
+        "/tamga.v1.Reading/StreamEntries" => Traffic::Download,
+        _ if path.starts_with("/grpc.reflection.") => Traffic::Download,
+        _ if request.method() == Method::POST && path.starts_with("/api/v1/authors/") => {
+            Traffic::Device(drafts::BODY_BYTES_MAX)
+        }
+        _ => Traffic::Reader,
+    }
+}
+
+/// Refuses a request if its quota is exhausted, and ties the quota to the response otherwise.
+pub(super) async fn within_capacity(State(site): SiteState, request: Request, next: Next) -> Response {
+    let grpc = is_grpc(&request);
+    match respond(&site, request, next).await {
+        Ok(response) => response,
+        Err(problem) if grpc => problem.into_grpc().into_http(),
+        Err(problem) => {
+            // This layer is outside the CORS layer, and scripts on other sites must be able to read the refusal.
+            let any = HeaderValue::from_static("*");
+            let cors =
+                [(header::ACCESS_CONTROL_ALLOW_ORIGIN, any.clone()), (header::ACCESS_CONTROL_EXPOSE_HEADERS, any)];
+            (cors, problem).into_response()
+        }
+    }
+}
+
+async fn respond(site: &Site, request: Request, next: Next) -> Result<Response, Problem> {
+    let caller = request.extensions().get::<Caller>().copied();
+    let capacity = &site.capacity;
+    let traffic = classify(&request);
+    let mut lease = match traffic {
+        Traffic::Submission => return Ok(next.run(request).await),
+        Traffic::Device(bytes) => capacity.devices.lease(caller, bytes)?,
+        Traffic::HealthWatch => capacity.devices.lease(caller, REQUEST_BYTES)?,
+        Traffic::Subscription => capacity.streams.lease(caller, 1).map_err(|_| Problem::too_many_streams())?,
+        Traffic::Download => capacity.downloads.lease(caller, GRPC_STREAM_BYTES)?,
+        Traffic::Reader => {
+            let lease = capacity.responses.lease(caller, REQUEST_BYTES)?;
+            capacity.yield_to_devices().await;
+            lease
+        }
+    };
+    let (mut head, body) = next.run(request).await.into_parts();
+    let body = if let Some(StreamLease(buffers)) = head.extensions.remove() {
+        LeasedBody::wrap(body, buffers)
+    } else if matches!(traffic, Traffic::Device(_) | Traffic::Reader) {
+        let (body, length) = finish(body).await?;
+        lease.grow(length)?;
+        LeasedBody::wrap(body, Arc::new(lease))
+    } else {
+        LeasedBody::wrap(body, Arc::new(lease))
+    };
+    Ok(Response::from_parts(head, body))
+}
+
+/// Completes a body that is encoded lazily, by gzip or by gRPC, and returns it with its length. This also frees the
+/// encoder, which is often much larger than the response and would otherwise wait for a slow reader.
+async fn finish(body: Body) -> Result<(Body, usize), Problem> {
+    if let Some(length) = body.size_hint().exact() {
+        return Ok((body, usize::try_from(length).unwrap_or(usize::MAX)));
+    }
+    if body.is_end_stream() {
+        return Ok((body, 0));
+    }
+    let collected = body.collect().await.map_err(|error| Problem::internal(&error))?;
+    let trailers = collected.trailers().cloned();
+    // Encoders return slices of larger buffers. A copy keeps only what is counted.
+    let data = Bytes::copy_from_slice(&collected.to_bytes());
+    let length = data.len();
+    let Some(trailers) = trailers else { return Ok((Body::from(data), length)) };
+    let frames = [Frame::data(data), Frame::trailers(trailers)].map(Ok::<_, axum::Error>);
+    Ok((Body::new(StreamBody::new(futures::stream::iter(frames))), length))
+}
+
+/// A body that keeps a lease alive until it and all the bytes that it has yielded are dropped.
+struct LeasedBody {
+    inner: Body,
+    lease: Arc<Lease>,
+}
+
+impl LeasedBody {
+    fn wrap(inner: Body, lease: Arc<Lease>) -> Body {
+        Body::new(Self { inner, lease })
+    }
+}
+
+impl HttpBody for LeasedBody {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        let frame = Pin::new(&mut self.inner).poll_frame(cx);
+        frame.map_ok(|frame| frame.map_data(|data| Arc::clone(&self.lease).attach(data)))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
+}

@@ -1,0 +1,142 @@
+//! A fixed amount of a resource that callers borrow and return, shared so that no address can take all of it.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+
+use super::problem::Problem;
+use crate::server::{Caller, caller_network};
+
+/// An amount of bytes or places.
+///
+/// An address gets more only while it holds at most half as much as is still free. A single address therefore stops at
+/// about a third of the quota, a second one at a third of the rest, and so on.
+#[derive(Debug)]
+pub(super) struct Quota {
+    total: usize,
+    /// False behind a proxy, where all readers have the same address.
+    per_address: bool,
+    usage: Mutex<Usage>,
+}
+
+#[derive(Debug, Default)]
+struct Usage {
+    total: usize,
+    by_network: BTreeMap<Option<IpAddr>, usize>,
+}
+
+/// A borrowed part of a [`Quota`]. Dropping it returns that part.
+#[derive(Debug)]
+pub(crate) struct Lease {
+    quota: Arc<Quota>,
+    network: Option<IpAddr>,
+    amount: usize,
+}
+
+impl Quota {
+    pub(super) fn new(total: usize, per_address: bool) -> Arc<Self> {
+        Arc::new(Self { total, per_address, usage: Mutex::default() })
+    }
+
+    /// Borrows `amount`, or returns the 503 problem.
+    pub(super) fn lease(self: &Arc<Self>, caller: Option<Caller>, amount: usize) -> Result<Lease, Problem> {
+        let network = caller.filter(|_| self.per_address).map(|caller| caller_network(caller.0));
+        let mut lease = Lease { quota: Arc::clone(self), network, amount: 0 };
+        lease.grow(amount)?;
+        Ok(lease)
+    }
+}
+
+impl Lease {
+    /// Borrows `amount` more, or returns the 503 problem.
+    ///
+    /// A lease may exceed the whole quota if it is the only one. Otherwise a very large response could never be sent.
+    pub(super) fn grow(&mut self, amount: usize) -> Result<(), Problem> {
+        let mut usage = self.quota.usage.lock();
+        let free = self.quota.total.saturating_sub(usage.total);
+        let held = usage.by_network.get(&self.network).copied().unwrap_or(0);
+        let fits = amount <= free || usage.total == self.amount;
+        let is_fair = self.network.is_none() || held - self.amount <= free / 2;
+        if !fits || !is_fair {
+            return Err(Problem::busy());
+        }
+        usage.total += amount;
+        usage.by_network.insert(self.network, held + amount);
+        self.amount += amount;
+        Ok(())
+    }
+
+    /// Ties the lease to `bytes`: it stays borrowed until the last clone or slice of them is dropped.
+    pub(super) fn attach(self: Arc<Self>, bytes: Bytes) -> Bytes {
+        Bytes::from_owner(LeasedBytes { bytes, _lease: self })
+    }
+}
+
+impl Drop for Lease {
+    fn drop(&mut self) {
+        let mut usage = self.quota.usage.lock();
+        usage.total -= self.amount;
+        match usage.by_network.get_mut(&self.network) {
+            Some(held) if *held > self.amount => *held -= self.amount,
+            _ => drop(usage.by_network.remove(&self.network)),
+        }
+    }
+}
+
+struct LeasedBytes {
+    bytes: Bytes,
+    _lease: Arc<Lease>,
+}
+
+impl AsRef<[u8]> for LeasedBytes {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn caller(address: &str) -> Option<Caller> {
+        Some(Caller(address.parse().unwrap()))
+    }
+
+    fn take_all(quota: &Arc<Quota>, address: &str) -> Vec<Lease> {
+        std::iter::from_fn(|| quota.lease(caller(address), 1).ok()).collect()
+    }
+
+    #[test]
+    fn one_network_gets_a_third_and_leaves_room_for_others() {
+        let quota = Quota::new(300, true);
+        let first = take_all(&quota, "2001:db8::1");
+        assert_eq!(first.len(), 101);
+        assert!(take_all(&quota, "2001:db8::2").is_empty(), "the same /64");
+        let second = take_all(&quota, "192.0.2.1");
+        assert_eq!(second.len(), 67);
+        drop((first, second));
+        let usage = quota.usage.lock();
+        assert!(usage.total == 0 && usage.by_network.is_empty());
+    }
+
+    #[test]
+    fn a_proxy_gets_the_whole_quota_and_no_more() {
+        assert_eq!(take_all(&Quota::new(300, false), "192.0.2.1").len(), 300);
+    }
+
+    #[test]
+    fn an_oversized_lease_is_granted_only_alone_and_lasts_as_long_as_its_bytes() {
+        let quota = Quota::new(10, true);
+        let other = quota.lease(caller("192.0.2.1"), 1).unwrap();
+        assert!(quota.lease(caller("192.0.2.2"), 50).is_err());
+        drop(other);
+        let lease = Arc::new(quota.lease(caller("192.0.2.2"), 50).unwrap());
+        let slice = lease.attach(Bytes::from_static(b"response")).slice(2..);
+        assert!(quota.lease(caller("192.0.2.1"), 1).is_err());
+        drop(slice);
+        assert!(quota.lease(caller("192.0.2.1"), 1).is_ok());
+    }
+}

@@ -1,0 +1,198 @@
+//! Serves `GET /{lang}/tables/{file}`. Each table is built once for a state of the ledger and shared by its readers.
+//!
+//! CSV files are kept compressed, because the table of stations has about 8 MB as text.
+
+use std::io::{self, Cursor, Read as _};
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use futures::stream;
+use http::{HeaderMap, HeaderValue, StatusCode, header};
+use parking_lot::Mutex;
+use tamga_site::download::{TableFile, gunzip, gzip};
+use tamga_site::{Page, Request, Scene};
+
+use super::metering::{REQUEST_BYTES, StreamLease};
+use super::problem::Problem;
+use super::quota::{Lease, Quota};
+use super::{Site, middleware};
+use crate::server::Caller;
+
+/// Most tables in the cache. Their bytes are limited by a quota.
+const CACHED_MAX: usize = 64;
+/// Bytes of a CSV file that are decompressed at once.
+const PIECE_BYTES: usize = 16 * 1024;
+/// Memory of a download that is decompressed: the decoder and the pieces in flight.
+const DECODER_BYTES: usize = 96 * 1024;
+
+/// Which table a reader wants.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Key {
+    file: TableFile,
+    /// The size of a past moment, or `None` for the latest state.
+    moment: Option<u64>,
+}
+
+/// A finished table.
+#[derive(Debug)]
+struct Table {
+    key: Key,
+    /// Size of the ledger that it shows.
+    size: u64,
+    headers: HeaderMap,
+    bytes: Bytes,
+    /// Length after decompression, if `bytes` are compressed.
+    plain_length: Option<usize>,
+    _memory: Lease,
+}
+
+/// Finished tables, oldest first.
+#[derive(Debug, Default)]
+pub(super) struct TableCache(Mutex<Vec<Arc<Table>>>);
+
+impl TableCache {
+    /// Returns a table that shows the ledger at `size` or later.
+    fn get(&self, key: &Key, size: u64) -> Option<Arc<Table>> {
+        self.0.lock().iter().find(|table| table.key == *key && table.size >= size).cloned()
+    }
+
+    /// Reserves memory for a new version of a table, and evicts tables that nobody is reading until it fits.
+    fn reserve(&self, key: &Key, quota: &Arc<Quota>, caller: Option<Caller>, bytes: usize) -> Result<Lease, Problem> {
+        let mut tables = self.0.lock();
+        tables.retain(|table| table.key != *key);
+        if tables.len() >= CACHED_MAX {
+            tables.remove(0);
+        }
+        loop {
+            let lease = quota.lease(caller, bytes);
+            match tables.iter().position(|table| Arc::strong_count(table) == 1) {
+                Some(idle) if lease.is_err() => drop(tables.remove(idle)),
+                _ => return lease,
+            }
+        }
+    }
+}
+
+/// A request for a table.
+pub(crate) struct TableRequest {
+    pub(crate) file: TableFile,
+    pub(crate) caller: Option<Caller>,
+    /// Builds the table.
+    pub(crate) page: Page,
+    pub(crate) request: Request,
+}
+
+/// Answers with "not modified", with a cached table, or with a new one, in that order of preference.
+pub(crate) async fn respond(site: &Arc<Site>, headers: &HeaderMap, asked: TableRequest) -> Result<Response, Problem> {
+    let moment = match asked.request.parameter("at").map(|at| site.moments.find(at)) {
+        Some(None) => return Ok(tamga_site::not_kept(&site.pages, asked.request.lang).map(Body::from)),
+        found => found.flatten(),
+    };
+    let size = moment.map_or_else(|| site.published_size().map(|size| size.get()), Ok)?;
+    let tag = asked.file.tag(size);
+    if middleware::is_known(headers, &tag) {
+        let fields = [(header::ETAG, tag), (header::CACHE_CONTROL, "no-cache".to_owned())];
+        return Ok((StatusCode::NOT_MODIFIED, fields).into_response());
+    }
+    let key = Key { file: asked.file.clone(), moment };
+    let caller = asked.caller;
+    if let Some(table) = site.tables.get(&key, size) {
+        return send(site, caller, headers, table);
+    }
+    let turn = site.capacity.heavy_turn(caller).await?;
+    if let Some(table) = site.tables.get(&key, size) {
+        return send(site, caller, headers, table);
+    }
+    let shared = Arc::clone(site);
+    match turn.run(move || build(&shared, key, asked)).await {
+        Ok(table) => send(site, caller, headers, table),
+        Err(refusal) => Ok(*refusal),
+    }
+}
+
+/// Builds a table and caches it. The error is the response for the reader. Blocks.
+fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<Table>, Box<Response>> {
+    let refuse = |problem: Problem| Box::new(problem.into_response());
+    // Use the latest state, so that the table also serves everybody who has asked in the meantime.
+    let latest = site.published().map_err(refuse)?;
+    let size = key.moment.unwrap_or_else(|| latest.checkpoint.size.get());
+    // An hour such as 21:00 may name another moment by now.
+    asked.request.query = key.moment.iter().map(|size| ("at".to_owned(), size.to_string())).collect();
+    let built = Scene::new(&site.pages, latest, asked.request).map_or_else(|refused| *refused, asked.page);
+    if built.status() != StatusCode::OK {
+        return Err(Box::new(built.map(Body::from)));
+    }
+    let (head, plain) = built.into_parts();
+    let plain_length = key.file.is_text().then_some(plain.len());
+    let bytes =
+        if key.file.is_text() { gzip(&plain).map_err(|error| refuse(Problem::internal(&error)))? } else { plain };
+    let bytes = Bytes::from(bytes.into_boxed_slice());
+    let memory = site.tables.reserve(&key, &site.capacity.tables, asked.caller, bytes.len()).map_err(refuse)?;
+    let table = Arc::new(Table { key, size, headers: head.headers, bytes, plain_length, _memory: memory });
+    site.tables.0.lock().push(Arc::clone(&table));
+    Ok(table)
+}
+
+/// Keeps a table, and with it its lease, alive while a reader downloads it.
+struct Download(Arc<Table>);
+
+impl AsRef<[u8]> for Download {
+    fn as_ref(&self) -> &[u8] {
+        &self.0.bytes
+    }
+}
+
+fn send(site: &Site, caller: Option<Caller>, asked: &HeaderMap, table: Arc<Table>) -> Result<Response, Problem> {
+    let mut headers = table.headers.clone();
+    let decompress = table.plain_length.filter(|_| !accepts_gzip(asked));
+    if table.plain_length.is_some() {
+        headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+        if decompress.is_none() {
+            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        }
+    }
+    let length = decompress.unwrap_or(table.bytes.len());
+    headers.insert(header::CONTENT_LENGTH, length.into());
+    let buffers = site.capacity.downloads.lease(caller, REQUEST_BYTES + decompress.map_or(0, |_| DECODER_BYTES))?;
+    site.budgets.charge_bytes(caller, length)?;
+    let bytes = Bytes::from_owner(Download(table));
+    let body = if decompress.is_some() { decompressed(bytes) } else { Body::from(bytes) };
+    let mut response = (headers, body).into_response();
+    response.extensions_mut().insert(StreamLease(Arc::new(buffers)));
+    Ok(response)
+}
+
+fn decompressed(compressed: Bytes) -> Body {
+    Body::from_stream(stream::try_unfold(gunzip(Cursor::new(compressed)), async |mut decoder| {
+        // Give other requests a turn between pieces.
+        tokio::task::yield_now().await;
+        let mut piece = Vec::with_capacity(PIECE_BYTES);
+        decoder.by_ref().take(PIECE_BYTES as u64).read_to_end(&mut piece)?;
+        Ok::<_, io::Error>((!piece.is_empty()).then_some((piece, decoder)))
+    }))
+}
+
+/// Whether `Accept-Encoding` lists gzip with a weight above zero (RFC 9110 §12.5.3).
+fn accepts_gzip(headers: &HeaderMap) -> bool {
+    let values = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).any(|coding| {
+        let (name, weight) = coding.split_once(';').unwrap_or((coding, "q=1"));
+        let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
+        name.trim().eq_ignore_ascii_case("gzip") && weight.is_some_and(|weight| weight > 0.0)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn gzip_is_sent_only_to_readers_who_accept_it() {
+        let accepts =
+            |value| accepts_gzip(&[(header::ACCEPT_ENCODING, HeaderValue::from_static(value))].into_iter().collect());
+        assert!(accepts("gzip") && accepts("br, GZIP;q=0.5"));
+        assert!(!accepts("br") && !accepts("gzip; q=0") && !accepts("") && !accepts_gzip(&HeaderMap::new()));
+    }
+}

@@ -1,0 +1,59 @@
+//! The address under which readers reach the site.
+
+use std::str::FromStr;
+
+use http::Uri;
+use serde::Deserialize;
+
+/// An origin such as `https://results.example`, without a path. It is printed in QR codes and commands.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub struct PublicAddress(String);
+
+impl PublicAddress {
+    /// Returns the address without a trailing slash.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl FromStr for PublicAddress {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let origin = text.strip_suffix('/').unwrap_or(text);
+        let host = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://")).unwrap_or_default();
+        let is_plain = host.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-:[]".contains(sign));
+        let is_origin = |uri: Uri| match (uri.host().unwrap_or_default(), uri.port_u16()) {
+            ("", _) => false,
+            (name, port) => name == host || port.is_some(),
+        };
+        if is_plain && origin.parse().is_ok_and(is_origin) {
+            return Ok(Self(origin.to_owned()));
+        }
+        Err("expected https://HOST or https://HOST:PORT, in ASCII and without a path")
+    }
+}
+
+impl TryFrom<String> for PublicAddress {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_origin_is_accepted() {
+        assert_eq!("https://results.example/".parse::<PublicAddress>().unwrap().as_str(), "https://results.example");
+        assert!("http://[::1]:8080".parse::<PublicAddress>().is_ok());
+        for wrong in ["", "results.example", "https://", "ftp://a", "https://a/ru", "https://a:x", "https://a;reboot"] {
+            assert!(wrong.parse::<PublicAddress>().is_err(), "{wrong}");
+        }
+    }
+}
