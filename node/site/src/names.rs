@@ -36,27 +36,48 @@ impl Lang {
         names.chain([words::AGAINST_ALL, words::INVALID].map(|word| (None, self.of(word).to_owned())))
     }
 
-    /// A polling station by its title, with its number in front if the title has another one or none.
+    /// Returns a station's title, with the station's number in front unless the title contains it.
+    ///
+    /// Only a [`Label`] is shortened or translated. Any other title names a place, such as "Бишкек, школа № 5", and is
+    /// shown whole: its number is the school's.
     pub(super) fn station(self, station: &Station) -> String {
-        // Titles have one language; some give two, with a stroke between.
-        let (ky, ru) = match station.title.split_once(" / ") {
-            Some((ky, rest)) => {
-                let number = rest.find('№').map_or("", |at| &rest[at..]);
-                (format!("{ky} {number}"), capital(rest))
-            }
-            None => (station.title.clone(), station.title.clone()),
-        };
-        let title = match (self, station.title.find('№')) {
-            (Self::Ky, _) => ky,
-            (Self::Ru, _) => ru,
-            (Self::En, Some(at)) => {
+        let title = match (self, Label::parse(&station.title)) {
+            (Self::Ky, Some(label)) => format!("{} № {}", label.ky, label.rest),
+            (Self::Ru, Some(label)) => format!("{} № {}", capital(label.ru), label.rest),
+            (Self::En, Some(label)) => {
                 let kind = ["Polling station", "Remote voting station", "Polling station abroad"];
                 let kind = kind.get(usize::from(station.station_kind)).unwrap_or(&kind[0]);
-                format!("{kind} {}", latin(&station.title[at..]).replacen("№ ", "", 1))
+                format!("{kind} {}", latin(label.rest))
             }
             (Self::En, None) => latin(&station.title),
+            (Self::Ky | Self::Ru, None) => station.title.clone(),
         };
         if has_number(&title, station.number) { title } else { format!("{}. {title}", station.number) }
+    }
+}
+
+/// Kyrgyz and Russian words that only say what kind of polling station it is.
+const STATION_WORDS: &str = "уик ушк участок участогу участка участкасы избирательный шайлоо чет өлкө өлкөдөгү за рубежом \
+                             дистанттык дистанционный";
+
+/// A title that begins with the words for a polling station and its number: "УИК № 7", or in both languages
+/// "Чет өлкө / за рубежом № 2520 (Токио)".
+struct Label<'a> {
+    ky: &'a str,
+    ru: &'a str,
+    /// The number and whatever follows it.
+    rest: &'a str,
+}
+
+impl<'a> Label<'a> {
+    fn parse(title: &'a str) -> Option<Self> {
+        let (words, rest) = title.split_once('№')?;
+        let (ky, ru) = words.split_once(" / ").unwrap_or((words, words));
+        let is_generic = |words: &str| {
+            let is_known = |word: &str| STATION_WORDS.split(' ').any(|known| known == word);
+            !words.trim().is_empty() && words.to_lowercase().split_whitespace().all(is_known)
+        };
+        (is_generic(ky) && is_generic(ru)).then(|| Self { ky: ky.trim(), ru: ru.trim(), rest: rest.trim_start() })
     }
 }
 
@@ -148,6 +169,24 @@ mod tests {
         assert_eq!(Lang::En.station(&abroad), "Polling station abroad 2520 (Tokio, Seul)");
         assert_eq!(Lang::En.station(&station(7, 0, "УИК № 7")), "Polling station 7");
         assert_eq!(Lang::Ru.station(&station(7, 0, "Школа № 3, Баткен")), "7. Школа № 3, Баткен");
+    }
+
+    #[test]
+    fn a_number_in_the_name_of_a_place_is_not_the_stations_number() {
+        for (number, title, english) in [
+            (1001, "Бишкек, школа № 5", "1001. Bishkek, shkola № 5"),
+            (5001, "Ош, лицей №3", "5001. Osh, litsei №3"),
+            (5, "Бишкек, школа № 5", "Bishkek, shkola № 5"),
+            (1002, "№ 12 мектеп / школа № 12", "1002. № 12 mektep / shkola № 12"),
+            (1003, "ул. Токтогула 12 / 3", "1003. ul. Toktogula 12 / 3"),
+            (1004, "УИК № 1004, школа № 5", "Polling station 1004, shkola № 5"),
+        ] {
+            let station = station(number, 0, title);
+            assert_eq!(Lang::En.station(&station), english);
+            for lang in [Lang::Ky, Lang::Ru] {
+                assert!(lang.station(&station).ends_with(title), "{}", lang.station(&station));
+            }
+        }
     }
 
     #[test]
