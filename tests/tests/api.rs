@@ -287,8 +287,11 @@ async fn the_definition_is_there(address: SocketAddr, rehearsal: &Rehearsal) {
     let one = http::found(address, "/api/v1/constituencies/1").await.json();
     assert_eq!(one["constituency"]["candidates"].as_array().unwrap().len(), 3, "{one}");
     assert_eq!(one["stations"], json!([1, 2]));
-    let hundredths: u64 = one["hand_shares"]["hundredths"].as_array().unwrap().iter().filter_map(Value::as_u64).sum();
-    assert_eq!(hundredths, 10_000, "{one}");
+    let counts: Vec<u64> = serde_json::from_value(one["result"]["hand"]["counts"].clone()).unwrap();
+    let (_invalid, valid) = counts.split_last().unwrap();
+    let whole: u64 = valid.iter().sum();
+    let half_up: Vec<u64> = valid.iter().map(|votes| (20_000 * votes + whole) / (2 * whole)).collect();
+    assert_eq!(one["hand_shares"]["hundredths"], json!(half_up), "{one}");
     let station = http::found(address, "/api/v1/stations/5").await.json();
     assert_eq!((&station["station"]["station_kind"], &station["units"][0]["status"]), (&json!(1), &json!("closed")));
     let of_two = http::found(address, "/api/v1/stations?constituency=2").await.json();

@@ -4,7 +4,7 @@ use http::header;
 use maud::{Markup, html};
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::state::HourCount;
-use tamga_ledger::tally::{Coverage, WHOLE, share};
+use tamga_ledger::tally::{WHOLE, share};
 
 use super::answer::{Response, respond, tag_of, tagged};
 use super::frame::not_found;
@@ -86,6 +86,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
         svg.chart viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) role="img" aria-labelledby=(format!("{title} {text}")) {
             title id=(title) { (scene.t(words::TURNOUT_CHART)) }
             desc id=(text) {
+                (scene.t(words::SHARE_OF_ROLL)) ". "
                 @for point in points { (label(scene, point)) ": " (lang.share(point.total(), roll)) "; " }
             }
             @for line in [0, top / 2, top] {
@@ -106,9 +107,9 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
     }
 }
 
-/// What a picture needs that stands alone: its name space, its colours, and what it is of; for votes also how many stations
-/// are `counted`.
-fn alone(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, counted: Option<Coverage>) -> String {
+/// Wraps a drawing as a standalone picture, with its namespace, colours and title. `note` says what the figures
+/// refer to.
+fn alone(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: Option<&str>) -> String {
     let (width, height) = size;
     let name = scene.lang.title(&scene.site.core.trust().election().title);
     html! {
@@ -123,7 +124,7 @@ fn alone(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, counted
             text.small x="8" y=(height + 42) { (name) }
             text.small x="8" y=(height + 56) {
                 (scene.t(words::UPDATED)) " " (scene.lang.clock_text(scene.published.sequenced_ms))
-                @if let Some(counted) = counted { ". " (overview::counted(scene, counted)) }
+                @if let Some(note) = note { ". " (note) }
             }
         }
     }
@@ -137,7 +138,13 @@ pub(super) fn picture(scene: Scene) -> Response {
         let turnout = &scene.view().turnout;
         let points = points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
         let drawing = svg(&scene, &points, turnout.roll, "chart");
-        Some(alone(&scene, (WIDTH, HEIGHT), scene.t(words::TURNOUT_CHART), &drawing, None))
+        Some(alone(
+            &scene,
+            (WIDTH, HEIGHT),
+            scene.t(words::TURNOUT_CHART),
+            &drawing,
+            Some(scene.t(words::SHARE_OF_ROLL)),
+        ))
     } else {
         let races = race::all(&scene);
         let found = races.iter().find(|race| asked.parse() == Ok(race.constituency.number));
@@ -150,7 +157,13 @@ pub(super) fn picture(scene: Scene) -> Response {
             }
             let (size, drawing) = bars(&scene, race);
             let basis = scene.t(if race.by_hand { words::COUNTED_HAND } else { words::COUNTED_MACHINE });
-            alone(&scene, size, &format!("{place}: {basis}"), &drawing, Some(race.basis().coverage))
+            alone(
+                &scene,
+                size,
+                &format!("{place}: {basis}"),
+                &drawing,
+                Some(&overview::counted(&scene, race.basis().coverage)),
+            )
         })
     };
     let Some(drawn) = drawn else { return not_found(&scene) };
@@ -195,7 +208,7 @@ fn table(scene: &Scene, points: &[Point], roll: u64) -> Markup {
                         th scope="col" { (scene.t(words::HOUR)) }
                         th.n scope="col" { (scene.column(words::IDENTIFIED)) }
                         th.n scope="col" { (scene.column(words::REMOTELY)) }
-                        th.n scope="col" { (scene.column(words::SHARE)) }
+                        th.n scope="col" { (scene.column(words::SHARE_OF_ROLL)) }
                     }
                 }
                 tbody {

@@ -2,11 +2,11 @@
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{ConstituencyResult, Shares, margins, shares};
+use tamga_ledger::tally::{ConstituencyResult, margins};
 use tamga_words::say;
 
 use super::frame::{Page, not_found};
-use super::race::{self, Outlook, Race};
+use super::race::{self, Outlook, Race, ShareBase};
 use super::{Response, Scene, chart, decisions, find, overview, results, tables, words};
 use crate::view::ConstituencyTurnout;
 
@@ -43,7 +43,7 @@ fn table(scene: &Scene) -> Markup {
                     th scope="col" { (scene.t(words::CONSTITUENCY)) }
                     th.n scope="col" { (scene.column(words::ON_ROLL)) }
                     th.n scope="col" { (scene.column(words::IDENTIFIED)) }
-                    th.n scope="col" { (scene.column(words::SHARE)) }
+                    th.n scope="col" { (scene.column(words::SHARE_OF_ROLL)) }
                     th.n scope="col" { (scene.column(words::MACHINE)) }
                     th.n scope="col" { (scene.column(words::HAND)) }
                 }
@@ -60,7 +60,7 @@ fn table(scene: &Scene) -> Markup {
                         }
                         td.n data-of=(scene.t(words::ON_ROLL)) { (lang.number(roll)) }
                         td.n data-of=(scene.t(words::IDENTIFIED)) { (lang.number(came)) }
-                        td.n data-of=(scene.t(words::SHARE)) { (lang.share(came, roll)) }
+                        td.n data-of=(scene.t(words::SHARE_OF_ROLL)) { (lang.share(came, roll)) }
                         td.n data-of=(scene.t(words::MACHINE)) { (lang.coverage(row.machine.coverage)) }
                         td.n data-of=(scene.t(words::HAND)) { (lang.coverage(row.hand.coverage)) }
                     }
@@ -121,7 +121,11 @@ fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                     (counts(scene, race.constituency, row))
                 }
                 p.aside {
-                    (scene.say("Shares are of the valid papers that are in so far (against all included; votes for candidates struck out are not).")) " "
+                    @match ShareBase::for_election(scene) {
+                        ShareBase::ValidVotes => (scene.say("Shares are of the valid papers that are in so far (against all included; votes for candidates struck out are not).")),
+                        ShareBase::Voters => (scene.say("Shares are of all ballots counted so far, including invalid ones. A candidate needs more than half of them.")),
+                    }
+                    " " (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %.")) " "
                     (scene.say("For the elected: how many votes less would cost the seat. For the others: how many more would bring one."))
                 }
             }
@@ -170,10 +174,8 @@ pub(super) fn counted(scene: &Scene, by_hand: bool) -> &'static str {
 fn ranking(scene: &Scene, race: &Race<'_>) -> Markup {
     let (lang, basis) = (scene.lang, race.basis());
     let candidates = &race.constituency.candidates;
-    let shares = match shares(&race.row.valid_of(basis)) {
-        Shares::Shown { hundredths } => hundredths,
-        Shares::Withheld { .. } => Vec::new(),
-    };
+    let base = ShareBase::for_election(scene);
+    let shares = base.shares(race.row, basis);
     let mut order: Vec<(usize, u64)> = basis.counts.iter().copied().enumerate().take(candidates.len()).collect();
     order.sort_by_key(|(place, votes)| (std::cmp::Reverse(*votes), *place));
     let rest = [scene.t(words::AGAINST_ALL), scene.t(words::INVALID)];
@@ -186,7 +188,7 @@ fn ranking(scene: &Scene, race: &Race<'_>) -> Markup {
                 tr {
                     th scope="col" { (scene.t(words::CANDIDATE)) }
                     th.n scope="col" { (scene.t(words::VOTES)) }
-                    th.n scope="col" { (scene.t(words::SHARE)) }
+                    th.n scope="col" { (scene.column(base.heading())) }
                 }
             }
             tbody {
@@ -250,13 +252,9 @@ fn bar(hundredths: u32) -> Markup {
 
 fn counts(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
     let lang = scene.lang;
-    let hand_shares = shares(&row.valid());
-    let share = |place: usize| match &hand_shares {
-        Shares::Shown { hundredths } => {
-            hundredths.get(place).map_or_else(|| "–".to_owned(), |one| lang.hundredths(*one))
-        }
-        Shares::Withheld { .. } => "–".to_owned(),
-    };
+    let base = ShareBase::for_election(scene);
+    let shares = base.shares(row, &row.hand);
+    let share = |place: usize| shares.get(place).map_or_else(|| "–".to_owned(), |share| lang.hundredths(*share));
     // They say who gets a seat, and a recount may change that.
     let margins = margins(&scene.definition, row).filter(|_| row.recounts().is_empty()).unwrap_or_default();
     let votes = |basis, place| race::votes_at(basis, place).map_or_else(|| "–".to_owned(), |votes| lang.number(votes));
@@ -267,7 +265,7 @@ fn counts(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) 
                 tr {
                     th scope="col" { (scene.t(words::CANDIDATE)) }
                     th.n scope="col" { (scene.column(words::HAND)) }
-                    th.n scope="col" { (scene.column(words::SHARE)) }
+                    th.n scope="col" { (scene.column(base.heading())) }
                     th.n scope="col" { (scene.column(words::MACHINE)) }
                     @if !margins.is_empty() { th.n scope="col" { (scene.column(words::MARGIN)) } }
                 }

@@ -150,7 +150,7 @@ pub(super) fn of_station(scene: &Scene, station: u32) -> Markup {
     html! {
         section aria-labelledby="records" {
             h2 #records { (scene.t(words::RECORDS)) }
-            p.aside { (scene.say("Identifications are not listed: who came when must not be seen.")) }
+            p.aside { (scene.say("Identifications are not listed on this page. The time and polling station of each one are public in the ledger, without the voter's name.")) }
             (records(scene, &lines, scene.t(words::RECORDS), has_parts))
             (behind(scene, covered))
             @if let Some(next) = more {

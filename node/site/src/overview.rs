@@ -96,9 +96,15 @@ pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let came = turnout.nation.iter().map(|hour| u64::from(hour.local) + u64::from(hour.remote)).sum();
     let share = lang.share(came, turnout.roll);
     if is_counting(scene) {
-        say!(scene, "Seats decided: {decided} of {seats}. Turnout {share}.", decided, seats, share)
+        say!(
+            scene,
+            "Seats decided: {decided} of {seats}. Turnout: {share} of the voters on the roll.",
+            decided,
+            seats,
+            share
+        )
     } else {
-        say!(scene, "Turnout {share}.", share)
+        say!(scene, "Turnout: {share} of the voters on the roll.", share)
     }
 }
 
@@ -214,7 +220,9 @@ fn turnout(scene: &Scene) -> Markup {
             h2 #turnout { (scene.t(words::TURNOUT)) }
             p.big {
                 strong { (lang.share(total, turnout.roll)) } " "
-                span { (lang.number(total)) " / " (lang.number(turnout.roll)) }
+                @let identified = lang.number(total);
+                @let roll = lang.number(turnout.roll);
+                span { (say!(scene, "{identified} of {roll} voters on the roll", identified, roll)) }
             }
             p {
                 (scene.say("Of them outside their own constituency:")) " " (lang.number(remote)) ". "

@@ -4,10 +4,11 @@
 use maud::{Markup, html};
 use tamga_ledger::kinds::{Candidate, Constituency, Stage};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{BasisResult, ConstituencyResult, Contest, Elected, Seats, seats_with_lots};
+use tamga_ledger::tally::{BasisResult, ConstituencyResult, Contest, Elected, Seats, seats_with_lots, share};
 use tamga_words::say;
 
-use super::{Scene, lists, overview};
+use super::lang::Word;
+use super::{Scene, lists, overview, words};
 use crate::view::{ProtocolView, View};
 
 /// What can be said of those who are named first.
@@ -153,6 +154,38 @@ impl<'a> Race<'a> {
 /// The votes at a place of the ballot. Without any count there are none, which is not zero votes.
 pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
+}
+
+/// The total that shares of votes refer to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ShareBase {
+    /// The valid votes, including those against all.
+    ValidVotes,
+    /// All ballots, including invalid ones. A seat that needs a majority is decided by this share.
+    Voters,
+}
+
+impl ShareBase {
+    pub(super) fn for_election(scene: &Scene) -> Self {
+        if scene.definition.needs_majority() { Self::Voters } else { Self::ValidVotes }
+    }
+
+    /// The heading of a column of such shares.
+    pub(super) const fn heading(self) -> Word {
+        match self {
+            Self::ValidVotes => words::SHARE_OF_VALID,
+            Self::Voters => words::SHARE_OF_VOTERS,
+        }
+    }
+
+    /// Returns the share of each candidate and of "against all" in hundredths of a per cent, each rounded by itself.
+    /// The list is empty while nothing is counted.
+    pub(super) fn shares(self, row: &ConstituencyResult, basis: &BasisResult) -> Vec<u32> {
+        let valid = row.valid_of(basis);
+        let base = if self == Self::Voters { &basis.counts } else { &valid };
+        let whole = base.iter().fold(0_u64, |sum, count| sum.saturating_add(*count));
+        valid.iter().map(|votes| share(*votes, whole)).collect::<Result<_, _>>().unwrap_or_default()
+    }
 }
 
 /// Candidates of a constituency for whom votes do not count, by ballot position.
@@ -414,6 +447,16 @@ mod tests {
         assert_eq!(race.is_elected(3), None, "the count goes on");
         let row = ConstituencyResult { constituency: 1, hand: basis(0, &[0; 5]), ..ConstituencyResult::default() };
         assert_eq!(Race::new((2, false), &constituency, &row).outlook, Outlook::Nothing);
+    }
+
+    #[test]
+    fn equal_votes_have_equal_shares_and_a_majority_counts_invalid_ballots() {
+        let shares = |base: ShareBase, counts: &[u64]| base.shares(&ConstituencyResult::default(), &basis(4, counts));
+        assert_eq!(shares(ShareBase::ValidVotes, &[8, 8, 8, 0, 5]), [3_333, 3_333, 3_333, 0]);
+        // 92 is more than half of the 183 valid votes, but not of the 187 voters.
+        assert_eq!(shares(ShareBase::ValidVotes, &[92, 91, 0, 4])[0], 5_027);
+        assert_eq!(shares(ShareBase::Voters, &[92, 91, 0, 4])[0], 4_920);
+        assert!(shares(ShareBase::Voters, &[0, 0, 0, 0]).is_empty());
     }
 
     #[test]

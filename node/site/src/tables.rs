@@ -3,14 +3,13 @@
 use http::header;
 use maud::{Markup, PreEscaped, html};
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
-use tamga_ledger::tally::{Shares, shares};
 use tamga_platform::calendar::iso_utc;
 use tamga_tables::write::{Cell, Column, Table};
 
 use super::answer::{Response, respond, tag_of, tagged};
 use super::download::TableFile;
 use super::frame::{Page, not_found, trouble};
-use super::race::{self, Outlook, Race};
+use super::race::{self, Outlook, Race, ShareBase};
 use super::{Scene, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
 
 /// Newest acts, and newest protocols, of the feed.
@@ -97,13 +96,14 @@ fn size(scene: &Scene) -> Cell {
 }
 
 fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
+    let base = ShareBase::for_election(scene);
     let columns = [
         ("constituency", "№"),
         ("constituency_title", scene.t(words::CONSTITUENCY)),
         ("position", scene.say("Place on the ballot")),
         ("name", scene.t(words::CANDIDATE)),
         ("hand", scene.t(words::HAND)),
-        ("share", scene.t(words::SHARE)),
+        ("share", scene.t(base.heading())),
         ("machine", scene.t(words::MACHINE)),
         ("elected", scene.t(words::ELECTED)),
         // Votes without this are taken for all votes.
@@ -114,10 +114,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     ];
     let mut table = new(scene, "candidates", &columns);
     for race in races {
-        let parts = match shares(&race.row.valid()) {
-            Shares::Shown { hundredths } => hundredths,
-            Shares::Withheld { .. } => Vec::new(),
-        };
+        let parts = base.shares(race.row, &race.row.hand);
         for (place, (position, name)) in scene.lang.counted(&race.constituency.candidates).enumerate() {
             let votes = |basis| race::votes_at(basis, place).map_or(Cell::Empty, number);
             table.push([
@@ -224,7 +221,7 @@ fn turnout(scene: &Scene) -> Table {
         ("hour", scene.t(words::HOUR)),
         ("identified", scene.t(words::IDENTIFIED)),
         ("remote", scene.t(words::REMOTELY)),
-        ("share", scene.t(words::SHARE)),
+        ("share", scene.t(words::SHARE_OF_ROLL)),
     ];
     let mut table = new(scene, "turnout", &columns);
     let turnout = &scene.view().turnout;

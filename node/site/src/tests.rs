@@ -168,6 +168,28 @@ fn annulment() -> LegalAct {
 }
 
 #[test]
+fn every_share_names_its_base() {
+    let (site, latest) = site_of(&counted());
+    for (address, base) in [
+        ("", "of the voters on the roll"),
+        ("constituencies", "Share of the voters on the roll"),
+        ("constituencies/1", "Share of the valid votes"),
+        ("chart/turnout.svg", "Share of the voters on the roll"),
+        ("tables/turnout.csv", "Share of the voters on the roll"),
+        ("tables/candidates.csv", "Share of the valid votes"),
+    ] {
+        let text = read(&site, Arc::clone(&latest), address);
+        assert!(text.contains(base) && !text.contains(">Share<") && !text.contains(";Share;"), "{address}: {text}");
+    }
+}
+
+#[test]
+fn a_station_says_that_the_time_and_place_of_identifications_are_public() {
+    let (site, latest) = site_of(&World::open());
+    assert!(read(&site, latest, "stations/1").contains("The time and polling station of each one are public"));
+}
+
+#[test]
 fn a_count_that_is_in_no_sum_says_so_in_lists_and_tables() {
     let (site, latest) = site_of(&counted());
     let list = read(&site, Arc::clone(&latest), "stations");

@@ -76,7 +76,9 @@ words! {
     IDENTIFIED: "Identified";
     ON_ROLL: "Voters on the roll";
     REMOTELY: "remotely";
-    SHARE: "Share";
+    SHARE_OF_ROLL: "Share of the voters on the roll";
+    SHARE_OF_VALID: "Share of the valid votes";
+    SHARE_OF_VOTERS: "Share of all ballots (decides the majority)";
     TURNOUT_NOTE: "Counted are voters who were identified. Constituencies are those of the station: remote voters count where they came.";
 
     // Coverage and results.
