@@ -5,11 +5,12 @@
 //! within the deadline that devices have by default. Odd stations use a stream, even ones single calls.
 //!
 //! To rehearse an upgrade between two real builds, name the older one: `TAMGA_NODE_BEFORE=/path/to/tamga-node`.
+//! It may be a build of 0c3142f or of 79e1e5b.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use tamga_client::device::{
@@ -121,18 +122,22 @@ fn voters(world: &World, station: u32) -> Vec<Voter> {
     }
 }
 
-/// Stops a node in order, lets the others work, starts it again and waits until it takes records.
-async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) {
+/// Stops a node in order, lets the others work, starts it again and waits until it takes records. Returns whether it
+/// was the leader, and so handed leadership over.
+async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) -> bool {
     stations.more(SOME).await;
     let led = rehearsal.leader(rehearsal.ids()).await == id;
+    let count_transfers = |rehearsal: &Rehearsal| rehearsal.log(id).matches("leadership was handed over").count();
+    let transfers_before = count_transfers(rehearsal);
     let status = rehearsal.node_mut(id).end_in_order().await.expect("the node did not end");
     assert!(status.success(), "node {id} ended with {status}: {}", rehearsal.log(id));
     if led {
         // The others did not have to find out by its silence.
-        assert!(rehearsal.log(id).contains("leadership was handed over"), "{}", rehearsal.log(id));
+        assert!(count_transfers(rehearsal) > transfers_before, "{}", rehearsal.log(id));
     }
     stations.more(SOME).await;
     rehearsal.restart(id).await;
+    led
 }
 
 /// Everything promised is in everybody's ledger, once, with the verdict that was promised; no voter came in twice.
@@ -194,41 +199,81 @@ async fn has_shelved_anew(rehearsal: &Rehearsal, id: u32) {
     until("a new shelf", async || if shelf().is_subset(&before) { Err(format!("{before:?}")) } else { Ok(()) }).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rolling_upgrade_fails_no_request_and_every_node_sees_who_runs_what() {
-    let after = program::tamga_node();
-    let before = std::env::var_os("TAMGA_NODE_BEFORE").map_or_else(|| after.clone(), PathBuf::from);
-    // Programs of before know version 1 of the rules only.
-    let mut rehearsal = Rehearsal::open_with(Plan { rules: 1, ..Plan::of(3) }, &before).await;
-    rehearsal.keep_addresses();
-    let stations = Stations::begin(&rehearsal);
-    let mut expected = vec![false; 3];
-    // The first node's upgrade is taken back once: the earlier program goes on with what the later one has written.
-    for (id, new) in [(1, true), (1, false), (1, true), (2, true), (3, true)] {
-        let node = rehearsal.node_mut(id);
-        node.upgrade(if new { &after } else { &before });
-        node.configure(|config| config.tuning.announced_software = new.then(|| "99.0.0".to_owned())).unwrap();
-        // So often that the later program has a shelf when the earlier one, which knows of none, comes back.
-        node.configure(|config| config.tuning.save_entries = Some(4)).unwrap();
-        restarted(&mut rehearsal, &stations, id).await;
+/// Moves the nodes of a cluster between an older and a newer program.
+struct Upgrade<'a> {
+    before: &'a Path,
+    after: &'a Path,
+    /// The nodes that run the newer program.
+    upgraded: BTreeSet<u32>,
+}
+
+impl Upgrade<'_> {
+    /// Restarts a node with the other program, and checks that it reports which program each node runs.
+    async fn switch(&mut self, rehearsal: &mut Rehearsal, stations: &Stations, id: u32) {
+        let new = !self.upgraded.remove(&id);
         if new {
-            has_shelved_anew(&rehearsal, id).await;
+            self.upgraded.insert(id);
         }
-        // Half way: both versions serve, and every node sees which one the others run.
-        expected[id as usize - 1] = new;
+        let node = rehearsal.node_mut(id);
+        node.upgrade(if new { self.after } else { self.before });
+        node.configure(|config| config.tuning.announced_software = new.then(|| "99.0.0".to_owned())).unwrap();
+        // Save often, so that the older program finds an on-disk index of the newer one. 0c3142f has no such index.
+        node.configure(|config| config.tuning.save_entries = Some(4)).unwrap();
+        restarted(rehearsal, stations, id).await;
+        if new {
+            has_shelved_anew(rehearsal, id).await;
+        }
+        let expected: Vec<bool> = rehearsal.ids().map(|id| self.upgraded.contains(&id)).collect();
         until("versions as they are", async || {
-            let found = software(&rehearsal, id).await;
+            let found = software(rehearsal, id).await;
             let new: Vec<bool> = found.iter().map(|version| version.as_deref() == Some("99.0.0")).collect();
             if new == expected { Ok(()) } else { Err(format!("{found:?}")) }
         })
         .await;
-        // The node's operator is told of the others.
+        // `doctor` tells the node's operator whether the versions differ.
         let config = rehearsal.node_mut(id).data.with_file_name("node.toml");
-        let told =
-            program::run(after.clone(), &["doctor", "--json", "--config", config.to_str().unwrap()]).await.json();
-        let versions = told["checks"].as_array().unwrap().iter().find(|check| check["check"] == "versions").unwrap();
+        let arguments = ["doctor", "--json", "--config", config.to_str().unwrap()];
+        let report = program::run(self.after.to_owned(), &arguments).await.json();
+        let versions = report["checks"].as_array().unwrap().iter().find(|check| check["check"] == "versions").unwrap();
         let differ = expected.iter().any(|other| *other != new);
         assert_eq!(versions["state"], if differ { "to-do" } else { "well" }, "{versions:#}");
+    }
+
+    /// Switches the followers to the program that the leader does not run, then restarts the leader, which hands over
+    /// to one of them. Returns whether that leader ran the newer program.
+    async fn hand_over_to_other_program(&mut self, rehearsal: &mut Rehearsal, stations: &Stations) -> bool {
+        // Each round checks again who leads, because a busy machine can cause an election at any time.
+        loop {
+            let leader = rehearsal.leader(rehearsal.ids()).await;
+            let is_new = self.upgraded.contains(&leader);
+            match rehearsal.ids().find(|id| *id != leader && self.upgraded.contains(id) == is_new) {
+                Some(follower) => self.switch(rehearsal, stations, follower).await,
+                None if restarted(rehearsal, stations, leader).await => return is_new,
+                None => {}
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rolling_upgrade_fails_no_request_and_every_node_sees_who_runs_what() {
+    let after = program::tamga_node();
+    let before = std::env::var_os("TAMGA_NODE_BEFORE").map_or_else(|| after.clone(), PathBuf::from);
+    // 0c3142f only knows version 1 of the rules.
+    let mut rehearsal = Rehearsal::open_with(Plan { rules: 1, ..Plan::of(3) }, &before).await;
+    rehearsal.keep_addresses();
+    let stations = Stations::begin(&rehearsal);
+    let mut upgrade = Upgrade { before: &before, after: &after, upgraded: BTreeSet::new() };
+    // Leadership passes from the older program to the newer one and back. On the way one upgrade is rolled back, so
+    // the older program continues with what the newer one has written.
+    let mut directions = BTreeSet::new();
+    while directions.len() < 2 {
+        directions.insert(upgrade.hand_over_to_other_program(&mut rehearsal, &stations).await);
+    }
+    for id in rehearsal.ids() {
+        if !upgrade.upgraded.contains(&id) {
+            upgrade.switch(&mut rehearsal, &stations, id).await;
+        }
     }
     let acknowledged = stations.end().await;
     nothing_is_lost(&rehearsal, &acknowledged).await;
