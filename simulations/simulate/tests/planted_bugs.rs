@@ -45,7 +45,7 @@ fn the_scenarios_of_half_dead_nodes_fail_without_their_fixes() {
         ("leader-disk-hangs", "stalled-leader-stays", "verdict-in-time"),
         ("leader-disk-hangs", "stall-unnoticed", "readiness"),
         ("cut-off-node", "stall-unnoticed", "readiness"),
-        ("leader-cannot-be-called", "unreachable-leader-stays", "verdict-in-time"),
+        ("leader-cannot-be-called", "unreachable-leader-stays", "readiness"),
         ("one-follower-cannot-call-the-leader", "records-not-relayed", "verdict-in-time"),
     ] {
         let path = format!("{}/../scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
