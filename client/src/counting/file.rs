@@ -161,7 +161,10 @@ impl CountsReader {
     fn read_batch_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
         // Sheets have as many cells in each row as in the widest.
         let width = (0..row.width()).rposition(|place| !row.text(place).is_empty()).map_or(0, |last| last + 1);
-        let figure = |place: usize| row.figure(place).map_err(|_| format!("{:?} is not a figure", row.text(place)));
+        let figure = |place: usize| {
+            let field = row.text(place);
+            row.figure(place).map_err(|_| format!("{field:?} is not a figure"))
+        };
         let keys = (0..width.min(KEY_COLUMNS)).map(figure).collect::<Result<Vec<u64>, String>>()?;
         let count = |place: usize| if row.is_blank(place) { Ok(None) } else { figure(place).map(Some) };
         let cells = (KEY_COLUMNS..width).map(count).collect::<Result<Vec<Option<u64>>, String>>()?;

@@ -87,6 +87,13 @@ fn a_table_may_have_a_column_for_each_station() {
 }
 
 #[test]
+fn stations_with_names_instead_of_numbers_are_not_transposed() {
+    let named = table(&[("Участок Северный", &[1]), ("Участок Южный", &[2]), ("Участок Речной", &[4])]);
+    let (report, _) = protocols(named.replace(";0", ";7")).unwrap();
+    assert_eq!((report.rows, report.accepted), (3, 3));
+}
+
+#[test]
 fn formulas_without_values_stop_the_check_unless_they_are_totals() {
     let clean = table(&[("11", &[1]), ("12", &[2])]);
     assert_error(protocols(workbook(&clean.replacen(";1500;", ";=;", 1))), "line 2: the workbook has formulas");

@@ -66,11 +66,18 @@ impl<R: Read> Table<R> {
 
     fn find_station_row(&mut self) -> Result<Option<StationRow>, TableError> {
         let mut found: Option<(StationRow, bool)> = None;
-        let (mut rows, mut titled, mut untitled) = (0, 0, 0);
+        let mut rows = 0;
+        let mut titled = 0;
+        let mut untitled = 0;
+        let mut has_heading = false;
         self.look(|row| {
             rows += 1;
             match found {
-                None => found = station_row(&row),
+                None => {
+                    // Below a heading, a name followed by numbers is a protocol.
+                    found = station_row(&row).filter(|(_, named)| *named || !has_heading);
+                    has_heading |= (0..row.width()).filter(|place| !row.text(*place).is_empty()).count() > 2;
+                }
                 Some(_) if row.is_empty() => {}
                 Some((stations, _)) => {
                     let label = row.text(stations.label_column);
