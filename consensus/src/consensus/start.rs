@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::{Semaphore, watch};
 
@@ -22,13 +23,28 @@ impl Consensus {
     /// # Errors
     /// [`StartError`]; nothing runs then.
     pub async fn start(config: Config, seams: Seams, application: impl Application) -> Result<Self, StartError> {
+        Self::start_boxed(config, seams, Box::new(application)).await
+    }
+
+    /// Erases the future's type. An `async fn` is compiled in the crate that awaits it, so without this every caller's
+    /// crate and test program would compile all of openraft again.
+    #[inline(never)]
+    fn start_boxed(
+        config: Config,
+        seams: Seams,
+        application: Box<dyn Application>,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(Self::start_parts(config, seams, application))
+    }
+
+    async fn start_parts(config: Config, seams: Seams, application: Box<dyn Application>) -> Result<Self, StartError> {
         config.check()?;
         let settings = config.openraft()?;
         let wal = open_wal(&config, &seams).await?;
         // Before openraft records anything.
         let log_was_new = wal.with_view(View::is_untouched);
         let files = Files::new(seams.disk, seams.blocking, config.folder.clone());
-        let machine = StateMachine::open(Box::new(application), &wal, files).await?;
+        let machine = StateMachine::open(application, &wal, files).await?;
         let signals = machine.signals();
         let failures = [wal.watch_failed(), signals.failed.subscribe()];
 
