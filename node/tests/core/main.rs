@@ -4,6 +4,8 @@
 #![recursion_limit = "256"]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
+mod admission;
+mod backdating;
 mod birth;
 mod birth_crash;
 mod catchup;
