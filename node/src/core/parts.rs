@@ -270,6 +270,7 @@ pub(super) async fn assemble(
         time: Arc::clone(&time),
         waiters: Arc::clone(&waiters),
         outbox: Arc::clone(&outbox),
+        queue: Arc::clone(&queue),
         refusals,
         admissions: Arc::clone(&admissions),
     });

@@ -41,6 +41,7 @@ use crate::apply::verify::{Verifier, digest};
 use crate::core::Answer;
 use crate::core::context::Context;
 use crate::leader::clocks::TimeKeeper;
+use crate::leader::sequencer::Queue;
 use crate::roster::members::Members;
 
 /// Submissions up to this length have a few signatures at most: a fraction of a millisecond.
@@ -93,6 +94,8 @@ pub(crate) struct Intake {
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) waiters: Arc<Waiters>,
     pub(crate) outbox: Arc<Outbox>,
+    /// The leader's queue, for records that bypass the outbox.
+    pub(crate) queue: Arc<Queue>,
     pub(crate) refusals: RefusalCounts,
     /// Submissions that may be under admission at once.
     pub(crate) admissions: Arc<Semaphore>,
@@ -213,6 +216,7 @@ impl Intake {
                 let text = format!("{} The record was not taken, so that it does not become public.", refusal.text());
                 return self.refuse(&bytes, author, refusal.slug(), text).await;
             }
+            Admitted::Total if !held => return self.submit_total(id, bytes, waiting).await,
             Admitted::Authentic | Admitted::Total | Admitted::Exposes { .. } => {}
         }
         if !held && !self.room.space.take(bytes.len()) {
@@ -269,6 +273,15 @@ impl Intake {
         match self.context.consensus.get() {
             Some(consensus) if consensus.read_barrier().await.is_ok() => self.check_now(bytes).await,
             _ => first,
+        }
+    }
+
+    /// Answers with the verdict or not at all, however long the caller wants to wait: see [`super::totals`].
+    async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: Waiting<'_>) -> Answer {
+        self.send_total(id, bytes).await;
+        match timeout(self.context.tuning.wait_default, waiting.verdict()).await {
+            Ok(Ok(judged)) => self.promise(id, Some(judged), 0).await,
+            Ok(Err(_)) | Err(_) => busy("the total has no verdict yet; submit it again"),
         }
     }
 

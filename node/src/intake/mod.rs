@@ -10,6 +10,7 @@
 //! | `admission` | from submitted bytes to a signed answer; callers that wait for a verdict |
 //! | `outbox` | records that were promised and are not applied yet, on disk |
 //! | `forward` | from the outbox to the leader, and from other nodes into this one's queue |
+//! | `totals` | nationwide totals: never promised, and checked again by the leader |
 //! | `space` | room on the disks: what could not be stored is not taken |
 //! | `inquiry` | has this voter been admitted? |
 //! | `refusals` | refusals at admission, counted and summarised |
@@ -26,3 +27,4 @@ pub(crate) mod own_records;
 mod program;
 pub(crate) mod refusals;
 pub(crate) mod space;
+pub(crate) mod totals;

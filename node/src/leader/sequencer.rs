@@ -26,6 +26,7 @@ use crate::apply::verify::{Checked, Verifier, digest};
 use crate::core::context::Context;
 use crate::gathering::Gathering;
 use crate::intake::forward::FORWARD_RECORDS_MAX;
+use crate::intake::totals::TotalScreen;
 use crate::roster::epoch::Epoch;
 
 /// After a failed proposal or read.
@@ -49,11 +50,19 @@ struct Term {
     /// When it was said last that a batch was not proposed.
     told: Option<Instant>,
     gathering: Gathering,
+    totals: TotalScreen,
 }
 
 impl Term {
     fn new(term: u64) -> Self {
-        Self { term, number: 1, proposed: Instant::now(), told: None, gathering: Gathering::new(LARGE_BATCH) }
+        Self {
+            term,
+            number: 1,
+            proposed: Instant::now(),
+            told: None,
+            gathering: Gathering::new(LARGE_BATCH),
+            totals: TotalScreen::default(),
+        }
     }
 
     /// Whether it is time to say that a batch was not proposed.
@@ -141,11 +150,12 @@ impl Sequencer {
             return self.propose(consensus, term, vec![(id, decision)], false).await;
         }
         term.gathering.wait(|| self.queue.len()).await;
-        let records = {
+        let mut records = {
             let state = self.ledger.state.read();
             self.queue.take(BATCH_ITEMS_MAX, BATCH_ITEM_BYTES_MAX, |id| state.leaf_of(id).is_some())
         };
         term.gathering.took(records.len());
+        term.totals.screen(&mut records, &self.queue, &self.ledger, self.time.now_ms());
         if records.is_empty() {
             return self.idle(consensus, term).await;
         }

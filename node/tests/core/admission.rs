@@ -1,4 +1,4 @@
-//! What admission keeps out of the log: secret counts, and records whose id collides with another one.
+//! Admission keeps secret counts, and records whose id collides with another one, out of the log.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -133,6 +133,41 @@ async fn a_total_that_arrives_before_its_correction_is_applied_is_accepted() {
     let Night { alone, correction, corrected_total, .. } = Night::start().await;
     let (_, total) = tokio::join!(biased; alone.submit(correction, WAIT), alone.submit(corrected_total, WAIT));
     assert!(total.unwrap().judged.unwrap().verdict.is_accepted());
+    alone.core.shutdown().await;
+}
+
+/// The correction is in the leader's queue, where admission cannot see it.
+#[tokio::test(start_paused = true)]
+async fn a_total_that_a_correction_overtakes_is_dropped_and_was_never_promised() {
+    let Night { alone, correction, stale_total, .. } = Night::start().await;
+    assert!(alone.core.forward(2, vec![correction.clone(), stale_total.clone()]).await);
+    let answer = alone.core.submit(stale_total.clone(), Some(Duration::ZERO)).await;
+    assert!(!matches!(answer, Answer::Promise(_)), "{answer:?}");
+    assert!(alone.eventually(|alone| alone.core.lookup(&id_of(&correction)).is_some()).await);
+    assert!(!alone.eventually(|alone| alone.core.lookup(&id_of(&stale_total)).is_some()).await);
+    assert_eq!(refusal_code(alone.core.submit(stale_total, None).await), "opening-invalid");
+    alone.core.shutdown().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_valid_total_gets_its_verdict_instead_of_a_pending_promise() {
+    let Night { alone, stale_total: total, .. } = Night::start().await;
+    assert!(alone.submit(total, Duration::ZERO).await.unwrap().judged.unwrap().verdict.is_accepted());
+    alone.core.shutdown().await;
+}
+
+/// An earlier version promises such a total, and forwards it until it is in the ledger.
+#[tokio::test(start_paused = true)]
+async fn a_stale_total_that_another_node_has_promised_is_not_lost() {
+    let Night { alone, correction, stale_total, .. } = Night::start().await;
+    alone.submit(correction, WAIT).await.unwrap();
+    let tuning = alone_tuning();
+    let since = tokio::time::Instant::now();
+    while alone.core.lookup(&id_of(&stale_total)).is_none() {
+        assert!(since.elapsed() < Duration::from_secs(20), "that node would now accuse the leader");
+        assert!(alone.core.forward(2, vec![stale_total.clone()]).await);
+        tokio::time::sleep(tuning.reforward_after).await;
+    }
     alone.core.shutdown().await;
 }
 

@@ -1,0 +1,85 @@
+//! Nationwide totals are sequenced only if the ledger will accept them.
+//!
+//! A total that is valid at admission becomes secret if a correction is sequenced first: next to the new total it would
+//! show the corrected ballots. Only the leader knows the order, so it checks each total again ([`TotalScreen`]) and
+//! drops a stale one. A dropped record must not have been promised, so a total bypasses the outbox and is never
+//! answered with a pending promise. Its author gets a verdict, or is asked to try again and then gets the refusal.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tamga_consensus::Role;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::record::{Kind, Scope};
+use tamga_ledger::submission::{Submission, authenticate};
+use tokio::time::Instant;
+
+use super::admission::Intake;
+use crate::apply::ledger::Ledger;
+use crate::leader::sequencer::{Queue, QueuedRecord};
+
+/// A stale total that still arrives this long after it was first dropped comes from an outbox: an earlier version has
+/// promised it. It is sequenced then, because dropping it for good would convict that node and depose this leader.
+const PROMISED_AFTER: Duration = Duration::from_secs(8);
+/// Most dropped totals that a leader remembers.
+const DROPPED_MAX: usize = 4_096;
+
+impl Intake {
+    /// Hands a total to the leader once. The caller learns of a failure by getting no verdict.
+    pub(super) async fn send_total(&self, id: RecordId, bytes: Bytes) {
+        let Some(status) = self.context.consensus.get().map(tamga_consensus::Consensus::status) else { return };
+        if status.role == Role::Leader {
+            self.queue.push(id, bytes);
+        } else if let Some(leader) = status.leader.and_then(|leader| u32::try_from(leader.id.0).ok())
+            && let Err(error) = self.members.peers.forward(leader, vec![bytes]).await
+        {
+            tracing::debug!(leader, error, "a nationwide total did not reach the leader");
+        }
+    }
+}
+
+/// The leader's check of nationwide totals, for one term.
+#[derive(Debug, Default)]
+pub(crate) struct TotalScreen {
+    /// When each stale total was first dropped.
+    dropped: HashMap<RecordId, Instant>,
+}
+
+impl TotalScreen {
+    /// Takes stale totals out of the next batch. A total can only be checked as the first record of a batch, where the
+    /// applied state is the one that will judge it. So the batch ends before any other total, and the rest goes back.
+    pub(crate) fn screen(&mut self, records: &mut Vec<QueuedRecord>, queue: &Queue, ledger: &Ledger, time_ms: u64) {
+        while let Some((id, bytes)) = records.first()
+            && is_stale_total(bytes, ledger, time_ms)
+            && !self.is_promised(*id)
+        {
+            tracing::warn!(record = %id, "a nationwide total is no longer valid; it is dropped so that it stays secret");
+            queue.done(&[records.remove(0)]);
+        }
+        if let Some(position) = records.iter().skip(1).position(|(_, bytes)| is_total(bytes)) {
+            queue.put_back(records.split_off(position + 1));
+        }
+    }
+
+    fn is_promised(&mut self, id: RecordId) -> bool {
+        if self.dropped.len() >= DROPPED_MAX {
+            self.dropped.clear();
+        }
+        self.dropped.entry(id).or_insert_with(Instant::now).elapsed() >= PROMISED_AFTER
+    }
+}
+
+fn is_total(bytes: &[u8]) -> bool {
+    // Nearly all records are identifications, which have a confidential body.
+    let public = Submission::from_bytes(bytes).ok().filter(|submission| submission.confidential.is_empty());
+    public.and_then(|submission| submission.signed.parse().ok()).is_some_and(|record| {
+        record.kind == Kind::TotalOpening as u16 && matches!(record.scope, Scope::Constituency(_))
+    })
+}
+
+fn is_stale_total(bytes: &[u8], ledger: &Ledger, time_ms: u64) -> bool {
+    is_total(bytes)
+        && authenticate(bytes, ledger.context.trust.election_id(), &ledger.keys_known())
+            .is_ok_and(|authentic| ledger.state.read().exposes_counts(time_ms, &authentic).is_some())
+}
