@@ -377,6 +377,27 @@ async fn grpc_health_follows_the_node_and_inquiries_cost_the_same_everywhere() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn grpc_health_of_a_node_without_a_quorum_offers_reading_only() {
+    let cluster = Cluster::new(3);
+    let mut nodes = start_all(&cluster).await;
+    let last = nodes.pop().unwrap();
+    let channel = tonic::transport::Endpoint::new(last.url()).unwrap().connect().await.unwrap();
+    let becomes = async |service: &str, wanted: ServingStatus| {
+        let request = HealthCheckRequest { service: service.to_owned() };
+        let mut watched = HealthClient::new(channel.clone()).watch(request).await.unwrap().into_inner();
+        while timeout(PATIENCE, watched.next()).await.unwrap().unwrap().unwrap().status() != wanted {}
+    };
+    becomes("", ServingStatus::Serving).await;
+    for node in nodes {
+        node.stop().await;
+    }
+    becomes("", ServingStatus::NotServing).await;
+    becomes("tamga.v1.Submission", ServingStatus::NotServing).await;
+    becomes("tamga.v1.Reading", ServingStatus::Serving).await;
+    last.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn three_nodes_cosign_stop_and_come_back() {
     let cluster = Cluster::new(3);
     let nodes = start_all(&cluster).await;

@@ -379,7 +379,8 @@ fn services(site: &Arc<Site>) -> Router {
     std::mem::take(routes.axum_router_mut())
 }
 
-/// Says "serving" until the node leaves, has to stop, is told to, or finds its ledger damaged.
+/// Reports gRPC health. Reading is served until the node leaves, has to stop, or finds its ledger damaged. Submission
+/// and the server as a whole are served only while the node is also ready.
 fn health(site: &Arc<Site>) -> HealthReporter {
     let reporter = HealthReporter::new();
     let (site, after, stopped) = (Arc::clone(site), reporter.clone(), site.stop.stopped());
@@ -388,10 +389,10 @@ fn health(site: &Arc<Site>) -> HealthReporter {
         loop {
             let status = site.core.status();
             let serves = !status.leaving && status.fatal.is_none() && !site.core.is_damaged();
-            report(&after, serves).await;
+            report(&after, serves, serves && site.core.is_ready()).await;
             tokio::select! {
                 () = sleep(HEALTH_EVERY) => {}
-                () = &mut stopped => return report(&after, false).await,
+                () = &mut stopped => return report(&after, false, false).await,
             }
         }
     });
@@ -399,14 +400,14 @@ fn health(site: &Arc<Site>) -> HealthReporter {
 }
 
 /// Of each service, and of the nameless one: that stands for the whole server, and balancers ask for it.
-async fn report(reporter: &HealthReporter, serves: bool) {
-    let status = if serves { ServingStatus::Serving } else { ServingStatus::NotServing };
-    for service in [
-        "",
-        SubmissionServer::<grpc::SubmissionService>::NAME,
-        ReadingServer::<grpc::ReadingService>::NAME,
-        ReceiptsServer::<receipts::ReceiptsService>::NAME,
+async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
+    for (service, serves) in [
+        ("", is_ready),
+        (SubmissionServer::<grpc::SubmissionService>::NAME, is_ready),
+        (ReadingServer::<grpc::ReadingService>::NAME, reads),
+        (ReceiptsServer::<receipts::ReceiptsService>::NAME, reads),
     ] {
+        let status = if serves { ServingStatus::Serving } else { ServingStatus::NotServing };
         reporter.set_service_status(service, status).await;
     }
 }
