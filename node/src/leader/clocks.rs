@@ -196,7 +196,7 @@ impl TimeKeeper {
                 tracing::info!(off_ms, "this node's clock agrees with the other nodes' again");
             }
         }
-        consensus.keep_from_leading(far || self.ledger.damage.is_known());
+        consensus.keep_from_leading(far || self.ledger.damage.is_known() || self.context.is_unfit_to_lead());
     }
 
     /// Waits until most voters have said what time it is. After a start a leader may be elected before that; a clock
