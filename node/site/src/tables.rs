@@ -63,16 +63,15 @@ pub(super) fn file(scene: Scene) -> Response {
     let Some(file) = TableFile::parse(&scene.site, scene.lang, scene.segment("file")) else { return not_found(&scene) };
     let TableFile { name, form, .. } = file;
     let races = race::all(&scene);
-    let table = match name {
-        "candidates" => candidates(&scene, &races),
-        "stations" => stations(&scene),
-        "constituencies" => constituencies(&scene, &races),
-        "turnout" => turnout(&scene),
-        "acts" => acts(&scene),
+    let written = match name {
+        "candidates" => candidates(&scene, &races).write(form),
+        "stations" => stations(&scene).write_streaming(form, station_rows(&scene)),
+        "constituencies" => constituencies(&scene, &races).write(form),
+        "turnout" => turnout(&scene).write(form),
+        "acts" => acts(&scene).write(form),
         _ => return not_found(&scene),
     };
-    drop(races);
-    let Ok(bytes) = table.write(form) else { return trouble(&scene) };
+    let Ok(bytes) = written else { return trouble(&scene) };
     let size = scene.published.checkpoint.size;
     let tag = file.tag(size.get());
     let disposition = format!("attachment; filename=\"{name}-{size}.{}\"", form.ending());
@@ -137,6 +136,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     table
 }
 
+/// The heading of the table of stations; [`station_rows`] has its rows.
 fn stations(scene: &Scene) -> Table {
     let columns = [
         ("station", "№"),
@@ -151,21 +151,28 @@ fn stations(scene: &Scene) -> Table {
         ("blocked", scene.say("the count by hand is in no sum")),
         ("struck", constituency::struck_out(scene)),
     ];
-    let mut table = new(scene, "stations", &columns);
-    for unit in &scene.view().units {
-        let place = scene.definition.station(unit.unit.station).zip(scene.definition.constituency(unit.constituency));
-        let Some((station, constituency)) = place else { continue };
+    new(scene, "stations", &columns)
+}
+
+/// A row for each unit and candidate: tens of thousands in a national election, so they are produced on demand.
+fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
+    let units = scene.view().units.iter().filter_map(|unit| {
+        Some((unit, scene.definition.station(unit.unit.station)?, scene.definition.constituency(unit.constituency)?))
+    });
+    units.flat_map(move |(unit, station, constituency)| {
         let (annulled, blocked) = (station::void(scene, unit).is_some(), station::is_kept_out(unit));
         let struck = race::struck(scene.view(), constituency.number);
-        for (place, (position, name)) in scene.lang.counted(&constituency.candidates).enumerate() {
+        let station_title = scene.lang.station(station);
+        let constituency_title = scene.lang.constituency(constituency);
+        scene.lang.counted(&constituency.candidates).enumerate().map(move |(place, (position, name))| {
             let at = |protocol: &Option<crate::view::ProtocolView>| {
                 protocol.as_ref().and_then(|one| one.counts.get(place)).map_or(Cell::Empty, |count| number(*count))
             };
-            table.push([
+            vec![
                 number(station.number.into()),
-                Cell::Text(scene.lang.station(station)),
+                Cell::Text(station_title.clone()),
                 number(unit.unit.unit.into()),
-                Cell::Text(scene.lang.constituency(constituency)),
+                Cell::Text(constituency_title.clone()),
                 Cell::Text(name),
                 at(&unit.hand),
                 at(&unit.machine),
@@ -173,10 +180,9 @@ fn stations(scene: &Scene) -> Table {
                 Cell::Flag(blocked),
                 Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
                 size(scene),
-            ]);
-        }
-    }
-    table
+            ]
+        })
+    })
 }
 
 fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {

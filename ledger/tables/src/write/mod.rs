@@ -24,6 +24,7 @@
 //! A reader takes one leading apostrophe away and has the text again: a text that begins with one gets a second.
 
 mod csv;
+mod stream;
 mod workbook;
 
 pub use csv::no_formula;

@@ -13,9 +13,9 @@ pub const CELL_MAX: usize = 32_767;
 /// Longest name of a sheet.
 const SHEET_NAME_MAX: usize = 31;
 /// Widths of columns, in digits.
-const WIDTHS: std::ops::RangeInclusive<usize> = 8..=60;
+pub(super) const WIDTHS: std::ops::RangeInclusive<usize> = 8..=60;
 /// Rows that decide how wide a column is.
-const ROWS_MEASURED: usize = 1_000;
+pub(super) const ROWS_MEASURED: usize = 1_000;
 
 /// A file with a sheet for each table.
 ///
@@ -40,7 +40,7 @@ pub fn workbook<'a>(tables: impl IntoIterator<Item = &'a Table>) -> Result<Vec<u
 }
 
 /// A name that spreadsheets accept, and that no sheet before has.
-fn sheet_name(title: &str, before: &[String]) -> String {
+pub(super) fn sheet_name(title: &str, before: &[String]) -> String {
     let allowed = |one: char| if one.is_control() || "[]:*?/\\'".contains(one) { ' ' } else { one };
     let words: String = title.chars().map(allowed).collect();
     let cut = |most: usize| {
@@ -122,7 +122,7 @@ fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
 }
 
 /// As much as a cell holds.
-fn cut(text: &str) -> String {
+pub(super) fn cut(text: &str) -> String {
     let length = |text: &str| text.encode_utf16().count();
     if text.len() <= CELL_MAX || length(text) <= CELL_MAX {
         return text.to_owned();
