@@ -75,9 +75,9 @@ pub struct Listen {
     pub admin: SocketAddr,
 }
 
-/// What the public listener does.
+/// Settings of the public listener. The table's key `address` is read by [`PublicAddress::load`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(from = "address::PublicTable")]
 pub struct Public {
     /// Also answer without TLS: for tests, and behind a proxy that speaks TLS. What is served is verifiable either way,
     /// but confidential bodies on their way in are then readable on the wire.
@@ -338,17 +338,20 @@ pub enum ConfigError {
     },
 }
 
+fn read_text(disk: &dyn Disk, path: &Path) -> Result<String, ConfigError> {
+    let bytes =
+        disk.read(path, CONFIG_BYTES_MAX).map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
+    String::from_utf8(bytes)
+        .map_err(|_| ConfigError::Parse { path: path.to_owned(), what: "the file is not UTF-8 text".to_owned() })
+}
+
 impl Config {
     /// Reads, completes and checks a configuration file.
     ///
     /// # Errors
     /// [`ConfigError`], naming the field.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self, ConfigError> {
-        let read = |source| ConfigError::Read { path: path.to_owned(), source };
-        let bytes = disk.read(path, CONFIG_BYTES_MAX).map_err(read)?;
-        let text = String::from_utf8(bytes)
-            .map_err(|_| ConfigError::Parse { path: path.to_owned(), what: "the file is not UTF-8 text".to_owned() })?;
-        Self::from_toml(&text, path)
+        Self::from_toml(&read_text(disk, path)?, path)
     }
 
     /// As [`Config::load`], for a text that was read from `path` (or would be).
@@ -518,6 +521,20 @@ mod tests {
         let public = load(&GOOD.replace("[listen]", readers)).unwrap().public;
         let due = ["chain.pem", "key.pem"].map(|name| Some(Path::new("/nodes/2").join(name)));
         assert_eq!([public.certificate, public.key], due);
+    }
+
+    #[test]
+    fn the_public_address_is_optional_and_checked_with_the_rest() {
+        let with = |address: &str| GOOD.replace("[listen]", &format!("[public]\naddress = \"{address}\"\n[listen]"));
+        let address_in = |text: &str| {
+            let disk = tamga_platform::disk::MemDisk::default();
+            disk.replace(Path::new("/node.toml"), text.as_bytes()).unwrap();
+            Config::load(&disk, Path::new("/node.toml")).unwrap();
+            PublicAddress::load(&disk, Path::new("/node.toml")).unwrap()
+        };
+        assert_eq!(address_in(GOOD), None);
+        assert_eq!(address_in(&with("https://results.example")).unwrap().as_str(), "https://results.example");
+        assert!(refused(&with("results.example")).contains("expected https://HOST"));
     }
 
     #[test]

@@ -41,7 +41,7 @@ use tamga_node::listeners::TcpNetwork;
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation, read_genesis};
 use tamga_node::recovery::{StoppedNode, recover, standing};
 use tamga_node::repair::{Outcome, RepairOptions, repair};
-use tamga_node::run::{RunError, Seams, run};
+use tamga_node::run::{RunError, Seams, run_with_address};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, Open, OsDisk};
@@ -155,6 +155,7 @@ fn failure(code: u8) -> impl Fn(&dyn std::fmt::Display) -> Failure {
 fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Result<(), Failure> {
     let mut config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     start_logging(&config.log)?;
+    let address = tamga_node::config::PublicAddress::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     if let Some(remark) = config.unreachable_address() {
         tracing::warn!(remedy = remark.todo, "{}", remark.found);
     }
@@ -189,7 +190,7 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
                 () = input_ended(), if until_input_ends => {}
             }
         };
-        run(config, seams, shutdown).await.map_err(|error| failure(code_of(&error))(&error))
+        run_with_address(config, address, seams, shutdown).await.map_err(|error| failure(code_of(&error))(&error))
     });
     // Threads that still wait for a disk must not hold the process up.
     readers.shutdown_timeout(std::time::Duration::from_secs(1));

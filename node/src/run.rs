@@ -33,7 +33,7 @@ use self::prepare::Prepared;
 use self::serve::{serve_admin, serve_peers, serve_public};
 use self::sockets::{AddressesFile, Sockets};
 use crate::admin::Admin;
-use crate::config::Config;
+use crate::config::{Config, PublicAddress};
 use crate::core::{Core, CoreError, Roster};
 use crate::keys::{KeyError, Passphrases};
 use crate::provision::ProvisionError;
@@ -159,6 +159,19 @@ pub enum RunError {
 /// # Errors
 /// [`RunError`]: it did not start, or had to stop. The process should then exit with a non-zero code.
 pub async fn run(config: Config, seams: Seams, shutdown: impl Future<Output = ()> + Send) -> Result<(), RunError> {
+    run_with_address(config, None, seams, shutdown).await
+}
+
+/// Like [`run`], with the address that the site shows in QR codes and commands.
+///
+/// # Errors
+/// As [`run`].
+pub async fn run_with_address(
+    config: Config,
+    address: Option<PublicAddress>,
+    seams: Seams,
+    shutdown: impl Future<Output = ()> + Send,
+) -> Result<(), RunError> {
     let prepared = Prepared::new(&config, &seams)?;
     let supervisor = Supervisor::default();
     let (admin_stopper, admin_stop) = Stopper::new();
@@ -182,7 +195,7 @@ pub async fn run(config: Config, seams: Seams, shutdown: impl Future<Output = ()
     let connections = follow_keys(&supervisor, &prepared, &core, &peer_stop);
     let witnesses = ask_witnesses(&supervisor, &prepared, &core, &admin, &public_stop);
     let peer_task = serve_peers(&config, &prepared, &core, sockets.peer, peer_stop)?;
-    let public_task = serve_public(&config, &seams, &prepared, &core, sockets.public, public_stop)?;
+    let public_task = serve_public(&config, address, &seams, &prepared, &core, sockets.public, public_stop)?;
     let file = AddressesFile::write(seams.disk.as_ref(), &config.data_dir, &addresses)?;
     tracing::info!(
         node = config.node, election = %prepared.trust.election_id(), peer = %addresses.peer,

@@ -1,16 +1,52 @@
 //! The address under which readers reach the site.
 
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use http::Uri;
 use serde::Deserialize;
+use tamga_platform::disk::Disk;
+
+use super::{ConfigError, Public, read_text};
 
 /// An origin such as `https://results.example`, without a path. It is printed in QR codes and commands.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct PublicAddress(String);
 
+/// The table `[public]` as it is written. [`Public`] has no field for `address`, because programs construct it.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct PublicTable {
+    plaintext: bool,
+    address: Option<PublicAddress>,
+    certificate: Option<PathBuf>,
+    key: Option<PathBuf>,
+    certificate_check_ms: Option<u64>,
+}
+
+impl From<PublicTable> for Public {
+    fn from(PublicTable { plaintext, address: _, certificate, key, certificate_check_ms }: PublicTable) -> Self {
+        Self { plaintext, certificate, key, certificate_check_ms }
+    }
+}
+
 impl PublicAddress {
+    /// Reads `address` from the table `[public]` of a configuration file.
+    ///
+    /// # Errors
+    /// [`ConfigError`] if the file cannot be read or the table is invalid.
+    pub fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Self>, ConfigError> {
+        #[derive(Deserialize)]
+        struct File {
+            #[serde(default)]
+            public: PublicTable,
+        }
+        let file: File = toml::from_str(&read_text(disk, path)?)
+            .map_err(|error| ConfigError::Parse { path: path.to_owned(), what: error.to_string() })?;
+        Ok(file.public.address)
+    }
+
     /// Returns the address without a trailing slash.
     #[must_use]
     pub fn as_str(&self) -> &str {

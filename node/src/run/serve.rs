@@ -10,7 +10,7 @@ use super::{RunError, Seams};
 use crate::admin::{Admin, AdminListener};
 use crate::api::peer;
 use crate::api::{self, Site};
-use crate::config::Config;
+use crate::config::{Config, PublicAddress};
 use crate::core::Core;
 use crate::server::tls::{peer_server, public_server_by_name};
 use crate::server::{Gate, Handler, HttpServer, Listener, PeerListener, PublicListener, Stop, accept_connections};
@@ -82,6 +82,7 @@ pub(super) fn serve_peers(
 
 pub(super) fn serve_public(
     config: &Config,
+    address: Option<PublicAddress>,
     seams: &Seams,
     prepared: &Prepared,
     core: &Arc<Core>,
@@ -90,7 +91,7 @@ pub(super) fn serve_public(
 ) -> Result<JoinHandle<()>, RunError> {
     let limits = &config.limits;
     let (blocking, clock) = (Arc::clone(&seams.blocking), Arc::clone(&seams.clock));
-    let site = Site::new(Arc::clone(core), blocking, clock, limits.clone(), stop.clone());
+    let site = Site::with_address(Arc::clone(core), blocking, clock, limits.clone(), stop.clone(), address);
     let (router, quick) = (api::router(&site), api::quick(&site));
     let server = HttpServer::new(router, header_timeout(config), limits.concurrent_streams_max);
     let server = server.with_shortcut(api::submit::Submit::new(&site));
