@@ -123,3 +123,22 @@ fn a_compressed_answer_is_read_and_has_the_same_limit() {
     let source = HttpSource::new(&format!("https://{}", server.address)).unwrap();
     assert!(matches!(source.fetch(&Resource::Checkpoint), Err(SourceError::TooLarge { .. })));
 }
+
+#[test]
+fn a_busy_node_is_asked_again_and_a_damaged_one_is_not() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let source = HttpSource::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+    let problem = |slug: &str| format!(r#"{{"type": "urn:tamga:problem:{slug}"}}"#);
+    let answers = [(503, problem("busy")), (429, String::new()), (200, "note".to_owned()), (503, problem("damaged"))];
+    let server = std::thread::spawn(move || {
+        for (status, body) in answers {
+            let (mut stream, _) = listener.accept().unwrap();
+            BufReader::new(&stream).lines().find(|line| line.as_ref().unwrap().is_empty());
+            let head = format!("HTTP/1.1 {status} X\r\nRetry-After: 1\r\nConnection: close\r\n");
+            write!(stream, "{head}Content-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+        }
+    });
+    assert!(matches!(source.fetch(&Resource::Checkpoint), Ok(Fetched::Found(body)) if body == b"note"));
+    assert!(source.fetch(&Resource::Checkpoint).unwrap_err().to_string().contains("status 503"));
+    server.join().unwrap();
+}

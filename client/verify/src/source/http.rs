@@ -20,6 +20,9 @@ const LIST_BYTES_MAX: u64 = 16 << 20;
 /// How long an answer may take.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
+/// How long one request may wait in total for a server that is busy.
+const BUSY_WAIT_MAX: Duration = Duration::from_secs(60);
+
 /// Files under an address.
 ///
 /// Compressed answers are read. The limits are those of what comes out, so that a small answer cannot become an endless one.
@@ -75,23 +78,42 @@ impl HttpSource {
         SourceError::Unreadable { place: place.to_owned(), what }
     }
 
-    /// Status and body of one file.
+    /// Returns the status and body of one file. Retries for a while if the server says that it is busy.
     fn get(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>), SourceError> {
+        let mut patience = BUSY_WAIT_MAX;
+        loop {
+            let (status, body, retry_after) = self.get_once(path, max)?;
+            match retry_after.filter(|pause| *pause <= patience && is_busy(status, &body)) {
+                Some(pause) => {
+                    std::thread::sleep(pause);
+                    patience -= pause;
+                }
+                None => return Ok((status, body)),
+            }
+        }
+    }
+
+    /// Returns the status, the body and `Retry-After`.
+    fn get_once(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>, Option<Duration>), SourceError> {
         let place = format!("{}/{path}", self.base);
         let unreadable = |error: ureq::Error| Self::unreadable(&place, &error);
         let mut response = self.reading.get(&place).call().map_err(unreadable)?;
         let status = response.status().as_u16();
+        let retry_after = response.headers().get("retry-after").and_then(|value| value.to_str().ok()?.parse().ok());
+        let retry_after = retry_after.map(|seconds: u64| Duration::from_secs(seconds.max(1)));
+        // The limit of a small file, such as a partial tile, must not cut off an explanation.
+        let max = if retry_after.is_some() && status != 200 { max.max(LOOKUP_BYTES_MAX) } else { max };
         // One byte more than allowed tells "too large" from "exactly as large".
         let mut body = Vec::new();
         let read = response.body_mut().as_reader().take(max + 1).read_to_end(&mut body);
         read.map_err(|error| unreadable(error.into()))?;
         if body.len() as u64 <= max {
-            return Ok((status, body));
+            return Ok((status, body, retry_after));
         }
         // A page may be longer than the file that it stands for.
         if is_page(&body) {
             body.truncate(usize::try_from(max).unwrap_or(usize::MAX));
-            return Ok((status, body));
+            return Ok((status, body, retry_after));
         }
         Err(too_large(place, max))
     }
@@ -108,6 +130,12 @@ impl HttpSource {
             }
         }
     }
+}
+
+/// Whether an answer means "too many requests right now". Other reasons for 503 are reported at once.
+fn is_busy(status: u16, body: &[u8]) -> bool {
+    let problem = || serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
+    status == 429 || (status == 503 && problem()["type"] == "urn:tamga:problem:busy")
 }
 
 fn too_large(place: String, max: u64) -> SourceError {
