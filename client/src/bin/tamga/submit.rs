@@ -7,6 +7,7 @@ use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
 use crate::governance::{read, record_key};
 use crate::output::{Output, advance, open_source};
 use crate::record::{Family, signed_here, undoable_or_confirmed};
+use crate::trust::servers::{connect, host_and_port, not_a_node, pinned_nodes};
 use crate::words::verdict_in_words;
 use serde::Serialize;
 use std::fmt::Display;
@@ -15,9 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_client::author::{AuthorError, Draft, Scribe, place_in_words};
-use tamga_client::device::{
-    DeviceClient, DeviceOptions, NodeEndpoint, Outcome, Question, TcpDial, Transport, VerifiedAnswer,
-};
+use tamga_client::device::{DeviceClient, DeviceOptions, Outcome, Question, VerifiedAnswer};
 use tamga_client::evidence::Language;
 use tamga_client::source::Source;
 use tamga_client::streams::{FileReader, StagedFile};
@@ -30,7 +29,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
+use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::say;
 
@@ -102,39 +101,22 @@ impl Sender {
     }
 }
 
-/// A client of the nodes named, or of the one that `source` is. Inside a runtime.
+/// Creates a client of the nodes from `--node`, otherwise of those pinned together with `source`, otherwise of the node
+/// that `source` is. Call it inside a runtime.
 pub(crate) fn client_of(
     trust: Trust,
     nodes: &NodeAddresses,
     source: &dyn Source,
     options: DeviceOptions,
 ) -> Result<DeviceClient, Failure> {
-    let endpoint = |(node, address): &(u32, String)| NodeEndpoint {
-        node: *node,
-        address: address.clone(),
-        transport: Transport::Tls,
-    };
-    let endpoints: Vec<NodeEndpoint> = if nodes.nodes.is_empty() {
-        vec![endpoint(&node_of(source)?)]
-    } else {
-        nodes.nodes.iter().map(endpoint).collect()
-    };
-    let (dial, entropy) = (Arc::new(TcpDial), Arc::new(OsEntropy));
-    DeviceClient::new(Arc::new(trust), &endpoints, options, dial, entropy).map_err(failed)
-}
-
-/// The node whose public address a source is.
-fn node_of(source: &dyn Source) -> Result<(u32, String), Failure> {
-    let address = source.name().split_once("://").map(|(scheme, rest)| {
-        let place = rest.split('/').next().unwrap_or_default();
-        let has_port = place.rsplit_once(':').is_some_and(|(_, port)| port.bytes().all(|byte| byte.is_ascii_digit()));
-        let usual = if scheme == "https" { 443 } else { 80 };
-        if has_port { place.to_owned() } else { format!("{place}:{usual}") }
-    });
-    match (source.node()?, address) {
-        (Some(node), Some(address)) => Ok((node, address)),
-        _ => Err(said!("this is no node: say with --node N=HOST:PORT where to submit")),
+    let mut nodes = nodes.nodes.clone();
+    if nodes.is_empty() {
+        nodes = pinned_nodes(&trust, source.name(), &OsDisk);
     }
+    if nodes.is_empty() {
+        nodes.push(source.node()?.zip(host_and_port(source.name())).ok_or_else(not_a_node)?);
+    }
+    connect(trust, &nodes, options)
 }
 
 /// What became of publication while it was waited for.
