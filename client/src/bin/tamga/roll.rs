@@ -253,6 +253,7 @@ fn import(arguments: &RollImport, disk: &dyn Disk, output: &Output) -> Done {
     let bytes = table.len_bytes().map_err(unread)?;
     let bar = output.progress("importing voters");
     let file = RollFile::with_columns(table, arguments.of.format(), arguments.of.columns());
+    let file = file.ignoring_columns(arguments.of.ignore_column.clone());
     let progress = |_, done| advance(&bar, done, bytes);
     let imported = ImportedRoll::import_file(file, &keys, known.as_ref(), earlier, progress);
     bar.finish_and_clear();

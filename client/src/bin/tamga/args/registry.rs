@@ -168,6 +168,9 @@ pub(crate) struct VotersOf {
     /// Which column has the stations' numbers.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
     station_column: Option<String>,
+    /// Confirm that a column which is not read does not matter. Give its heading or number; may be repeated.
+    #[arg(long, value_name = "COLUMN", requires = "pin_column")]
+    pub(crate) ignore_column: Vec<String>,
 }
 
 impl VotersOf {
