@@ -31,4 +31,5 @@ mod receipts;
 mod registry;
 mod second_round;
 mod station;
+mod tables;
 mod tampering;
