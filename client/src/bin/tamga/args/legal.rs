@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueEnum};
 use tamga_client::author::{TimeError, TypedTime};
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::ACT_NUMBER_BYTES_MAX;
 
 use super::{Merge, Numbering, Place, Sign, Submit};
 
@@ -73,10 +74,10 @@ pub(crate) struct ActCommon {
     #[command(flatten)]
     pub(crate) about: About,
     /// The act's number as its issuer gave it.
-    #[arg(long)]
+    #[arg(long, value_parser = act_number)]
     pub(crate) number: String,
     /// The act's date, 2025-12-05.
-    #[arg(long)]
+    #[arg(long, value_parser = tamga_client::author::iso_date)]
     pub(crate) date: String,
     /// Who issued it.
     #[arg(long, value_enum)]
@@ -96,6 +97,19 @@ pub(crate) struct ActCommon {
     /// Where to write the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
+}
+
+/// An act's number that the ledger would reject without naming the field.
+#[derive(Debug, thiserror::Error)]
+#[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
+struct ActNumberError;
+
+fn act_number(text: &str) -> Result<String, ActNumberError> {
+    let is_allowed = |letter: char| {
+        letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)
+    };
+    let is_valid = (1..=ACT_NUMBER_BYTES_MAX).contains(&text.len()) && text.chars().all(is_allowed);
+    is_valid.then(|| text.to_owned()).ok_or(ActNumberError)
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
