@@ -93,6 +93,7 @@ fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
     let shown = path.display();
     let bytes =
         OsDisk.read(path, CARD_BYTES_MAX).map_err(|error| (MISUSED, format!("cannot read {shown}: {error}")))?;
+    let bytes = tamga_keys::decode_text(&bytes).map_or(bytes, |text| text.as_bytes().to_vec());
     let nodes = match serde_json::from_slice::<OrganisationCard>(&bytes) {
         Ok(card) => card.nodes,
         Err(_) => match serde_json::from_slice::<NodeCard>(&bytes) {

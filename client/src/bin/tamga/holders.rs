@@ -67,7 +67,8 @@ fn wrote(out: &Path, output: &Output, next: &str) {
 }
 
 fn json<T: for<'de> Deserialize<'de>>(path: &Path, disk: &Arc<dyn Disk>) -> Result<T, Failure> {
-    serde_json::from_slice(&read(disk, path, FILE_BYTES_MAX)?).map_err(|error| unfit(path, error))
+    serde_json::from_str(&crate::governance::read_text(&**disk, path, FILE_BYTES_MAX)?)
+        .map_err(|error| unfit(path, error))
 }
 
 fn list(path: &Path, disk: &Arc<dyn Disk>) -> Result<Holders, Failure> {

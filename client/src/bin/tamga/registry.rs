@@ -2,7 +2,7 @@
 
 use crate::args::{RegistryCommand, RegistryPack, RegistryServe};
 use crate::failure::{Done, Failure, failed, said, sentence, unfit, unread};
-use crate::governance::{read, record_key, write};
+use crate::governance::{read_text, record_key, write};
 use crate::output::{Output, advance, open_each_source, open_source};
 use crate::roll::{read_roll_of, tag_keys};
 use serde::Serialize;
@@ -47,7 +47,7 @@ struct Packed<'a> {
 }
 
 fn card(path: &Path, disk: &Arc<dyn Disk>) -> Result<StationCard, Failure> {
-    StationCard::from_json(&read(disk, path, CARD_BYTES_MAX)?).map_err(|error| unfit(path, error))
+    StationCard::from_json(read_text(&**disk, path, CARD_BYTES_MAX)?.as_bytes()).map_err(|error| unfit(path, error))
 }
 
 fn pack(arguments: &RegistryPack, disk: &Arc<dyn Disk>, output: &Output) -> Done {

@@ -147,7 +147,7 @@ impl Witnesses {
         let fault = |path: &PathBuf, what: String| WitnessesError { path: path.clone(), what };
         let in_policy = |what: String| fault(&config.policy, what);
         let text = disk.read(&config.policy, POLICY_BYTES_MAX).map_err(|error| in_policy(error.to_string()))?;
-        let text = String::from_utf8(text).map_err(|_| in_policy("it is not text".to_owned()))?;
+        let text = tamga_keys::decode_text(&text).ok_or_else(|| in_policy("it is not text".to_owned()))?;
         let policy: Policy =
             text.parse().map_err(|error: tamga_ledger::policy::PolicyError| in_policy(error.to_string()))?;
         for key in policy.unread_keys() {
