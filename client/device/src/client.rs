@@ -170,7 +170,8 @@ impl DeviceClient {
 
     /// Like [`submit`](Self::submit), but never returns a pending promise. Use it when a voter waits for permission.
     ///
-    /// With the default options, the verdict arrives within 10 s if the device can reach one node of a healthy majority.
+    /// With the default options, the verdict arrives within 10 s if the device can reach one node of a healthy
+    /// majority.
     ///
     /// # Errors
     /// [`DeviceError::Deadline`], also when the record is promised but not judged in time.
@@ -272,8 +273,8 @@ impl Inner {
         newer
     }
 
-    /// Returns the pause that follows a failure, given the number of earlier ones. It is cut by up to half at random, so
-    /// that devices that lost their connection together do not come back together.
+    /// Returns the pause that follows a failure, given the number of earlier ones. It is cut by up to half at random,
+    /// so that devices that lost their connection together do not come back together.
     pub(super) fn backoff(&self, earlier_failures: u32) -> Duration {
         let pause =
             self.options.backoff_min.saturating_mul(1 << earlier_failures.min(10)).min(self.options.backoff_max);

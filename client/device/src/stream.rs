@@ -1,8 +1,8 @@
 //! Many submissions in flight on one stream. When the stream fails, what is unanswered goes to the next node, the same
 //! bytes again.
 //!
-//! A stream talks to one node at a time, which is too slow a way to search among several sick ones. So a record that gets
-//! a pending promise, or no answer at all, leaves the stream and continues as a single submission.
+//! A stream talks to one node at a time, which is too slow a way to search among several sick ones. So a record that
+//! gets a pending promise, or no answer at all, leaves the stream and continues as a single submission.
 
 use super::answer::{Answered, Answering, Reading, read};
 use super::client::{DeviceClient, Inner, outgoing, status_text, too_late};
