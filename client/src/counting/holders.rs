@@ -16,8 +16,11 @@ use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::fmt::Write as _;
-use tamga_ledger::ids::{Digest, PublicKey, Signature};
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
+use tamga_ledger::kinds::HolderClass;
+use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain};
+use tamga_ledger::state::State;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use zeroize::Zeroizing;
 
@@ -45,6 +48,15 @@ pub enum HolderError {
     /// The same holder twice.
     #[error("{0} is named twice; two different holders are needed")]
     Twice(String),
+    /// A holder whose key the commission has not registered for this duty.
+    #[error("the key of {0} is not registered as a custodian for the whole election")]
+    NotRegistered(String),
+    /// A holder whose key is revoked.
+    #[error("the key of {0} has been revoked")]
+    Revoked(String),
+    /// A list that was checked against another ledger.
+    #[error("these holders belong to another election")]
+    OtherElection,
 }
 
 /// What opens for a holder. Wiped from memory when dropped.
@@ -192,12 +204,36 @@ impl Holders {
         }
         for (place, card) in self.holders.iter().enumerate() {
             card.check()?;
-            if self.holders[..place].iter().any(|other| other.record_key == card.record_key || other.name == card.name)
-            {
+            // Two cards with one opening key would let a single person open every part.
+            let is_same = |other: &HolderCard| {
+                other.record_key == card.record_key || other.opening_key == card.opening_key || other.name == card.name
+            };
+            if self.holders[..place].iter().any(is_same) {
                 return Err(HolderError::Twice(card.name.clone()));
             }
         }
         Ok(())
+    }
+
+    /// Checks the list against an audited ledger. Cards are self-signed, so without this check whoever hands out the
+    /// list would choose who can read the counts.
+    ///
+    /// # Errors
+    /// [`HolderError`], unless every holder is a custodian for the whole election whose key is not revoked.
+    pub fn confirm(self, state: &State) -> Result<ConfirmedHolders, HolderError> {
+        self.check()?;
+        for card in &self.holders {
+            let entry = state.key(&card.record_key.id()).filter(|entry| {
+                entry.key == card.record_key && entry.class == HolderClass::Custodian && entry.scope == Scope::Election
+            });
+            if entry.ok_or_else(|| HolderError::NotRegistered(card.name.clone()))?.revoked.is_some() {
+                return Err(HolderError::Revoked(card.name.clone()));
+            }
+        }
+        // Where an act extends voting, counts stay secret until those polls close too.
+        let embargo_ms = state.election().map_or(0, |election| election.embargo_ms);
+        let embargo_ms = state.legal().extended_until_ms.into_values().fold(embargo_ms, u64::max);
+        Ok(ConfirmedHolders { election: state.election_id(), embargo_ms, list: self })
     }
 
     /// Which of them has this key.
@@ -247,6 +283,27 @@ impl Holders {
             return Err(HolderError::Malformed("it answers the probe of another drill"));
         }
         Ok(place)
+    }
+}
+
+/// A list of holders that [`Holders::confirm`] has checked against the ledger. Only read one back from a place that you
+/// trust, such as a station's own folder.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ConfirmedHolders {
+    pub(super) election: ElectionId,
+    pub(super) embargo_ms: u64,
+    pub(super) list: Holders,
+}
+
+impl ConfirmedHolders {
+    /// The name of the file in a station's folder. If it exists, the station encrypts its part for these holders.
+    pub const FILE: &str = "holders.confirmed";
+
+    /// Returns the holders' cards.
+    #[must_use]
+    pub fn cards(&self) -> &[HolderCard] {
+        &self.list.holders
     }
 }
 

@@ -28,7 +28,7 @@ pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::{commit_cells, protocol_number};
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
 pub(crate) use holders::seal as seal_to;
-pub use holders::{Answer, HOLDERS, HolderCard, HolderError, Holders, OpeningKey};
+pub use holders::{Answer, ConfirmedHolders, HOLDERS, HolderCard, HolderError, Holders, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};
 pub use sealed::{Contribution, SEALED_BYTES_MAX, SealedPart};
 

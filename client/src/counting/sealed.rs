@@ -7,8 +7,11 @@
 //! ```
 //! Two holders have all three pieces. One holder lacks a piece, and with it every key is equally likely: no assumption about
 //! mathematics is needed for that. With three holders this is the whole of threshold secret sharing, so no field arithmetic is.
+//!
+//! Version 2 of the file also states the end of the embargo, and binds the encrypted part to each holder's pieces. So a
+//! single holder can tell that the file is intact, and has no reason to hand over a contribution early.
 
-use super::holders::{HOLDERS, HolderError, Holders, OpeningKey, seal};
+use super::holders::{ConfirmedHolders, HOLDERS, HolderError, Holders, OpeningKey, seal};
 use super::{Part, PartError};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::commitment::COUNT_MAX;
@@ -29,6 +32,9 @@ pub struct SealedPart {
     unit: u32,
     /// Of batches (0) or of a hand protocol (1).
     basis: u8,
+    /// Holders contribute only from this time on, ms UTC. Absent in version 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    embargo_ms: Option<u64>,
     /// The holders' opening keys.
     holders: Vec<Digest>,
     /// Two pieces for each holder, hexadecimal.
@@ -65,16 +71,40 @@ impl std::fmt::Debug for Contribution {
 }
 
 impl SealedPart {
-    const FORMAT: &str = "tamga-sealed-part/v1";
+    const fn format(embargo_ms: Option<u64>) -> &'static str {
+        if embargo_ms.is_some() { "tamga-sealed-part/v2" } else { "tamga-sealed-part/v1" }
+    }
 
-    /// Seals a part.
+    /// Encrypts a part for holders that were checked against the ledger, and states the end of the embargo.
+    ///
+    /// # Errors
+    /// [`HolderError`], if the holders belong to another election or their keys are unusable.
+    pub fn for_holders(part: &Part, holders: &ConfirmedHolders, entropy: &dyn Entropy) -> Result<Self, HolderError> {
+        if holders.election != part.election {
+            return Err(HolderError::OtherElection);
+        }
+        Self::encrypt(part, &holders.list, Some(holders.embargo_ms), entropy)
+    }
+
+    /// Writes version 1 of the file, which states no embargo, for any list of holders. Prefer
+    /// [`for_holders`](Self::for_holders).
     ///
     /// # Errors
     /// [`HolderError`], from keys that are none.
     pub fn seal(part: &Part, holders: &Holders, entropy: &dyn Entropy) -> Result<Self, HolderError> {
+        Self::encrypt(part, holders, None, entropy)
+    }
+
+    fn encrypt(
+        part: &Part,
+        holders: &Holders,
+        embargo_ms: Option<u64>,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, HolderError> {
         holders.check()?;
         let mut sealed = Self {
-            format: Self::FORMAT.to_owned(),
+            format: Self::format(embargo_ms).to_owned(),
+            embargo_ms,
             election: part.election.to_string(),
             station: part.unit.station,
             unit: part.unit.unit,
@@ -87,6 +117,7 @@ impl SealedPart {
         let pieces: [Piece; HOLDERS] = std::array::from_fn(|_| Zeroizing::new(random_bytes(entropy)));
         let to = OpeningKey::new(joined(&pieces));
         sealed.part = hex::encode(seal(to.public(), &filled_up(part), &about, entropy)?);
+        let about = sealed.about_pieces();
         for (own, holder) in sealed.holders.iter().enumerate() {
             let others = pieces.iter().enumerate().filter(|(place, _)| *place != own).flat_map(|(_, piece)| **piece);
             let others = Zeroizing::new(others.collect::<Vec<u8>>());
@@ -101,7 +132,7 @@ impl SealedPart {
         let sealed: Self =
             serde_json::from_slice(bytes).map_err(|_| HolderError::Malformed("this is no sealed part"))?;
         let whole = sealed.holders.len() == HOLDERS && sealed.pieces.len() == HOLDERS;
-        if sealed.format == Self::FORMAT && whole {
+        if sealed.format == Self::format(sealed.embargo_ms) && whole {
             Ok(sealed)
         } else {
             Err(HolderError::Malformed("this is no sealed part"))
@@ -120,11 +151,29 @@ impl SealedPart {
         self.election.parse().ok()
     }
 
+    /// Returns the time before which no holder should contribute, ms UTC. Files of version 1 state none. The value is
+    /// authenticated by [`contribute`](Self::contribute), which fails if it was changed.
+    #[must_use]
+    pub const fn embargo_ms(&self) -> Option<u64> {
+        self.embargo_ms
+    }
+
+    /// Returns the associated data of the holders' pieces.
+    fn about_pieces(&self) -> Vec<u8> {
+        let mut about = self.about();
+        if self.embargo_ms.is_some() {
+            about.extend_from_slice(blake3::hash(self.part.as_bytes()).as_bytes());
+        }
+        about
+    }
+
     /// What is not secret of it. It is bound to everything encrypted, so that no piece fits another part.
     fn about(&self) -> Vec<u8> {
         let keys: String = self.holders.iter().map(|key| format!("{key}\n")).collect();
         let Self { election, station, unit, basis, .. } = self;
-        format!("{}\n{election}\n{station}/{unit} {basis}\n{keys}", Self::FORMAT).into_bytes()
+        let format = Self::format(self.embargo_ms);
+        let embargo = self.embargo_ms.map_or_else(String::new, |embargo_ms| format!("{embargo_ms}\n"));
+        format!("{format}\n{election}\n{station}/{unit} {basis}\n{keys}{embargo}").into_bytes()
     }
 
     /// By which contributions name it.
@@ -146,7 +195,7 @@ impl SealedPart {
         let place = self.holders.iter().position(|holder| holder == key.public());
         let place = place.ok_or_else(|| HolderError::Stranger(key.public().to_string()))?;
         let sealed = hex::decode(&self.pieces[place]).map_err(|_| HolderError::NotOpened)?;
-        let pieces = hex::encode(&*key.open(&sealed, &self.about())?);
+        let pieces = hex::encode(&*key.open(&sealed, &self.about_pieces())?);
         Ok(Contribution { sealed: self.digest(), holder: *key.public(), pieces })
     }
 

@@ -6,13 +6,15 @@
 //! Each step is in the station's book before it is shown, so a power cut costs at most the page that is being typed. A signed
 //! protocol waits here until the embargo has ended: the ledger refuses counts before that, and for good.
 
+mod secrets;
+
 use super::book::{Day, Progress};
 use super::desk::Desk;
 use super::error::{DeskError, Reported};
 use super::meaning::{Meaning, meaning};
 use super::sheet::{Field, Figures, Sheet};
 use crate::author::{Draft, Share, check_protocol};
-use crate::counting::{Part, UnitSeed};
+use crate::counting::Part;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 use std::io;
@@ -22,15 +24,7 @@ use tamga_ledger::kinds::{Body as _, Form, FormLine, Protocol};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
-use tamga_platform::entropy::random_bytes;
-use zeroize::{Zeroize as _, Zeroizing};
 
-/// Opens what the unit's protocol does not show. Sealed with the papers.
-const SEED: &str = "unit.seed";
-/// What the commission needs for the nation's sums.
-const PART: &str = "unit.hand";
-/// The same of a correction, until it is in the ledger: members may give it up, and the earlier protocol stays.
-const NEXT_PART: &str = "unit.hand.next";
 /// The clocks of nodes and of this machine may differ.
 const AFTER_EMBARGO_MS: u64 = 60_000;
 
@@ -313,11 +307,7 @@ impl Desk {
             return Ok(());
         }
         // First, or it would be taken for the part of the protocol that stays.
-        match self.disk().remove(&self.folder().join(NEXT_PART)) {
-            Ok(()) => self.disk().sync_dir(self.folder())?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => return Err(error.into()),
-        }
+        self.discard_next_part()?;
         book.change(|day| day.count = day.corrected.take())?;
         self.refuse_protocol(None);
         Ok(())
@@ -338,15 +328,17 @@ impl Desk {
         if count.is_signed() && count.refusal == 0 {
             return Ok(());
         }
-        let (unit, definition, seed) = (self.unit(), self.definition(), self.unit_seed()?);
+        let unit = self.unit();
+        let definition = self.definition();
+        let holders = self.holders()?;
+        let seed = self.unit_seed(holders.is_some())?;
         let papers_min = self.device().client().trust().election().cell_papers_min;
         let made = sheet.protocol(&count.figures(), (unit, &seed, definition), papers_min);
         let (mut protocol, openings) = made.map_err(io::Error::other)?;
         (protocol.seals, protocol.explanation) = (seals.clone(), count.explanation);
         check_protocol(sheet.form, &protocol)?;
-        let part = Part::of_protocol(*self.scribe().election(), unit, openings).to_json();
-        let file = if count.corrects.is_some() { NEXT_PART } else { PART };
-        self.disk().replace(&self.folder().join(file), part.as_bytes())?;
+        let part = Part::of_protocol(*self.scribe().election(), unit, openings);
+        self.write_part(&part, holders.as_ref(), count.corrects.is_some())?;
         self.resume_author(signers, false)?;
         let draft = self.scribe().draft(Scope::Unit(unit), signers, &protocol)?;
         let draft = match count.corrects {
@@ -424,34 +416,7 @@ impl Desk {
         if !book.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
             return Ok(());
         }
-        match self.disk().rename(&self.folder().join(NEXT_PART), &self.folder().join(PART)) {
-            Ok(()) => self.disk().sync_dir(self.folder()),
-            // Done before.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Made once: what was committed under it can be opened with it alone.
-    fn unit_seed(&self) -> Result<UnitSeed, DeskError> {
-        let path = self.folder().join(SEED);
-        let mut bytes = Zeroizing::new([0; 32]);
-        match self.disk().read(&path, 80) {
-            Ok(text) => {
-                let text = Zeroizing::new(text);
-                hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice()).map_err(|_| {
-                    io::Error::new(io::ErrorKind::InvalidData, "unit.seed has not 64 hexadecimal digits")
-                })?;
-            }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let mut made: [u8; 32] = random_bytes(self.entropy());
-                *bytes = made;
-                made.zeroize();
-                self.disk().replace(&path, Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
-            }
-            Err(error) => return Err(error.into()),
-        }
-        Ok(UnitSeed::new(*bytes))
+        self.promote_next_part()
     }
 }
 

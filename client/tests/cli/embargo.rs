@@ -12,7 +12,7 @@ use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
 
 /// The stations open in the year 2100.
-const BASE_MS: u64 = 4_102_444_800_000;
+pub(super) const BASE_MS: u64 = 4_102_444_800_000;
 
 /// Members draft and sign their protocol at night. The node that gives it a number belongs to one of the organisations.
 #[test]

@@ -2,7 +2,8 @@
 //! keys do (docs/HOLDERS.md).
 
 use crate::args::{HolderKey, HoldersCommand, Place};
-use crate::failure::{Done, Failure, failed, said, unfit, unread};
+use crate::counts::embargoed;
+use crate::failure::{Done, Failure, failed, said, said_in, unfit, unread, unwritten};
 use crate::governance::{read, record_key, write, write_json};
 use crate::output::{Output, open_source};
 use crate::report::audited;
@@ -11,11 +12,13 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::counting::{
-    Answer, Contribution, HolderCard, Holders, OpeningKey, PART_BYTES_MAX, Part, SEALED_BYTES_MAX, SealedPart,
+    Answer, ConfirmedHolders, Contribution, HolderCard, Holders, OpeningKey, PART_BYTES_MAX, Part, SEALED_BYTES_MAX,
+    SealedPart,
 };
 use tamga_client::evidence::Language;
 use tamga_client::verify::{Opened, Weight};
 use tamga_keys::Key;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::say;
@@ -51,6 +54,8 @@ pub(crate) fn run(command: &HoldersCommand, disk: &Arc<dyn Disk>, output: &Outpu
         }
         HoldersCommand::Check { holders, answers } => return check(holders, answers, disk, output),
         HoldersCommand::Seal { part, place, holders, out } => return seal((part, holders, out), place, disk, output),
+        HoldersCommand::Install { holders, place, folder } => return install(holders, place, folder, disk, output),
+        HoldersCommand::Inspect { parts, key } => return inspect(parts, key, disk, output),
         HoldersCommand::Unlock { parts, key, out } => return unlock(parts, key, out, disk, output),
         HoldersCommand::Open { parts, key, with, out } => return open(parts, key, with, out.as_deref(), disk, output),
     }
@@ -133,6 +138,73 @@ fn sealed(path: &Path, disk: &Arc<dyn Disk>) -> Result<SealedPart, Failure> {
     SealedPart::from_json(&read(disk, path, SEALED_BYTES_MAX as u64)?).map_err(|error| unfit(path, error))
 }
 
+/// Makes this holder's contribution, unless the file's embargo is still running.
+fn contribute(sealed: &SealedPart, key: &OpeningKey, path: &Path) -> Result<Contribution, Failure> {
+    let contribution = sealed.contribute(key).map_err(|error| unfit(path, error))?;
+    let Some(embargo_ms) = sealed.embargo_ms().filter(|embargo_ms| SystemClock.now_ms() < *embargo_ms) else {
+        return Ok(contribution);
+    };
+    match embargoed(embargo_ms) {
+        Failure::Use(why) => Err(said_in(|language| format!("{}: {}", path.display(), why.of(language)))),
+        other => Err(other),
+    }
+}
+
+/// Lists the holders with their key ids, which staff compare with the published ones.
+fn holders_in_words(holders: &ConfirmedHolders, language: Language) -> String {
+    let lines = holders.cards().iter().map(|card| format!("\n  {:<30} {}", card.name, card.record_key.id()));
+    language.say("Any two of these holders can read the unit's counts:").to_owned() + &lines.collect::<String>()
+}
+
+fn install(path: &Path, place: &Place, folder: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let holders = list(path, disk)?;
+    let source = open_source(&place.source, disk)?;
+    let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    let (_, state) = audited(NAME, &opened, output.language(), output)?;
+    let holders = holders.confirm(&state).map_err(|error| unfit(path, error))?;
+    disk.create_dir_all(folder).map_err(|error| unwritten(folder, error))?;
+    let out = folder.join(ConfirmedHolders::FILE);
+    write_json(disk, &out, &holders)?;
+    output.say(&holders_in_words(&holders, output.language()));
+    wrote(&out, output, output.language().say("the station will encrypt its part for these holders"));
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct Inspection {
+    /// Units whose files are intact.
+    intact: Vec<String>,
+    /// The other files, each with the reason.
+    closed: Vec<(String, String)>,
+}
+
+fn inspect(parts: &[PathBuf], key: &HolderKey, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let key = OpeningKey::of(&*signing_key(key, disk)?);
+    let language = output.language();
+    let mut inspection = Inspection { intact: Vec::new(), closed: Vec::new() };
+    for path in parts {
+        let unit = sealed(path, disk).and_then(|sealed| {
+            sealed.contribute(&key).map_err(|error| unfit(path, error))?;
+            Ok(sealed.unit_id())
+        });
+        match unit {
+            Ok(unit) => inspection.intact.push(unit.to_string()),
+            Err(Failure::Use(why)) => inspection.closed.push((path.display().to_string(), why.of(language).to_owned())),
+            Err(other) => return Err(other),
+        }
+    }
+    let text = || {
+        let lines: String = inspection.closed.iter().map(|(_, why)| format!("! {why}\n")).collect();
+        lines
+            + &say!(language, "{intact} of {all} files are intact", intact = inspection.intact.len(), all = parts.len())
+    };
+    if inspection.closed.is_empty() {
+        output.answer(NAME, &inspection, text);
+        return Ok(());
+    }
+    Err(output.refutation(NAME, &inspection, text))
+}
+
 #[derive(Serialize)]
 struct Sealed<'a> {
     file: &'a Path,
@@ -141,15 +213,17 @@ struct Sealed<'a> {
     cells: usize,
 }
 
-fn seal((path, holders, out): (&Path, &Path, &Path), place: &Place, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let holders = list(holders, disk)?;
+fn seal((path, list_path, out): (&Path, &Path, &Path), place: &Place, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let holders = list(list_path, disk)?;
     let part = Zeroizing::new(read(disk, path, PART_BYTES_MAX as u64)?);
     let part = Part::from_json(&part).map_err(|error| unfit(path, error))?;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?;
     let (_, state) = audited(NAME, &opened, output.language(), output)?;
+    let holders = holders.confirm(&state).map_err(|error| unfit(list_path, error))?;
     let cells = part.check(&state).map_err(|error| unfit(path, error))?;
-    write_json(disk, out, &SealedPart::seal(&part, &holders, &OsEntropy).map_err(failed)?)?;
+    write_json(disk, out, &SealedPart::for_holders(&part, &holders, &OsEntropy).map_err(failed)?)?;
+    output.say(&holders_in_words(&holders, output.language()));
     let sealed = Sealed { file: out, unit: part.unit.to_string(), cells };
     output.answer(NAME, &sealed, || {
         let (unit, out, path) = (part.unit, out.display(), path.display());
@@ -168,9 +242,14 @@ struct Unlocked<'a> {
 fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let key = OpeningKey::of(&*signing_key(key, disk)?);
     let (mut given, mut closed) = (Vec::<Contribution>::new(), Vec::new());
+    let mut lacks_embargo = false;
     // As in `open`, one that is damaged does not keep the others shut.
     for path in parts {
-        match sealed(path, disk).and_then(|sealed| sealed.contribute(&key).map_err(|error| unfit(path, error))) {
+        let contribution = sealed(path, disk).and_then(|sealed| {
+            lacks_embargo |= sealed.embargo_ms().is_none();
+            contribute(&sealed, &key, path)
+        });
+        match contribution {
             Ok(one) => given.push(one),
             Err(Failure::Use(why)) => closed.push((path.display().to_string(), why)),
             Err(other) => return Err(other),
@@ -185,6 +264,13 @@ fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, 
     let text = Zeroizing::new(serde_json::to_vec(&given).map_err(failed)?);
     write(disk, out, &text)?;
     let language = output.language();
+    if lacks_embargo {
+        let warning = language.say(
+            "WARNING: some parts were sealed by an older program and state no embargo. The second holder can read them \
+             at once, so keep this file until the embargo has ended",
+        );
+        eprintln!("tamga: {warning}");
+    }
     let next = language.say("hand it to the second holder only, and destroy it afterwards");
     if closed.is_empty() {
         wrote(out, output, next);
@@ -235,7 +321,7 @@ fn open(
                 let (path, with) = (path.display(), with.display());
                 said!("{path}: {with} has no contribution to it", path, with)
             })?;
-            let own = sealed.contribute(&key).map_err(|error| unfit(path, error))?;
+            let own = contribute(&sealed, &key, path)?;
             sealed.open(other, &own).map_err(|error| unfit(path, error))
         });
         match opened {

@@ -58,7 +58,25 @@ pub(crate) enum HoldersCommand {
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Contribute to opening sealed parts. One holder's contribution alone opens nothing.
+    /// Check the holders against the ledger, and set up a station to encrypt its part for them.
+    Install {
+        /// The list of the holders.
+        holders: PathBuf,
+        #[command(flatten)]
+        place: Place,
+        /// The station's folder.
+        #[arg(long, value_name = "DIR")]
+        folder: PathBuf,
+    },
+    /// Check with one holder's key that sealed parts are intact. Reveals no counts and writes nothing.
+    Inspect {
+        /// Sealed parts.
+        #[arg(required = true, value_name = "SEALED")]
+        parts: Vec<PathBuf>,
+        #[command(flatten)]
+        key: HolderKey,
+    },
+    /// After the embargo, contribute to opening sealed parts. With this file the second holder can read every part.
     Unlock {
         /// Sealed parts.
         #[arg(required = true, value_name = "SEALED")]

@@ -1,0 +1,138 @@
+//! Who can be a holder, and when holders can open a part.
+
+use super::embargo::BASE_MS;
+use crate::cards::{Desk, Ran};
+use crate::common::mirror::StoreSource;
+use crate::common::{ORGANISATIONS, Setting, World, key, unit};
+use serde_json::{Value, json};
+use tamga_client::author::Grant;
+use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, Holders, OpeningKey, Part};
+use tamga_client::source::download;
+use tamga_keys::{Purpose, write_key};
+use tamga_ledger::kinds::{Basis, HolderClass, RotationReason};
+use tamga_ledger::record::Scope;
+use tamga_ledger::sign::{self, Domain, public_key};
+use tamga_platform::disk::OsDisk;
+use tamga_platform::entropy::OsEntropy;
+
+const HOLDERS: [&str; 3] = ["asanov", "bekova", "samatov"];
+
+fn card(name: &str) -> HolderCard {
+    HolderCard::make(name, &key(name)).unwrap()
+}
+
+/// A computer with a copy of the ledger after closing, the holders' keys, and the part of unit 1/1.
+struct Evening {
+    desk: Desk,
+    genesis: String,
+}
+
+impl Evening {
+    fn new(base_ms: u64) -> Self {
+        let mut world = World::founded(0, Setting { base_ms, rules: 2, ..Setting::default() });
+        let custodian =
+            |name, scope| Grant::new(HolderClass::Custodian, scope).possess(world.scribe.election(), &key(name));
+        let mut grants = HOLDERS.map(|name| custodian(name, Scope::Election)).to_vec();
+        grants.extend([custodian("dismissed", Scope::Election), custodian("storekeeper", Scope::Station(1))]);
+        let commission = key("cec/record");
+        for registration in world.scribe.register_keys(&commission, &grants).unwrap() {
+            world.accept(registration);
+        }
+        let dismissed = [public_key(&key("dismissed")).id()];
+        let revocation = world.scribe.revoke_keys(&[public_key(&commission)], &dismissed, RotationReason::Compromised);
+        world.accept(revocation.unwrap().sign(&[&commission]).unwrap());
+        world.seal_roll();
+        world.open_all();
+        world.vote();
+        let openings = world.count_and_close()[&1].openings();
+        let election = world.state.election_id();
+        let part = Part { election, unit: unit(1), basis: Basis::Machine, batches: 1, complete: true, openings };
+
+        let desk = Desk::new();
+        desk.write("unit.part", &part.to_json());
+        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        download(&source, &world.trust, &OsDisk, &desk.path("copy"), |_, _| {}).unwrap();
+        for name in HOLDERS {
+            std::fs::create_dir(desk.path(name)).unwrap();
+            write_key(&OsDisk, &desk.path(name), Purpose::Record, &key(name), None).unwrap();
+        }
+        Self { desk, genesis: election.to_string() }
+    }
+
+    fn run(&self, command: &str) -> Ran {
+        self.desk.tamga(&["holders"].into_iter().chain(command.split(' ')).collect::<Vec<_>>())
+    }
+
+    /// Runs `seal` and `install` with a list of these holders.
+    fn seal_and_install(&self, names: [&str; 3]) -> [Ran; 2] {
+        let holders = Holders::make(names.map(card).to_vec(), &OsEntropy).unwrap();
+        self.desk.write("holders.json", &serde_json::to_string(&holders).unwrap());
+        ["seal unit.part copy --holders holders.json --out 1.sealed", "install holders.json copy --folder station"]
+            .map(|command| self.run(&format!("{command} --genesis {}", self.genesis)))
+    }
+}
+
+#[test]
+fn parts_are_sealed_only_for_registered_custodians() {
+    let evening = Evening::new(0);
+    for (third, why) in [
+        ("stranger", "the key of stranger is not registered"),
+        ("chair 1", "the key of chair 1 is not registered"),
+        ("storekeeper", "the key of storekeeper is not registered"),
+        ("dismissed", "the key of dismissed has been revoked"),
+    ] {
+        for ran in evening.seal_and_install(["asanov", "bekova", third]) {
+            assert!(ran.code == 2 && ran.err.contains(why), "{ran:?}");
+        }
+    }
+    assert!(!evening.desk.path("1.sealed").exists() && !evening.desk.path("station").exists());
+
+    for ran in evening.seal_and_install(HOLDERS) {
+        assert!(ran.code == 0 && ran.out.contains(&public_key(&key("samatov")).id().to_string()), "{ran:?}");
+    }
+    let installed = std::fs::read(evening.desk.path("station").join(ConfirmedHolders::FILE)).unwrap();
+    assert_eq!(serde_json::from_slice::<ConfirmedHolders>(&installed).unwrap().cards(), HOLDERS.map(card));
+    // The embargo of this election is long over.
+    assert_eq!(evening.run("unlock 1.sealed --key asanov/record.key --out a.unlock").code, 0);
+    assert_eq!(evening.run("open 1.sealed --with a.unlock --key samatov/record.key --out parts").code, 0);
+    let read = |name| std::fs::read(evening.desk.path(name)).unwrap();
+    assert_eq!(read("parts/1-1.part"), read("unit.part"));
+}
+
+#[test]
+fn two_holders_cannot_share_an_opening_key() {
+    let mut second = card("bekova");
+    second.opening_key = *OpeningKey::of(&key("asanov")).public();
+    let text = format!("holder bekova\nrecord {}\nopens {}\n", second.record_key, second.opening_key);
+    second.proof = sign::sign(&key("bekova"), Domain::Card, text.as_bytes());
+    let holders = Holders::make(vec![card("asanov"), second, card("samatov")], &OsEntropy);
+    assert_eq!(holders, Err(HolderError::Twice("bekova".to_owned())));
+}
+
+#[test]
+fn before_the_embargo_a_holder_inspects_parts_but_contributes_nothing() {
+    let evening = Evening::new(BASE_MS);
+    assert!(evening.seal_and_install(HOLDERS).iter().all(|ran| ran.code == 0));
+    let inspect = |file: &str| evening.run(&format!("inspect {file} --key asanov/record.key"));
+    let unlock = |file: &str| evening.run(&format!("unlock {file} --key asanov/record.key --out a.unlock"));
+    let inspected = inspect("1.sealed");
+    assert!(inspected.code == 0 && inspected.out.contains("1 of 1 files are intact"), "{inspected:?}");
+    let early = unlock("1.sealed");
+    assert!(early.code == 2 && early.err.contains("before the embargo ends"), "{early:?}");
+
+    // Neither the second holder nor a damaged medium can change the file unnoticed.
+    let sealed: Value = serde_json::from_slice(&std::fs::read(evening.desk.path("1.sealed")).unwrap()).unwrap();
+    let shortened = &sealed["part"].as_str().unwrap()[2..];
+    for changes in [
+        json!({ "embargo_ms": 1 }),
+        json!({ "embargo_ms": null }),
+        json!({ "embargo_ms": null, "format": "tamga-sealed-part/v1" }),
+        json!({ "part": shortened }),
+    ] {
+        let mut changed = sealed.clone();
+        changed.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+        evening.desk.write("changed.sealed", &changed.to_string());
+        assert_eq!((inspect("changed.sealed").code, unlock("changed.sealed").code), (1, 2), "{changes}");
+    }
+    assert!(!evening.desk.path("a.unlock").exists());
+}
