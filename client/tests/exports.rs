@@ -218,4 +218,5 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     let said = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
     let said = String::from_utf8(said.stdout).unwrap();
     assert!(said.contains("counted again in 1/1, nobody can be named yet") && !said.contains("* "), "{said}");
+    assert!(said.contains("shares are of the valid votes counted by hand, including against all: 6"), "{said}");
 }

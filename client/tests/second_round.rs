@@ -9,6 +9,7 @@ use cards::{Desk, Ran};
 use common::{ORGANISATIONS, ROLL, Setting, World};
 use mirror::StoreSource;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use tamga_client::election::{ElectionPlan, Folder};
 use tamga_client::source::download;
 use tamga_platform::disk::OsDisk;
@@ -60,6 +61,27 @@ fn results_name_who_goes_on_and_why() {
     );
     let nist = std::fs::read_to_string(desk.path("tables/nist-sp-1500-100.json")).unwrap();
     assert_eq!(nist.matches("advanced-to-runoff").count(), 4);
+}
+
+/// In constituency 2 each candidate has one of two valid votes, but only one of three ballots.
+#[test]
+fn the_share_that_decides_a_majority_is_shown_with_its_base() {
+    let (desk, _, id) = first_round();
+    let results = ["results", "first", "--genesis", &id, "--constituency", "2"];
+    let text = desk.tamga(&results).out;
+    assert!(text.contains("shares are of all ballots counted by hand, including invalid ones: 3"), "{text}");
+    assert_eq!((text.matches("33.33").count(), text.matches("50.00").count()), (2, 0), "{text}");
+
+    let document = of_json(&desk.tamga(&[&results[..], &["--json"]].concat()));
+    let deciding = &document["deciding_shares"][0];
+    assert_eq!((&deciding["took_part"], &deciding["shares"]["hundredths"][0]), (&json!(3), &json!(3_333)));
+    assert_eq!(document["results"]["constituencies"][0]["shares"]["hundredths"][0], 5_000);
+
+    assert_eq!(desk.tamga(&["export", "first", "--genesis", &id, "--out", "tables"]).code, 0);
+    let mut table = csv::Reader::from_path(desk.path("tables/candidates.csv")).unwrap();
+    let rows: Vec<BTreeMap<String, String>> = table.deserialize().map(Result::unwrap).collect();
+    let row = rows.iter().find(|row| row["constituency"] == "2").unwrap();
+    assert_eq!((&row["share_hundredths"][..], &row["deciding_share_hundredths"][..]), ("5000", "3333"));
 }
 
 #[test]

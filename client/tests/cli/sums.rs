@@ -1,5 +1,6 @@
 //! The sums of the machines' counts by commands, on a copy of the ledger.
 
+use super::batches::node;
 use super::tamga;
 use crate::common::mirror::StoreSource;
 use crate::common::{CLOSES_MS, EMBARGO_MS, ORGANISATIONS, Setting, World, counted, form, key, protocol, seed, unit};
@@ -7,7 +8,9 @@ use tamga_client::author::{Draft, close_phase};
 use tamga_client::counting::{BatchBuilder, Part};
 use tamga_client::source::download;
 use tamga_ledger::commitment::Counts;
-use tamga_ledger::kinds::{Basis, ClosureReason, Counters};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{ActEffect, Basis, ClosureReason, Counters, Issuer, LegalAct};
+use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::disk::OsDisk;
@@ -135,4 +138,41 @@ fn all_parts_that_do_not_open_are_named_at_once() {
     std::fs::write(&again, whole).unwrap();
     std::fs::write(&third, parts[2].to_json().as_bytes()).unwrap();
     desk.drafts(&[&sum[..1], &[&second, &again, &third], &sum[1..]].concat());
+}
+
+/// A total waits for its signature while the ledger changes. The rejected total and the next one would differ by a few
+/// ballots.
+#[test]
+fn a_total_that_the_ledger_would_now_reject_is_not_sent() {
+    let (mut world, parts) = without_two_machines();
+    let desk = Desk::new(&world, &parts);
+    let (draft, _) = desk.sums();
+    let total = draft.sign(&[&key("cec/record")]).unwrap();
+    std::fs::write(desk.file("total.record"), total.to_bytes()).unwrap();
+    let submit = |world: &World| {
+        let node = node(desk.file("copy").into(), world.state.clone(), world.time_ms);
+        tamga(&["record", "submit", &desk.file("total.record"), &node, "--genesis", &desk.genesis, "--yes"])
+    };
+    // The played node answers questions about drafts but takes no records, so passing the check ends in this error.
+    let sent = submit(&world);
+    assert!(String::from_utf8_lossy(&sent.stderr).contains("--node"), "{sent:?}");
+
+    let annulment = LegalAct {
+        number: "1".to_owned(),
+        date: "2025-12-05".to_owned(),
+        issuer: Issuer::Central as u8,
+        issuer_number: 0,
+        effect: ActEffect::Annul,
+        effective_ms: 0,
+        final_act: 0,
+        document: Digest([3; 32]),
+    };
+    let commission = key("cec/record");
+    let act = world.scribe.legal_act(&[public_key(&commission)], Scope::Station(3), &annulment).unwrap();
+    world.accept(act.numbered(total.signed.parse().unwrap().sequence + 1).unwrap().sign(&[&commission]).unwrap());
+    let held_back = submit(&world);
+    let text = String::from_utf8(held_back.stdout).unwrap();
+    assert_eq!(held_back.status.code(), Some(1), "{text}");
+    assert!(text.contains("not sent: the ledger would reject the record"), "{text}");
+    assert!(!world.submit(total).is_accepted());
 }

@@ -2,22 +2,26 @@
 //! (`governance`).
 
 use crate::args::{About, Act, ActCommon, CaseCategory, CaseCommand, CaseDraft, CaseStep, Effect};
-use crate::drafting::{commission, scribe, signers};
+use crate::drafting::{asking_key, commission, ready_all, scribe, signers, signing_keys};
+use crate::duplicates::{ensure_new, ensure_new_act, recorded_acts};
 use crate::extension::{effective, extended_until, warn_of_early_counts};
 use crate::failure::{Done, Failure, failed, said};
 use crate::governance::digest_of;
 use crate::output::{Output, open_source};
 use crate::people::key_of;
-use crate::record::{Family, merge, sign, written};
+use crate::record::{Family, Proposal, merge, propose, sign, written};
 use crate::submit::submit;
 use crate::words::issuer_word;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{place_in_words, time_in_words};
+use tamga_client::author::{Draft, place_in_words, time_in_words};
 use tamga_client::evidence::Language;
+use tamga_client::report::{copies_left_by, earlier_copy};
 use tamga_client::verify::Opened;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
@@ -101,8 +105,75 @@ pub(crate) fn draft(
     if let ActEffect::Extend { until_ms } = act.effect {
         warn_of_early_counts(until_ms, &opened, output.language());
     }
-    let draft = scribe(&opened).legal_act(&signers, scope, &act).map_err(failed)?;
-    written(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    let due = match arguments.duplicates.allow_duplicate {
+        true => vec![act],
+        false => records_due(&recorded_acts(&opened, output)?, scope, act)?,
+    };
+    let scribe = scribe(&opened);
+    let draft = |act: &LegalAct| scribe.legal_act(&signers, scope, act).map_err(failed);
+    if let [act] = due.as_slice() {
+        return written(family, &opened, (draft(act)?, &arguments.numbering), &arguments.out, disk, output);
+    }
+    let drafts = due.iter().map(draft).collect::<Result<_, _>>()?;
+    propose_all(family, &opened, drafts, arguments, disk, output)
+}
+
+/// Returns the records that an act still needs: one, or one for each copy of the act that it cancels or suspends. Fails
+/// if the ledger has them all.
+fn records_due(recorded: &[RecordedAct], scope: Scope, act: LegalAct) -> Result<Vec<LegalAct>, Failure> {
+    let for_copy = |copy: &RecordedAct| {
+        let effect = match act.effect {
+            ActEffect::Suspend { .. } => ActEffect::Suspend { act: copy.id },
+            _ => ActEffect::Cancel { act: copy.id },
+        };
+        LegalAct { effect, ..act.clone() }
+    };
+    let mut due: Vec<LegalAct> = copies_left_by(recorded, &act.effect).into_iter().map(for_copy).collect();
+    due.retain(|one| earlier_copy(recorded, scope, one).is_none());
+    match ensure_new_act(recorded, scope, &act) {
+        Ok(()) => due.insert(0, act),
+        Err(duplicate) if due.is_empty() => return Err(duplicate),
+        Err(_) => {}
+    }
+    Ok(due)
+}
+
+/// Numbers and writes the drafts that set aside all copies of an act, and submits them if the keys were given.
+fn propose_all(
+    family: Family,
+    opened: &Opened<'_>,
+    drafts: Vec<Draft>,
+    arguments: &ActCommon,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Done {
+    let count = drafts.len();
+    let warning = say!(
+        output.language(),
+        "WARNING: the act was recorded more than once, and each copy needs a record of its own. Sign and submit all \
+         {count} drafts",
+        count
+    );
+    eprintln!("tamga: {warning}");
+    let numbering = &arguments.numbering;
+    let signers = signing_keys(numbering, disk)?;
+    let key = asking_key(numbering, disk)?;
+    let key = key.as_ref().or(signers.first());
+    for (number, (draft, outlook)) in (1..).zip(ready_all(opened, drafts, (numbering.sequence, key), output)?) {
+        let sequence = Some(outlook.sequence());
+        let proposal = Proposal { draft, soft: &[], called: &[], sequence, key, signers: &signers, yes: numbering.yes };
+        propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+    }
+    Ok(())
+}
+
+/// Returns `act.cbor` for the first draft, `act-2.cbor` for the second, and so on.
+fn numbered_path(first: &Path, number: u32) -> PathBuf {
+    if number == 1 {
+        return first.to_owned();
+    }
+    let name = first.file_name().unwrap_or_default().to_string_lossy();
+    first.with_file_name(format!("{}-{number}.cbor", name.strip_suffix(".cbor").unwrap_or(&name)))
 }
 
 pub(crate) fn draft_case(family: Family, arguments: &CaseDraft, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -130,6 +201,9 @@ pub(crate) fn draft_case(family: Family, arguments: &CaseDraft, disk: &Arc<dyn D
         document: digest_of(disk, &arguments.document)?,
     };
     let draft = scribe(&opened).case(author, scope_of(&arguments.about), &case).map_err(failed)?;
+    if !arguments.duplicates.allow_duplicate {
+        ensure_new(&opened, draft.record(), output)?;
+    }
     written(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }
 

@@ -220,6 +220,11 @@ pub(crate) fn tells_too_early(opened: &Opened<'_>, record: &Record) -> Result<bo
     if SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000)) >= opened.trust.election().embargo_ms {
         return Ok(false);
     }
+    discloses_counts(opened, record)
+}
+
+/// Whether a record shows how ballots were filled in.
+pub(crate) fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<bool, Failure> {
     let body = &record.body;
     let figures = match Kind::from_number(record.kind) {
         Some(Kind::Protocol) => Protocol::from_bytes(body).map(|body| (body.lines, body.counts)),

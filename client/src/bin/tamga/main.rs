@@ -16,6 +16,7 @@ mod custody;
 mod day;
 mod download;
 mod drafting;
+mod duplicates;
 mod election;
 mod evidence;
 mod extension;

@@ -2,6 +2,7 @@
 
 use crate::args::Results;
 use crate::drafting::listed;
+use crate::duplicates::survivor_in_words;
 use crate::failure::{Done, failed, no_constituency, said};
 use crate::memory::go_on_to;
 use crate::output::{CheckpointView, Output, open_source, scratch, standing as verdict};
@@ -12,7 +13,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::evidence::Language;
-use tamga_client::report::{Stamp, majority_in_words, result_tables};
+use tamga_client::report::{Stamp, SurvivingCopy, majority_in_words, result_tables, surviving_copies};
 use tamga_client::verify::{ConstituencyView, Opened, ResultsView, cited, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
@@ -27,6 +28,20 @@ struct Content {
     /// Entries that the results are of: all that the checkpoint covers, or those below an earlier size.
     size: u64,
     results: ResultsView,
+    /// Only in an election that needs a majority.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    deciding_shares: Vec<DecidingShares>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    surviving_copies: Vec<SurvivingCopy>,
+}
+
+/// The shares that decide a seat that needs a majority.
+#[derive(Serialize)]
+struct DecidingShares {
+    constituency: u32,
+    /// The base of the shares: all ballots counted by hand.
+    took_part: u64,
+    shares: Shares,
 }
 
 pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -58,13 +73,23 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
     };
     // After the Archive seal entries may follow that change no result.
     let size = earlier.map_or(checkpoint.size, |_| state.size().get());
-    let mut content = Content { checkpoint, size, results: results(&state) };
+    let mut results = results(&state);
     if let Some(number) = arguments.constituency {
-        only(&mut content.results, number);
-        if content.results.constituencies.is_empty() {
+        only(&mut results, number);
+        if results.constituencies.is_empty() {
             return Err(no_constituency(number));
         }
     }
+    let by_majority = results.tally.constituencies.iter().filter(|_| state.definition().needs_majority());
+    let deciding_shares = by_majority
+        .map(|row| DecidingShares {
+            constituency: row.constituency,
+            took_part: row.took_part(),
+            shares: row.shares_of_voters(),
+        })
+        .collect();
+    let surviving_copies = surviving_copies(state.acts(), state.time_ms());
+    let content = Content { checkpoint, size, results, deciding_shares, surviving_copies };
     if let Some(file) = file {
         let stamp = Stamp {
             election: content.checkpoint.election.to_string(),
@@ -88,7 +113,7 @@ fn only(results: &mut ResultsView, number: u32) {
 }
 
 fn text(content: &Content, definition: &Definition, arguments: &Results, language: Language) -> String {
-    let Content { checkpoint, size, results } = content;
+    let Content { checkpoint, size, results, surviving_copies, .. } = content;
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
     let mut text = format!("{}  {final_or_not}\n  {}\n", verdict(true, language), checkpoint.line_in(language));
     if *size != checkpoint.size {
@@ -134,7 +159,7 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
         coverage(tally.hand_protocols),
         missing(&results.without_hand_protocol, "\n  ", language),
     );
-    text += &legal(results, language);
+    text += &legal(results, surviving_copies, language);
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
         text += &constituency(row, view, definition, language);
     }
@@ -146,7 +171,7 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
 }
 
 /// Acts, and what still may change.
-fn legal(results: &ResultsView, language: Language) -> String {
+fn legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language) -> String {
     let tally = &results.tally;
     let mut text = String::new();
     for act in &results.acts {
@@ -160,6 +185,9 @@ fn legal(results: &ResultsView, language: Language) -> String {
         let about = about_word(act.about, language);
         let (effect, head) = (effect_word(act.effect, language), language.say("Act at leaf"));
         let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
+    }
+    for survivor in survivors {
+        let _ = writeln!(text, "{}", survivor_in_words(survivor, language));
     }
     if !tally.annulled.is_empty() {
         let what = language.say("Annulled units, in no sum");
@@ -247,6 +275,10 @@ fn constituency(
     let preliminary = language.say("preliminary");
     let lacking = missing(&view.missing_by_machine, "; ", language);
     let _ = writeln!(text, "  {by_machine:<10} {} ({preliminary}){lacking}", basis(&row.machine, language));
+    let (shares, base) = shares_with_base(row, view, definition, language);
+    if matches!(shares, Shares::Shown { .. }) {
+        let _ = writeln!(text, "  {base}");
+    }
     let elected: Vec<u32> = match &row.seats {
         _ if !row.recounts().is_empty() => Vec::new(),
         Seats::Filled { elected } | Seats::NeedsLot { elected, .. } => elected.iter().map(|one| one.position).collect(),
@@ -265,7 +297,7 @@ fn constituency(
             text,
             "  {mark} {position:>3}  {name:<32}  {by_hand} {:>8} {:>8}  {by_machine} {:>8}{struck}",
             count(&row.hand, place),
-            percent(&view.shares, place, language),
+            percent(&shares, place, language),
             count(&row.machine, place)
         );
     }
@@ -375,7 +407,26 @@ fn closest(view: &ConstituencyView, language: Language) -> String {
     )
 }
 
-/// A share of the valid votes that are in; the line above says of how many units. Nothing where there is none.
+/// Returns the shares to print, and a sentence that names their base. Where a majority is needed, these are the shares
+/// that decide: a candidate can have more than half of the valid votes and still miss the majority.
+fn shares_with_base(
+    row: &ConstituencyResult,
+    view: &ConstituencyView,
+    definition: &Definition,
+    language: Language,
+) -> (Shares, String) {
+    if definition.needs_majority() {
+        let ballots = row.took_part();
+        let base =
+            say!(language, "shares are of all ballots counted by hand, including invalid ones: {ballots}", ballots);
+        return (row.shares_of_voters(), base);
+    }
+    let votes = row.valid().into_iter().fold(0, u64::saturating_add);
+    let base = say!(language, "shares are of the valid votes counted by hand, including against all: {votes}", votes);
+    (view.shares.clone(), base)
+}
+
+/// Formats one share. Returns an empty string if there is none.
 fn percent(shares: &Shares, place: usize, language: Language) -> String {
     let Shares::Shown { hundredths } = shares else { return String::new() };
     hundredths.get(place).map_or_else(String::new, |share| language.share(*share))

@@ -10,6 +10,7 @@
 use crate::args::StageName;
 use crate::confirm::confirmed;
 use crate::drafting::{ask, listed, scribe};
+use crate::duplicates::survivor_in_words;
 use crate::failure::{Failure, failed, said, said_in};
 use crate::output::Output;
 use crate::report::audited;
@@ -18,6 +19,7 @@ use tamga_client::author::{
     voting_seal, voting_seal_of_units,
 };
 use tamga_client::evidence::Language;
+use tamga_client::report::surviving_copies;
 use tamga_client::verify::Opened;
 use tamga_keys::Key;
 use tamga_ledger::ids::{Digest, PublicKey};
@@ -70,9 +72,16 @@ pub(crate) fn seal(
             say!(language, "the {seal} cannot be made yet:{lacking}", seal, lacking)
         }));
     }
+    let seals_results = matches!(stage, Stage::Results | Stage::Archive);
+    let survivors = if seals_results { surviving_copies(state.acts(), now_ms) } else { Vec::new() };
+    for survivor in &survivors {
+        eprintln!("tamga: {}", survivor_in_words(survivor, language));
+    }
     if !lost.is_empty() {
         let lead = language.say("WARNING: after the seal this can no longer be added");
         eprintln!("tamga: {lead}:{}", lines(&lost, language));
+    }
+    if !lost.is_empty() || !survivors.is_empty() {
         confirmed(yes, sealed_in_words(stage, language), language)?;
     }
     let head = opened.checkpoint.checkpoint().head();

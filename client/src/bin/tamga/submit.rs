@@ -2,7 +2,8 @@
 
 use crate::args::{NodeAddresses, Submit, SubmitAll};
 use crate::counts::embargoed;
-use crate::drafting::{scribe_of_list, tells_too_early};
+use crate::drafting::{ask, discloses_counts, scribe_of_list, tells_too_early};
+use crate::duplicates::ensure_new;
 use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
 use crate::governance::{read, record_key};
 use crate::output::{Output, advance, open_source};
@@ -23,6 +24,7 @@ use tamga_client::streams::{FileReader, StagedFile};
 use tamga_client::verify::Opened;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::promise::Promise;
+use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
@@ -160,6 +162,9 @@ pub(crate) fn submit(family: Family, arguments: &Submit, disk: &Arc<dyn Disk>, o
     undoable_or_confirmed(family, &submission, arguments.yes, output.language())?;
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    if !arguments.duplicates.allow_duplicate {
+        ensure_new(&opened, &submission.signed.parse().map_err(failed)?, output)?;
+    }
     submit_by(family, &submission, &opened, &arguments.nodes, output)
 }
 
@@ -175,8 +180,12 @@ fn submit_by(
     nodes: &NodeAddresses,
     output: &Output,
 ) -> Done {
-    if tells_too_early(opened, &submission.signed.parse().map_err(failed)?)? {
+    let parsed = submission.signed.parse().map_err(failed)?;
+    if tells_too_early(opened, &parsed)? {
         return Err(embargoed(opened.trust.election().embargo_ms));
+    }
+    if discloses_counts(opened, &parsed)? {
+        ensure_acceptable(family, submission.signed.id(), &parsed, opened, output)?;
     }
     let sender = Sender::new(opened.trust.clone(), nodes, opened.files.source())?;
     let record = submission.signed.id();
@@ -202,6 +211,29 @@ fn submit_by(
     } else {
         Err(output.refutation(family.name(), &content, text))
     }
+}
+
+/// Fails, as if the record had been rejected, if the node says that the ledger would reject it now.
+///
+/// The ledger may have changed since the record was drafted. A rejected record can still be published, and its counts
+/// compared with those of the accepted one can reveal a single ballot.
+fn ensure_acceptable(family: Family, id: RecordId, record: &Record, opened: &Opened<'_>, output: &Output) -> Done {
+    let language = output.language();
+    let Some(refusal) = ask(opened, record, 0, None, language)?.and_then(|answer| answer.refusal) else {
+        return Ok(());
+    };
+    let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
+    let content = Judged {
+        record: id.to_string(),
+        node: opened.files.source().node()?.unwrap_or(0),
+        leaf: None,
+        verdict: format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string())),
+        accepted: false,
+        published: None,
+        waits_for: Vec::new(),
+    };
+    let why = language.say("not sent: the ledger would reject the record, which could make its counts public");
+    Err(output.refutation(family.name(), &content, || format!("{}\n  {why}", verdict_in(&content, language))))
 }
 
 /// A draft in place of a signed record, or neither.

@@ -161,7 +161,7 @@ impl Page<'_> {
                 tr {
                     th scope="col" { (self.say("Hour")) }
                     th scope="col" { (self.say("Identified")) }
-                    th scope="col" { (self.say("Share")) }
+                    th scope="col" { (self.say("Share of the voters on the roll")) }
                 }
                 @for hour in self.results.turnout.iter().filter(|hour| !hour.to_come) {
                     tr {

@@ -89,6 +89,13 @@ fn unless_open(is_known: bool, cell: impl Into<Cell>) -> Cell {
     }
 }
 
+fn share_cell(shares: &Shares, place: usize) -> Cell {
+    match shares {
+        Shares::Shown { hundredths } => hundredths.get(place).copied().map(Cell::Share).into(),
+        Shares::Withheld { .. } => Cell::Empty,
+    }
+}
+
 impl Make<'_> {
     /// A table whose rows begin with what they were made from; people have that at their end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
@@ -129,7 +136,7 @@ impl Make<'_> {
 
     fn candidates(&self) -> Sheet {
         let language = self.language;
-        let columns = vec![
+        let mut columns = vec![
             Column::from(language.say("Title of the constituency")).name().for_people(),
             Column::new("constituency", language.say("Constituency")),
             Column::new("position", language.say("Place on the ballot")),
@@ -148,6 +155,11 @@ impl Make<'_> {
             Column::new("seated", language.say("Has the seat")),
             Column::new("second_round", language.say("In the second round")),
         ];
+        let needs_majority = self.definition.needs_majority();
+        if needs_majority {
+            let title = language.say("Share of all ballots (decides the majority)");
+            columns.push(Column::new("deciding_share_hundredths", title));
+        }
         let mut rows = Vec::new();
         for (row, view) in self.results.tally.constituencies.iter().zip(&self.results.constituencies) {
             let Some(known) = self.definition.constituency(row.constituency) else { continue };
@@ -161,13 +173,10 @@ impl Make<'_> {
             let votes = |basis: &BasisResult, place: usize| {
                 unless_open(basis.counts.iter().any(|count| *count > 0), basis.counts.get(place).copied())
             };
+            let deciding_shares = needs_majority.then(|| row.shares_of_voters());
             for (place, candidate) in known.candidates.iter().enumerate() {
                 let position = candidate.position;
-                let share = match &view.shares {
-                    Shares::Shown { hundredths } => hundredths.get(place).copied(),
-                    Shares::Withheld { .. } => None,
-                };
-                rows.push(vec![
+                let mut cells = vec![
                     self.constituency(row.constituency),
                     row.constituency.into(),
                     position.into(),
@@ -176,7 +185,7 @@ impl Make<'_> {
                     votes(&row.hand, place),
                     row.hand.remote_counts.get(place).copied().into(),
                     votes(&row.machine, place),
-                    share.map(Cell::Share).into(),
+                    share_cell(&view.shares, place),
                     row.hand.coverage.n.into(),
                     row.machine.coverage.n.into(),
                     row.hand.coverage.of.into(),
@@ -184,7 +193,9 @@ impl Make<'_> {
                     unless_open(is_decided, elected.contains(&position)),
                     unless_open(is_decided, row.standing.seated.contains(&position)),
                     unless_open(round_is_known, going_on.contains(&position)),
-                ]);
+                ];
+                cells.extend(deciding_shares.as_ref().map(|shares| share_cell(shares, place)));
+                rows.push(cells);
             }
         }
         self.sheet(language.say("Candidates"), columns, rows)

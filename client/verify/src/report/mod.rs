@@ -14,6 +14,7 @@
 //! | `unit` | one unit in full, with every version of its protocols; summary tables checked |
 //! | `words` | what results call things |
 
+mod act_copies;
 mod anomalies;
 pub mod audit;
 mod custody;
@@ -26,6 +27,7 @@ pub(crate) mod sheet;
 mod unit;
 mod words;
 
+pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
 pub use anomalies::{Anomalies, AnomalyKind, Finding, Group, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub use export::{Stamp, Table, WORKBOOK_FILE, result_tables, tables};

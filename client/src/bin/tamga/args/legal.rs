@@ -7,7 +7,7 @@ use tamga_client::author::{TimeError, TypedTime};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::ACT_NUMBER_BYTES_MAX;
 
-use super::{Merge, Numbering, Place, Sign, Submit};
+use super::{Duplicates, Merge, Numbering, Place, Sign, Submit};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Act {
@@ -71,6 +71,8 @@ pub(crate) struct ActCommon {
     pub(crate) by: Vec<String>,
     #[command(flatten)]
     pub(crate) numbering: Numbering,
+    #[command(flatten)]
+    pub(crate) duplicates: Duplicates,
     #[command(flatten)]
     pub(crate) about: About,
     /// The act's number as its issuer gave it.
@@ -200,6 +202,8 @@ pub(crate) struct CaseDraft {
     pub(crate) by: String,
     #[command(flatten)]
     pub(crate) numbering: Numbering,
+    #[command(flatten)]
+    pub(crate) duplicates: Duplicates,
     #[command(flatten)]
     pub(crate) about: About,
     /// What kind of case.

@@ -46,6 +46,14 @@ pub(crate) struct Numbering {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Duplicates {
+    /// Record an act or a complaint even if the ledger already has it. With cancel or suspend, leave other copies of
+    /// the act in force.
+    #[arg(long)]
+    pub(crate) allow_duplicate: bool,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Sign {
     /// The draft.
     pub(crate) draft: PathBuf,
@@ -83,6 +91,8 @@ pub(crate) struct Submit {
     pub(crate) keys: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArguments,
+    #[command(flatten)]
+    pub(crate) duplicates: Duplicates,
     /// Do not ask before what cannot be undone.
     #[arg(long)]
     pub(crate) yes: bool,
