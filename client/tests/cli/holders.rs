@@ -1,4 +1,4 @@
-//! Who can be a holder, and when holders can open a part.
+//! Checks of the list of holders, and the embargo on sealed parts.
 
 use super::embargo::BASE_MS;
 use crate::cards::{Desk, Ran};
@@ -22,12 +22,12 @@ fn card(name: &str) -> HolderCard {
 }
 
 /// A computer with a copy of the ledger after closing, the holders' keys, and the part of unit 1/1.
-struct Evening {
+struct Workstation {
     desk: Desk,
     genesis: String,
 }
 
-impl Evening {
+impl Workstation {
     fn new(base_ms: u64) -> Self {
         let mut world = World::founded(0, Setting { base_ms, rules: 2, ..Setting::default() });
         let custodian =
@@ -74,28 +74,28 @@ impl Evening {
 
 #[test]
 fn parts_are_sealed_only_for_registered_custodians() {
-    let evening = Evening::new(0);
+    let workstation = Workstation::new(0);
     for (third, why) in [
         ("stranger", "the key of stranger is not registered"),
         ("chair 1", "the key of chair 1 is not registered"),
         ("storekeeper", "the key of storekeeper is not registered"),
         ("dismissed", "the key of dismissed has been revoked"),
     ] {
-        for ran in evening.seal_and_install(["asanov", "bekova", third]) {
+        for ran in workstation.seal_and_install(["asanov", "bekova", third]) {
             assert!(ran.code == 2 && ran.err.contains(why), "{ran:?}");
         }
     }
-    assert!(!evening.desk.path("1.sealed").exists() && !evening.desk.path("station").exists());
+    assert!(!workstation.desk.path("1.sealed").exists() && !workstation.desk.path("station").exists());
 
-    for ran in evening.seal_and_install(HOLDERS) {
+    for ran in workstation.seal_and_install(HOLDERS) {
         assert!(ran.code == 0 && ran.out.contains(&public_key(&key("samatov")).id().to_string()), "{ran:?}");
     }
-    let installed = std::fs::read(evening.desk.path("station").join(ConfirmedHolders::FILE)).unwrap();
+    let installed = std::fs::read(workstation.desk.path("station").join(ConfirmedHolders::FILE)).unwrap();
     assert_eq!(serde_json::from_slice::<ConfirmedHolders>(&installed).unwrap().cards(), HOLDERS.map(card));
     // The embargo of this election is long over.
-    assert_eq!(evening.run("unlock 1.sealed --key asanov/record.key --out a.unlock").code, 0);
-    assert_eq!(evening.run("open 1.sealed --with a.unlock --key samatov/record.key --out parts").code, 0);
-    let read = |name| std::fs::read(evening.desk.path(name)).unwrap();
+    assert_eq!(workstation.run("unlock 1.sealed --key asanov/record.key --out a.unlock").code, 0);
+    assert_eq!(workstation.run("open 1.sealed --with a.unlock --key samatov/record.key --out parts").code, 0);
+    let read = |name| std::fs::read(workstation.desk.path(name)).unwrap();
     assert_eq!(read("parts/1-1.part"), read("unit.part"));
 }
 
@@ -111,17 +111,17 @@ fn two_holders_cannot_share_an_opening_key() {
 
 #[test]
 fn before_the_embargo_a_holder_inspects_parts_but_contributes_nothing() {
-    let evening = Evening::new(BASE_MS);
-    assert!(evening.seal_and_install(HOLDERS).iter().all(|ran| ran.code == 0));
-    let inspect = |file: &str| evening.run(&format!("inspect {file} --key asanov/record.key"));
-    let unlock = |file: &str| evening.run(&format!("unlock {file} --key asanov/record.key --out a.unlock"));
+    let workstation = Workstation::new(BASE_MS);
+    assert!(workstation.seal_and_install(HOLDERS).iter().all(|ran| ran.code == 0));
+    let inspect = |file: &str| workstation.run(&format!("inspect {file} --key asanov/record.key"));
+    let unlock = |file: &str| workstation.run(&format!("unlock {file} --key asanov/record.key --out a.unlock"));
     let inspected = inspect("1.sealed");
     assert!(inspected.code == 0 && inspected.out.contains("1 of 1 files are intact"), "{inspected:?}");
     let early = unlock("1.sealed");
     assert!(early.code == 2 && early.err.contains("before the embargo ends"), "{early:?}");
 
     // Neither the second holder nor a damaged medium can change the file unnoticed.
-    let sealed: Value = serde_json::from_slice(&std::fs::read(evening.desk.path("1.sealed")).unwrap()).unwrap();
+    let sealed: Value = serde_json::from_slice(&std::fs::read(workstation.desk.path("1.sealed")).unwrap()).unwrap();
     let shortened = &sealed["part"].as_str().unwrap()[2..];
     for changes in [
         json!({ "embargo_ms": 1 }),
@@ -131,8 +131,8 @@ fn before_the_embargo_a_holder_inspects_parts_but_contributes_nothing() {
     ] {
         let mut changed = sealed.clone();
         changed.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
-        evening.desk.write("changed.sealed", &changed.to_string());
+        workstation.desk.write("changed.sealed", &changed.to_string());
         assert_eq!((inspect("changed.sealed").code, unlock("changed.sealed").code), (1, 2), "{changes}");
     }
-    assert!(!evening.desk.path("a.unlock").exists());
+    assert!(!workstation.desk.path("a.unlock").exists());
 }
