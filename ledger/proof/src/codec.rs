@@ -1,27 +1,29 @@
-//! Canonical bytes: the deterministic subset of CBOR in which every hashed or signed structure is written.
+//! Canonical encoding: the deterministic subset of CBOR used for everything that is hashed or signed.
 //!
-//! RFC 8949 §4.2.1 (core deterministic encoding), narrowed (FORMAT.md §2): definite lengths; only unsigned integers
-//! up to 2⁵³−1, byte strings, UTF-8 text and arrays; nesting ≤ 8; no maps, tags, floats, booleans or null. An absent
-//! value is an empty byte string or an empty array. Whatever does not re-encode to itself is refused, so each meaning
-//! has exactly one sequence of bytes and each sequence at most one meaning.
+//! This is RFC 8949 §4.2.1 (core deterministic encoding) with further restrictions (FORMAT.md §2). Lengths are
+//! definite. The only types are unsigned integers up to 2⁵³−1, byte strings, UTF-8 text and arrays, nested at most 8
+//! deep. There are no maps, tags, floats, booleans or nulls; an absent value is an empty byte string or an empty array.
+//! Input that does not re-encode to the same bytes is rejected, so every value has exactly one encoding and every byte
+//! string decodes to at most one value.
 //!
-//! The scan in [`check`] is total over arbitrary bytes and allocates nothing; the typed decoder runs only behind it.
+//! [`check`] handles arbitrary input without panicking or allocating. The typed decoder only runs on input that has
+//! passed it.
 
 use minicbor::{Decode, Encode};
 
-/// Deepest nesting of arrays.
+/// Maximum nesting depth of arrays.
 pub const NESTING_MAX: usize = 8;
-/// Largest integer: exact in IEEE doubles, so that verifiers in any language read it.
+/// Maximum integer. An IEEE double represents it exactly, so a verifier in any language can read it.
 pub const INTEGER_MAX: u64 = (1 << 53) - 1;
 
-/// Why bytes are not canonical. The offset is where the offending item begins.
+/// The reason why bytes are not canonical. Offsets point to the start of the offending item.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CodecError {
-    /// The bytes end inside an item.
+    /// The input ends in the middle of an item.
     #[error("the bytes end inside the item at offset {0}")]
     Truncated(usize),
-    /// Bytes follow the outermost item.
+    /// There is trailing data after the outermost item.
     #[error("bytes follow the item, from offset {0}")]
     Trailing(usize),
     /// A CBOR type outside the subset.
@@ -41,10 +43,10 @@ pub enum CodecError {
     /// Text that is not UTF-8.
     #[error("the text at offset {0} is not UTF-8")]
     NotUtf8(usize),
-    /// Canonical, but not of the expected shape.
+    /// The input is canonical CBOR but does not match the expected type.
     #[error("not the expected shape: {0}")]
     Shape(String),
-    /// Longer than the limit of this structure.
+    /// The input exceeds the size limit for this structure.
     #[error("{actual} bytes, more than the {max} allowed")]
     TooLong {
         /// Bytes received.
@@ -54,18 +56,18 @@ pub enum CodecError {
     },
 }
 
-/// Encodes canonically: every type with `#[cbor(array)]` and without options does so by construction.
+/// Encodes a value. The output is canonical by construction for any `#[cbor(array)]` type without `Option` fields.
 ///
 /// # Panics
-/// Never: a `Vec` takes every byte and no encoder in this crate fails by itself.
+/// Never: writing to a `Vec` cannot fail, and no encoder in this crate returns errors of its own.
 pub fn encode<T: Encode<()>>(value: &T) -> Vec<u8> {
-    // Most values are shorter: their bytes are not moved while they grow.
+    // Most values fit in this capacity, which avoids reallocation.
     let mut bytes = Vec::with_capacity(256);
     minicbor::encode(value, &mut bytes).expect("encoding into memory does not fail");
     bytes
 }
 
-/// What is still to be written of bytes that are known: compares in place of storing.
+/// A writer that compares its input with the remaining expected bytes instead of storing it.
 struct Expected<'a>(&'a [u8]);
 
 impl minicbor::encode::Write for Expected<'_> {
@@ -77,10 +79,10 @@ impl minicbor::encode::Write for Expected<'_> {
     }
 }
 
-/// Decodes and demands canonical bytes: scan, typed decode, re-encode, compare.
+/// Decodes canonical bytes: scans the input, decodes it, then checks that re-encoding gives the same bytes.
 ///
 /// # Errors
-/// The first rule that `bytes` break.
+/// Returns an error for the first rule that `bytes` violates.
 pub fn decode<T: Encode<()> + for<'b> Decode<'b, ()>>(bytes: &[u8], bytes_max: usize) -> Result<T, CodecError> {
     if bytes.len() > bytes_max {
         return Err(CodecError::TooLong { actual: bytes.len(), max: bytes_max });
@@ -95,10 +97,10 @@ pub fn decode<T: Encode<()> + for<'b> Decode<'b, ()>>(bytes: &[u8], bytes_max: u
     }
 }
 
-/// Checks that `bytes` are exactly one canonical item.
+/// Checks that `bytes` contains exactly one canonical item.
 ///
 /// # Errors
-/// The first rule that is broken, with its offset.
+/// Returns the first violation, with its offset.
 pub fn check(bytes: &[u8]) -> Result<(), CodecError> {
     // Items still to be read at each open level; level 0 is the single outermost item.
     let mut pending = [0_u64; NESTING_MAX + 1];

@@ -1,4 +1,6 @@
-//! An entry: a judged record as its leaf in both trees. These bytes, and nothing else, are hashed (FORMAT.md §6).
+//! Ledger entries. An entry is a record together with its verdict, and forms one leaf of both Merkle trees.
+//!
+//! Only the entry's bytes are hashed (FORMAT.md §6).
 
 use crate::codec::{self, CodecError};
 use crate::ids::{KeyId, RecordId};
@@ -6,14 +8,14 @@ use crate::record::SignedRecord;
 use crate::verdict::{Flag, Verdict};
 use minicbor::{Decode, Encode};
 
-/// The version of the entry that this code writes and reads.
+/// The entry format version that this code reads and writes.
 pub const ENTRY_VERSION: u64 = 1;
-/// Longest entry: what the u16 length prefix of a C2SP entry bundle can say.
+/// Maximum size of an entry, set by the `u16` length prefix in a C2SP entry bundle.
 pub const ENTRY_BYTES_MAX: usize = 65_535;
-/// Most flags of one verdict: a form has at most 32 relations, and no rule gives more than 16 other flags.
+/// Maximum number of flags on a verdict: a form has at most 32 relations, and no rule adds more than 16 other flags.
 pub const FLAGS_MAX: usize = 48;
 
-/// The bytes of a leaf, in order.
+/// The wire format of a leaf.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 struct EntryBytes {
@@ -34,49 +36,49 @@ struct EntryBytes {
     payload: Vec<u8>,
 }
 
-/// A judged record with its place in time.
+/// A record with its verdict and sequenced time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// Sequenced time, ms UTC: never decreases from leaf to leaf.
+    /// The sequenced time in Unix milliseconds. It never decreases from one leaf to the next.
     pub time_ms: u64,
-    /// What the rules said.
+    /// The outcome of judging the record.
     pub verdict: Verdict,
-    /// The record or what stands in its place.
+    /// The record, or the stub that replaces it.
     pub payload: Payload,
 }
 
-/// What an entry carries.
+/// The content of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Payload {
     /// The signed record itself.
     Full(SignedRecord),
-    /// A refused record whose content must not become public.
+    /// A placeholder for a refused record whose content must not become public.
     Stub(Stub),
 }
 
-/// What remains of a refused record whose content must not become public.
+/// The metadata kept for a refused record whose content must not become public.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Stub {
-    /// Its id.
+    /// The record's id.
     #[n(0)]
     pub id: RecordId,
-    /// Its kind's number.
+    /// The number of the record's kind.
     #[n(1)]
     pub kind: u16,
-    /// Who signed it.
+    /// The keys that signed the record.
     #[n(2)]
     pub signers: Vec<KeyId>,
-    /// Which of them is the author.
+    /// The author's index in `signers`.
     #[n(3)]
     pub author: u32,
-    /// The author's number for it.
+    /// The sequence number that the author gave the record.
     #[n(4)]
     pub sequence: u64,
 }
 
 impl Entry {
-    /// The leaf's bytes.
+    /// Encodes the entry as leaf bytes.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let (form, payload) = match &self.payload {
@@ -94,10 +96,10 @@ impl Entry {
         })
     }
 
-    /// Reads a leaf.
+    /// Decodes leaf bytes.
     ///
     /// # Errors
-    /// [`EntryError`]; bytes of a later version give [`EntryError::Version`].
+    /// An [`EntryError`] if the bytes are malformed, or [`EntryError::Version`] if they use a newer format.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, EntryError> {
         let raw: EntryBytes = codec::decode(bytes, ENTRY_BYTES_MAX)?;
         if raw.version != ENTRY_VERSION {
@@ -115,7 +117,7 @@ impl Entry {
         Ok(Self { time_ms: raw.time_ms, verdict, payload })
     }
 
-    /// The id of the record in it.
+    /// Returns the id of the entry's record.
     #[must_use]
     pub fn record_id(&self) -> RecordId {
         match &self.payload {
@@ -125,20 +127,20 @@ impl Entry {
     }
 }
 
-/// Why bytes are not an entry.
+/// An error from decoding an entry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EntryError {
-    /// Not canonical, or of another shape.
+    /// The bytes are not canonical or have the wrong structure.
     #[error("the entry is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// A later version.
+    /// The entry has an unsupported format version.
     #[error("entry version {0} is not known here; this software reads version {ENTRY_VERSION}")]
     Version(u64),
-    /// Numbers that make no verdict.
+    /// The verdict number, code and flags do not form a valid verdict.
     #[error("the verdict, its code and its flags do not fit together, or a code is not known here")]
     Verdict,
-    /// A form that the verdict cannot have.
+    /// The payload form is unknown, or is not allowed with this verdict.
     #[error("form {0} does not exist or is not allowed with this verdict (a stub is always refused)")]
     Form(u8),
 }

@@ -1,6 +1,7 @@
-//! The genesis record: organisations, keys, parameters, and what has to hold of them.
+//! The genesis record, which lists the organisations, keys and parameters, and its validation.
 //!
-//! It is leaf 0. Its bytes are the election's identity, and it names the version of the rules that judges the ledger.
+//! The genesis record is leaf 0. Its bytes determine the election's identity, and it names the rules version under
+//! which the ledger is judged.
 
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey};
 use crate::note::{KeyName, KeyRole, VerifierKey};
@@ -10,12 +11,12 @@ use crate::sign::{self, VerificationKey};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// The newest version of the rules that this software has; it has every earlier one as well.
+/// The newest rules version that this software supports. All earlier versions are supported too.
 ///
-/// Stands here and not beside the rules, because a genesis record that names a later one is refused.
+/// It is defined here rather than with the rules because genesis validation rejects newer versions.
 pub const RULES_VERSION: u32 = 3;
 
-/// The genesis record's body. Its record is signed by the record key of every organisation: proof of possession.
+/// The body of the genesis record. Every organisation signs the record with its record key, as proof of possession.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Election {
@@ -25,50 +26,50 @@ pub struct Election {
     /// Name of the election.
     #[n(1)]
     pub title: Title,
-    /// Start of the checkpoint origin; a slash and 16 hexadecimal digits of the election id follow. A rehearsal's starts
-    /// with `rehearsal.`, a real election's does not.
+    /// The start of the checkpoint origin, which continues with a slash and 16 hexadecimal digits of the election id.
+    /// The prefix starts with `rehearsal.` if and only if this is a rehearsal.
     #[n(2)]
     pub origin_prefix: String,
-    /// The legal act that appoints the election.
+    /// The legal act that calls the election.
     #[n(3)]
     pub decree: Decree,
-    /// Version of the judging rules, from the first leaf on.
+    /// The rules version, which applies from the first leaf.
     #[n(4)]
     pub rules_version: u32,
-    /// Digests of the definition parts, in the order in which they must follow.
+    /// Digests of the parts of the election definition, in the order in which they must be submitted.
     #[n(5)]
     pub parts: Vec<Digest>,
-    /// Who runs nodes; the first is the commission.
+    /// The organisations that run nodes. The first is the election commission.
     #[n(6)]
     pub organisations: Vec<Organisation>,
-    /// Trust policy, C2SP tlog-policy text without `log` lines.
+    /// The trust policy, as C2SP tlog-policy text without `log` lines.
     #[n(7)]
     pub trust_policy: String,
-    /// Cluster epoch the nodes start with.
+    /// The initial cluster epoch.
     #[n(8)]
     pub cluster_epoch: u32,
-    /// Counts per candidate may not appear in the clear before this sequenced time, ms UTC.
+    /// Per-candidate counts must not appear in the clear before this sequenced time, in Unix milliseconds.
     #[n(9)]
     pub embargo_ms: u64,
     /// Times at which turnout is announced.
     #[n(10)]
     pub official_hours: Vec<OfficialHour>,
-    /// Checkpoints are cut when sequenced time crosses a multiple of this, ms.
+    /// A checkpoint is cut whenever sequenced time crosses a multiple of this many milliseconds.
     #[n(11)]
     pub checkpoint_interval_ms: u64,
-    /// Fewest papers whose distribution may be shown.
+    /// The minimum number of ballots for which a distribution of votes may be shown.
     #[n(12)]
     pub cell_papers_min: u32,
-    /// How long a registry attestation may be used, ms.
+    /// How long a registry attestation remains valid, in milliseconds.
     #[n(13)]
     pub attestation_validity_ms: u64,
-    /// Members of a unit that must sign a protocol or a phase.
+    /// The number of a unit's members who must sign a protocol or a phase change.
     #[n(14)]
     pub member_quorum: u32,
-    /// Most identifications of one declared offline phase.
+    /// The maximum number of identifications in one declared offline phase.
     #[n(15)]
     pub offline_identifications_max: u32,
-    /// Months after the results seal for which confidential bodies are kept.
+    /// How many months confidential bodies are retained after the results seal.
     #[n(16)]
     pub retention_months: u32,
 }
@@ -78,7 +79,7 @@ impl Body for Election {
 }
 
 impl Election {
-    /// The organisation's record key with this id. The genesis record is signed with the keys that it names itself.
+    /// Looks up an organisation's record key by id. The genesis record is signed with keys that it introduces itself.
     #[must_use]
     pub fn record_key(&self, id: &KeyId) -> Option<VerificationKey> {
         let mut keys = self.organisations.iter().map(|organisation| organisation.record_key);
@@ -86,17 +87,17 @@ impl Election {
     }
 }
 
-/// The decree, by what identifies it.
+/// A reference to the decree that calls the election.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize)]
 #[cbor(array)]
 pub struct Decree {
-    /// Its number, or what stands in place of one.
+    /// The decree's number, or another identifier if it has none.
     #[n(0)]
     pub number: String,
-    /// Its date, ISO 8601.
+    /// The decree's date, in ISO 8601 format.
     #[n(1)]
     pub date: String,
-    /// BLAKE3 of its text as published.
+    /// The BLAKE3 hash of the decree's published text.
     #[n(2)]
     pub blake3: Digest,
     /// SHA-256 of the same bytes.
@@ -104,35 +105,35 @@ pub struct Decree {
     pub sha256: Digest,
 }
 
-/// One time of the day at which turnout is announced.
+/// A time of day at which turnout is announced.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize)]
 #[cbor(array)]
 pub struct OfficialHour {
-    /// How it is called, for example `10:00`.
+    /// The display label, for example `10:00`.
     #[n(0)]
     pub label: String,
-    /// When it is, ms UTC.
+    /// The time, in Unix milliseconds.
     #[n(1)]
     pub at_ms: u64,
 }
 
-/// An organisation with its keys. One public key never has two roles.
+/// An organisation and its keys. A public key is never used for more than one role.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Organisation {
-    /// Short name, as in the trust policy: letters, digits, hyphens.
+    /// The short name used in the trust policy. It consists of letters, digits and hyphens.
     #[n(0)]
     pub name: String,
-    /// What it is called.
+    /// The display name.
     #[n(1)]
     pub title: Title,
-    /// Signs records in the organisation's name.
+    /// The key that signs records on behalf of the organisation.
     #[n(2)]
     pub record_key: PublicKey,
-    /// Cosigns if a node's own key is lost.
+    /// A spare cosigner key, for use if a node's own key is lost.
     #[n(3)]
     pub standby_cosigner_key: PublicKey,
-    /// Its nodes.
+    /// The organisation's nodes.
     #[n(4)]
     pub nodes: Vec<NodeKeys>,
 }
@@ -144,22 +145,22 @@ pub struct NodeKeys {
     /// Node id, never reused.
     #[n(0)]
     pub id: u32,
-    /// Name of its cosigner, a C2SP key name.
+    /// The name of the node's cosigner, which is a C2SP key name.
     #[n(1)]
     pub cosigner_name: String,
-    /// Cosigns checkpoints (0x04).
+    /// The key that cosigns checkpoints (signature type 0x04).
     #[n(2)]
     pub cosigner_key: PublicKey,
-    /// Signs published checkpoints under the origin (0x01).
+    /// The key that signs published checkpoints under the origin's name (signature type 0x01).
     #[n(3)]
     pub log_key: PublicKey,
-    /// Signs promises and refusals.
+    /// The key that signs promises and refusals.
     #[n(4)]
     pub promise_key: PublicKey,
-    /// Signs batches it proposes.
+    /// The key that signs the batches which the node proposes.
     #[n(5)]
     pub batch_key: PublicKey,
-    /// SHA-256 of the SubjectPublicKeyInfo of its TLS certificate.
+    /// The SHA-256 hash of the `SubjectPublicKeyInfo` in the node's TLS certificate.
     #[n(6)]
     pub tls_spki_sha256: Digest,
 }
@@ -167,57 +168,57 @@ pub struct NodeKeys {
 /// A node with the organisation it belongs to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeRegistration {
-    /// Name of its organisation.
+    /// The name of the node's organisation.
     pub organisation: String,
-    /// Its keys.
+    /// The node's keys.
     pub keys: NodeKeys,
 }
 
 impl NodeRegistration {
-    /// Verifier key of its log signatures.
+    /// Returns the verifier key for the node's log signatures.
     #[must_use]
     pub fn log_vkey(&self, origin: &KeyName) -> Option<VerifierKey> {
         VerifierKey::new(origin.clone(), KeyRole::Log, &self.keys.log_key.0).ok()
     }
 }
 
-/// What is wrong with a genesis body.
+/// An error from validating a genesis record.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum GenesisError {
-    /// Rules this software does not have.
+    /// This software does not support the rules version.
     #[error("rules version {0} is not known here; this software has versions 1 to {RULES_VERSION}")]
     RulesVersion(u32),
-    /// A rehearsal that could be mistaken for an election, or the other way round.
+    /// The origin prefix is invalid, or would let a rehearsal be mistaken for a real election or vice versa.
     #[error("origin prefix {0:?}: a rehearsal's starts with \"rehearsal.\" and a real election's does not")]
     Origin(String),
-    /// No organisation, or too many, or without a node.
+    /// There are no organisations or too many, or one of them has no nodes.
     #[error("there are 1 to 16 organisations, each with at least one node")]
     Organisations,
-    /// A name that is not one.
+    /// An organisation's name is invalid or duplicated.
     #[error("{0:?} is not a name of letters, digits and hyphens, or is there twice")]
     Name(String),
-    /// A key in two roles.
+    /// A key is used for two roles, or is not an acceptable public key.
     #[error("public key {0} has two roles, or is not acceptable (canonical, on the curve, not of small order)")]
     Key(PublicKey),
-    /// A node id used twice, or zero.
+    /// A node id is zero or duplicated.
     #[error("node id {0} is zero or there twice")]
     NodeId(u32),
-    /// The trust policy does not parse, does not intersect, or names other keys than the organisations'.
+    /// The trust policy does not parse, its quorums do not intersect, or its keys differ from the organisations' keys.
     #[error("trust policy: {0}")]
     Policy(String),
-    /// Hours not ascending, an interval of zero, and the like.
+    /// A parameter is invalid: for example, the official hours are out of order or the checkpoint interval is zero.
     #[error("{0}")]
     Parameter(&'static str),
-    /// The records's signers are not the organisations.
+    /// The record's signers are not exactly the organisations, or its election id or scope is wrong.
     #[error("the genesis record is signed by every organisation's record key and by no other")]
     Signers,
 }
 
-/// Checks everything about a genesis body that does not need its signatures.
+/// Validates everything in a genesis record except its signatures.
 ///
 /// # Errors
-/// [`GenesisError`] naming the first rule that is broken.
+/// A [`GenesisError`] for the first check that fails.
 pub fn check_genesis(genesis: &Election, record: &Record) -> Result<(), GenesisError> {
     if !(1..=RULES_VERSION).contains(&genesis.rules_version) {
         return Err(GenesisError::RulesVersion(genesis.rules_version));
@@ -285,7 +286,8 @@ fn check_organisations(organisations: &[Organisation]) -> Result<(), GenesisErro
     Ok(())
 }
 
-/// The policy's witnesses are exactly the organisations' cosigners, grouped by organisation, and its quorums intersect.
+/// Checks that the policy's quorums intersect, and that its witnesses are exactly the organisations' cosigners, grouped
+/// by organisation.
 fn check_policy(genesis: &Election) -> Result<(), GenesisError> {
     let fault = |what: String| GenesisError::Policy(what);
     let policy = Policy::of_record(&genesis.trust_policy).map_err(|error| fault(error.to_string()))?;

@@ -1,7 +1,7 @@
-//! Decisions of the organisations about themselves and their cluster: which nodes there are, what each of them is, which keys
-//! they have, and who has to cosign.
+//! Governance records: the organisations' decisions about which nodes exist, their roles and keys, and who must cosign.
 //!
-//! Raft membership has no legal meaning (docs/WHY-NODES.md): these records have, and nodes reconcile towards them.
+//! Raft membership has no legal meaning (docs/WHY-NODES.md). These records do, and nodes adjust Raft membership to
+//! match them.
 
 use crate::codec::CodecError;
 use crate::genesis::NodeKeys;
@@ -9,83 +9,86 @@ use crate::ids::{Digest, PublicKey, Signature};
 use crate::record::{Body, Kind};
 use minicbor::{Decode, Encode};
 
-/// A decision. Scope: the election; signed by the record keys of organisations that satisfy the trust policy's quorum.
+/// A governance decision. Its scope is the whole election, and it must be signed with the record keys of enough
+/// organisations to satisfy the trust policy's quorum.
 ///
-/// The first number of the body says which decision it is; 17 (rules activation) is kept for a later version, 19 begins
-/// with version 2 of the rules.
+/// The first number in the body identifies the variant. Number 17 (rules activation) is reserved for a future version,
+/// and 19 was introduced in rules version 2.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Governance {
-    /// A node joins. Also signed by its own organisation, so that no organisation adds a node in another's name.
+    /// Adds a node. The node's own organisation must also sign, so that nobody can add a node in another's name.
     #[n(1)]
     #[cbor(array)]
     NodeAdd {
-        /// Name of its organisation, as in the genesis record.
+        /// The name of the node's organisation, as in the genesis record.
         #[n(0)]
         organisation: String,
-        /// Number of a [`NodeRole`].
+        /// The [`NodeRole`], as a number.
         #[n(1)]
         role: u8,
-        /// Its keys. The id has never been used; no key has another role or holder.
+        /// The node's keys. The id must never have been used, and no key may have another role or holder.
         #[n(2)]
         keys: NodeKeys,
     },
-    /// A node is promoted or demoted.
+    /// Promotes or demotes a node.
     #[n(2)]
     #[cbor(array)]
     NodeSetRole {
-        /// Which.
+        /// The node's id.
         #[n(0)]
         node: u32,
-        /// Number of a [`NodeRole`]; another one than it has.
+        /// The new [`NodeRole`], as a number. It must differ from the current role.
         #[n(1)]
         role: u8,
     },
-    /// A node leaves for good; its id and keys are never used again.
+    /// Removes a node permanently. Its id and keys can never be reused.
     #[n(3)]
     #[cbor(array)]
     NodeRemove {
-        /// Which.
+        /// The node's id.
         #[n(0)]
         node: u32,
-        /// Number of a [`RemovalReason`].
+        /// The [`RemovalReason`], as a number.
         #[n(1)]
         reason: u8,
     },
-    /// A node gets other keys, from this record's own leaf on. Also signed by its own organisation. What was signed with the
-    /// old ones before stays valid. The batch key cannot change: a node that lost it is replaced by another.
+    /// Replaces a node's keys, starting at this record's leaf. The node's own organisation must also sign. Earlier
+    /// signatures by the old keys remain valid. The batch key cannot be changed: a node that loses it must be replaced.
     #[n(4)]
     #[cbor(array)]
     NodeRotateKeys {
-        /// All its keys, changed or not; the id says which node.
+        /// The full set of keys, including unchanged ones. Its id identifies the node.
         #[n(0)]
         keys: NodeKeys,
-        /// Number of a [`RotationReason`].
+        /// The [`RotationReason`], as a number.
         #[n(1)]
         reason: u8,
     },
-    /// An organisation gets another record key, another standby cosigner key, or both, from this record's own leaf on. Its own
-    /// signature is not needed: it may have lost its key.
+    /// Replaces an organisation's record key, standby cosigner key or both, starting at this record's leaf. The
+    /// organisation itself does not have to sign, because it may have lost its key.
     #[n(5)]
     #[cbor(array)]
     OrganisationKeys {
-        /// Its name, as in the genesis record.
+        /// The organisation's name, as in the genesis record.
         #[n(0)]
         organisation: String,
-        /// Signs records in its name, changed or not.
+        /// The key that signs records on behalf of the organisation. It may be unchanged.
         #[n(1)]
         record_key: PublicKey,
-        /// Cosigns if a node's own key is lost, changed or not. It counts once a policy epoch lists it.
+        /// The spare cosigner key, for use if a node's own key is lost. It may be unchanged. A new key only counts once
+        /// a policy epoch lists it.
         #[n(2)]
         standby_cosigner_key: PublicKey,
-        /// By the record key, over `tamga_ledger::kinds::KeyGrant::possession_message` for an organisation and the whole
-        /// election.
+        /// Proof of possession: the record key's signature over `tamga_ledger::kinds::KeyGrant::possession_message`,
+        /// for the organisation role and the scope of the whole election.
         #[n(3)]
         possession: Signature,
-        /// Number of a [`RotationReason`].
+        /// The [`RotationReason`], as a number.
         #[n(4)]
         reason: u8,
     },
-    /// Another trust policy. Checkpoints that cover this record need it; the first one needs the policy before it as well.
+    /// Replaces the trust policy. Checkpoints that cover this record must satisfy the new policy, and the first such
+    /// checkpoint must also satisfy the previous one.
     #[n(16)]
     #[cbor(array)]
     PolicyEpoch {
@@ -96,39 +99,42 @@ pub enum Governance {
         #[n(1)]
         policy: String,
     },
-    /// The cluster begins anew, from its last published size: its nodes have lost, or contradict, what came behind. Stands at
-    /// the leaf of that very index, so that a recovery never rolls back what is published and never skips anything. Nodes
-    /// that are not named leave for good: their disks are lost, or they may go on by themselves with what was given up.
+    /// Restarts the cluster from its last published size, because the nodes have lost or disagree about later entries.
+    ///
+    /// This record must be at the leaf whose index equals that size, so a recovery can neither roll back published
+    /// entries nor skip any. Nodes that are not listed are removed permanently: either their disks are lost, or they
+    /// might continue on their own with the abandoned entries.
     #[n(18)]
     #[cbor(array)]
     ClusterEpoch {
-        /// One more than before.
+        /// The previous epoch number plus one.
         #[n(0)]
         number: u32,
-        /// The published size, and the index of the leaf at which this record stands.
+        /// The published size, which is also this record's leaf index.
         #[n(1)]
         size: u64,
-        /// Root of the RFC 6962 tree (SHA-256) of that size.
+        /// The root of the SHA-256 (RFC 6962) tree at that size.
         #[n(2)]
         sha256: Digest,
-        /// Root of the tree with BLAKE3.
+        /// The root of the BLAKE3 tree at that size.
         #[n(3)]
         blake3: Digest,
-        /// Nodes that go on as voters, ascending.
+        /// The ids of the nodes that continue as voters, in ascending order.
         #[n(4)]
         voters: Vec<u32>,
-        /// Nodes that go on as learners, ascending.
+        /// The ids of the nodes that continue as learners, in ascending order.
         #[n(5)]
         learners: Vec<u32>,
     },
-    /// The programs that nodes should run: what they state about themselves is held against it. Version 2 of the rules.
+    /// Names the software release that nodes should run. What nodes report about their own software is compared with
+    /// it. Requires rules version 2.
     #[n(19)]
     #[cbor(array)]
     Release {
-        /// Its version: ASCII letters, digits, `.`, `-`, `+`.
+        /// The release's version, consisting of ASCII letters, digits, `.`, `-` and `+`.
         #[n(0)]
         version: String,
-        /// SHA-256 of its executables, ascending.
+        /// The SHA-256 hashes of the release's executables, in ascending order.
         #[n(1)]
         digests: Vec<Digest>,
     },
@@ -139,10 +145,11 @@ impl Body for Governance {
 }
 
 impl Governance {
-    /// This decision, if ledgers judged by that version of the rules have it. To an older program it is no body at all.
+    /// Returns this decision if it exists in the given rules version. Otherwise it is treated as a malformed body, as
+    /// an older program would treat it.
     ///
     /// # Errors
-    /// [`CodecError::Shape`] for a decision of a later version.
+    /// [`CodecError::Shape`] if the decision was introduced in a later version.
     pub fn known_to(self, rules: u32) -> Result<Self, CodecError> {
         if matches!(self, Self::Release { .. }) && rules < 2 {
             return Err(CodecError::Shape("decision 19 begins with version 2 of the rules".to_owned()));
@@ -152,31 +159,31 @@ impl Governance {
 }
 
 crate::numbered! {
-    /// What a node is in the cluster.
+    /// A node's role in the cluster.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum NodeRole: u8 {
-        /// Has every record, judges and cosigns; does not vote in consensus.
+        /// Stores every record, judges and cosigns, but does not vote in consensus.
         Learner = 1,
-        /// Votes in consensus too.
+        /// Does everything that a learner does, and also votes in consensus.
         Voter = 2,
     }
 }
 
 crate::numbered! {
-    /// Why a node leaves.
+    /// The reason for removing a node.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum RemovalReason: u8 {
-        /// Another node takes its place in good order.
+        /// Another node replaces it as planned.
         Replaced = 1,
         /// Its machine or its disk is lost.
         Lost = 2,
-        /// A key of it may be in other hands.
+        /// One of its keys may be compromised.
         KeyCompromised = 3,
         /// Its organisation withdraws it.
         Withdrawn = 4,
-        /// It has signed what cannot both be true, or breaks promises.
+        /// It signed contradictory statements or broke promises.
         Misbehaved = 5,
     }
 }
@@ -186,11 +193,12 @@ crate::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum RotationReason: u8 {
-        /// In good order: a node's old TLS key is let in until the next rotation, so that it may restart when it likes.
+        /// A planned rotation. A node's old TLS key is accepted until the next rotation, so the node can restart at any
+        /// time.
         Routine = 1,
-        /// The secret half is lost, or a cosigner's memory is.
+        /// The secret key, or a cosigner's last-signed state, was lost.
         Lost = 2,
-        /// The secret half may be in other hands.
+        /// Someone else may have the secret key.
         Compromised = 3,
     }
 }

@@ -1,13 +1,14 @@
-//! The way from the pinned genesis digest to the policy that must cosign today: published decisions, each with its proof.
+//! The governance history: a chain of published decisions, each with its proof, that leads from the pinned genesis
+//! digest to the current trust policy.
 //!
 //! ```text
-//! genesis policy ─► decision 1 under a checkpoint ─► … ─► policy epoch: its checkpoint satisfies the policy before AND after
+//! genesis policy ─► decision 1 under a checkpoint ─► … ─► policy epoch: its checkpoint satisfies old AND new policy
 //!                                                                           │
-//!                                              checkpoints that cover it need the new policy from here on
+//!                                              from here on, checkpoints must satisfy the new policy
 //! ```
 //!
-//! No server has to be believed: each step is a [`Receipt`] of a Governance record under a checkpoint that the policy known so far
-//! accepts. Steps that are left out make later checkpoints fail, not pass.
+//! The server does not have to be trusted. Each step is a [`Receipt`] for a governance record, under a checkpoint that
+//! satisfies the policy established so far. Omitting a step makes later checkpoints fail verification rather than pass.
 
 use crate::checkpoint::{CheckpointVerifyError, UnverifiedCheckpoint};
 use crate::codec::{self, CodecError};
@@ -20,9 +21,9 @@ use crate::tree::TwinProofError;
 use crate::trust::{Trust, TrustError};
 use minicbor::{Decode, Encode};
 
-/// Longest encoded history.
+/// Maximum size of an encoded history.
 pub const HISTORY_BYTES_MAX: usize = 8 << 20;
-/// Most steps.
+/// Maximum number of steps in a history.
 pub const HISTORY_STEPS_MAX: usize = 4_096;
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -42,76 +43,78 @@ struct Step(
     Vec<u8>,
 );
 
-/// Receipts of decisions, ascending by leaf. Not verified.
+/// An unverified list of receipts for governance decisions, in ascending leaf order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
-    /// The steps. The checkpoint of each is the first published one that covers it, or one that nothing was decided before.
+    /// The receipts. Each uses the first published checkpoint that covers its decision, or a later one with no further
+    /// decision in between.
     pub steps: Vec<Receipt>,
 }
 
-/// Why a history does not lead anywhere.
+/// An error from decoding or verifying a history.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("the history is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// An unknown version, or too many steps.
+    /// The version is unknown, or there are too many steps.
     #[error("the history has an unknown version or too many steps")]
     Content,
-    /// One of its receipts.
+    /// One of the receipts is malformed.
     #[error("a step of the history: {0}")]
     Receipt(#[from] ReceiptError),
-    /// Steps not ascending, or one that is no accepted decision, or changes nothing.
+    /// A step is out of order, is not an accepted decision, or changes nothing.
     #[error("leaf {leaf} of the history is not the next accepted decision")]
     NotNext {
-        /// Its leaf.
+        /// The step's leaf index.
         leaf: u64,
     },
-    /// The checkpoint of a step.
+    /// A step's checkpoint does not satisfy a policy.
     #[error("the checkpoint that covers the decision at leaf {leaf}, by the policy {which}: {error}")]
     Checkpoint {
         /// The decision's leaf.
         leaf: u64,
-        /// `before it` or `that it puts in force`.
+        /// Which policy failed: `before it` or `that it puts in force`.
         which: &'static str,
-        /// What is missing.
+        /// Why verification failed.
         error: CheckpointVerifyError,
     },
-    /// The decision is not where the step says.
+    /// A step's inclusion proof is invalid.
     #[error("the decision at leaf {leaf}: {error}")]
     Proof {
-        /// Its leaf.
+        /// The step's leaf index.
         leaf: u64,
-        /// What does not hold.
+        /// Why the proof is invalid.
         error: TwinProofError,
     },
-    /// The entry cannot be read.
+    /// A step's entry cannot be decoded.
     #[error("the decision at leaf {leaf}: {error}")]
     Entry {
-        /// Its leaf.
+        /// The step's leaf index.
         leaf: u64,
-        /// What is wrong.
+        /// The decoding error.
         error: EntryError,
     },
-    /// A policy that the rules would have refused.
+    /// A step contains a policy that the rules would have refused.
     #[error("the policy of leaf {leaf}: {error}")]
     Policy {
-        /// Its leaf.
+        /// The step's leaf index.
         leaf: u64,
-        /// What is wrong.
+        /// The parse error.
         error: PolicyError,
     },
-    /// The registry makes no policy.
+    /// No valid policy can be built from the resulting node registry.
     #[error("{0}")]
     Trust(#[from] TrustError),
 }
 
 impl History {
-    /// Out of the receipts of the decisions that a registry knows ([`Nodes::leaves`]), ascending by leaf.
+    /// Builds a history from receipts for the decisions that a registry knows ([`Nodes::leaves`]), in ascending leaf
+    /// order.
     ///
-    /// Of the changes of a node's role it knows the last one only. Where that one gives back the role from before all of
-    /// them, it changes nothing here, and a history with such a step is void (FORMAT.md §8): it is left out.
+    /// The registry only remembers a node's last role change. If that change restores the node's original role, it has
+    /// no effect on replay. Such a step would make the history invalid (FORMAT.md §8), so it is omitted.
     #[must_use]
     pub fn of_decisions(mut receipts: Vec<Receipt>, trust: &Trust) -> Self {
         let mut registry = Nodes::of_genesis(trust.election());
@@ -125,19 +128,19 @@ impl History {
         Self { steps: receipts }
     }
 
-    /// Whether there is nothing to learn.
+    /// Returns whether the history has no steps.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }
 
-    /// The steps' bytes, as an evidence file carries them.
+    /// Encodes each step separately, as an evidence file stores them.
     #[must_use]
     pub fn receipts(&self) -> Vec<Vec<u8>> {
         self.steps.iter().map(Receipt::to_bytes).collect()
     }
 
-    /// Canonical bytes.
+    /// Encodes the history canonically.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         codec::encode(&HistoryBytes {
@@ -146,10 +149,11 @@ impl History {
         })
     }
 
-    /// Reads canonical bytes; verifies nothing.
+    /// Decodes a history without verifying it.
     ///
     /// # Errors
-    /// [`HistoryError::Codec`], [`HistoryError::Content`], [`HistoryError::Receipt`].
+    /// [`HistoryError::Codec`] for non-canonical bytes, [`HistoryError::Content`] for an unknown version or too many
+    /// steps, or [`HistoryError::Receipt`] for a malformed step.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, HistoryError> {
         let raw: HistoryBytes = codec::decode(bytes, HISTORY_BYTES_MAX)?;
         if raw.version != 1 || raw.steps.len() > HISTORY_STEPS_MAX {
@@ -163,13 +167,13 @@ impl History {
 }
 
 impl Trust {
-    /// Walks a history from the genesis record: what is trusted at its end. What this trust has learned elsewhere is not taken
-    /// over.
+    /// Replays a history from the genesis record and returns the resulting trust state. Anything that `self` has
+    /// learned since genesis is ignored.
     ///
     /// # Errors
-    /// [`HistoryError`], naming the leaf; nothing of such a history may be believed.
+    /// A [`HistoryError`] naming the leaf of the invalid step. No part of such a history may be trusted.
     pub fn follow(&self, history: &History) -> Result<Self, HistoryError> {
-        // The policies are made once, at the end: made anew with each step, they cost the square of the steps.
+        // Build the policies once, at the end. Rebuilding them at each step would take quadratic time.
         let mut registry = Nodes::of_genesis(self.election());
         let mut last = 0;
         for step in &history.steps {
@@ -182,23 +186,23 @@ impl Trust {
         Ok(self.with_nodes(&registry)?)
     }
 
-    /// Takes one step of a history. None if the receipt is of no accepted decision, or of one that changes nothing.
+    /// Applies one step of a history. Returns `None` if the receipt is not for an accepted decision or changes nothing.
     ///
     /// # Errors
-    /// [`HistoryError`] when its checkpoint or its proof does not hold.
+    /// A [`HistoryError`] if the step's checkpoint or proof is invalid.
     pub fn step(&self, step: &Receipt) -> Result<Option<Self>, HistoryError> {
         let mut registry = self.registry().clone();
         if self.take(step, &mut registry)? { Ok(Some(self.with_nodes(&registry)?)) } else { Ok(None) }
     }
 
-    /// Changes a registry as a step says that holds by the policy which the registry puts in force. Whether anything changed.
+    /// Verifies a step against the registry's current policy and applies it. Returns whether the registry changed.
     fn take(&self, step: &Receipt, registry: &mut Nodes) -> Result<bool, HistoryError> {
         let leaf = step.leaf.get();
         let entry = Entry::from_bytes(&step.entry).map_err(|error| HistoryError::Entry { leaf, error })?;
         let Some(change) = decision(&entry, self.election_id()) else { return Ok(false) };
         let fault = |which| move |error| HistoryError::Checkpoint { leaf, which, error };
         let checkpoint = UnverifiedCheckpoint::from_bytes(step.checkpoint.as_bytes()).map_err(fault("before it"))?;
-        // Log lines are left out: by which logs a checkpoint was published may be learned from this very step.
+        // This policy has no `log` lines, because this very step may introduce the log key that signed the checkpoint.
         let policy = policy_of(registry.policy_text(self.election()), leaf)?;
         let verified = checkpoint.clone().verify(&policy, self.origin()).map_err(fault("before it"))?;
         let head = verified.checkpoint().head();
@@ -212,13 +216,15 @@ impl Trust {
 }
 
 impl Nodes {
-    /// Learns from a published Governance record: for verifiers that do not follow the whole ledger. Whether anything was new.
+    /// Applies a published governance record and returns whether anything changed. This is for verifiers that do not
+    /// read the whole ledger.
     ///
-    /// Receipts come in the ledger's order. Of keys that were replaced twice, the ones in between are not learned if the
-    /// later change comes first, and what was signed with them does not verify.
+    /// Pass receipts in ledger order. If a node's keys were replaced twice and the later change is applied first, the
+    /// intermediate keys are never learned and their signatures will not verify.
     ///
-    /// The receipt has been verified under the pinned election's policy; an entry's verdict is what a quorum cosigned. A policy
-    /// epoch is not learned so: it needs the checkpoint that satisfies both policies ([`Trust::follow`]).
+    /// The receipt must have been verified under the pinned election's policy, which means that a quorum cosigned the
+    /// entry's verdict. Policy epochs are ignored here, because they need a checkpoint that satisfies both policies;
+    /// use [`Trust::follow`] for those.
     pub fn learn(&mut self, receipt: &VerifiedReceipt, trust: &Trust) -> bool {
         match decision(receipt.entry(), trust.election_id()) {
             Some(Governance::PolicyEpoch { .. }) | None => false,

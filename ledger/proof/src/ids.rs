@@ -1,9 +1,9 @@
-//! Identifiers: fixed-size byte strings that are different types because they are different things.
+//! Identifiers: fixed-size byte strings, each with its own type so that they cannot be mixed up.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// Text that is not the hexadecimal form of an identifier.
+/// An error from parsing a hexadecimal identifier.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "expected {expected_digits} hexadecimal digits (in quotation marks if there are blanks between them), got {got:?}"
@@ -41,7 +41,7 @@ macro_rules! byte_id {
             fn from_str(text: &str) -> Result<Self, ParseIdError> {
                 let mut bytes = [0; $len];
                 let error = || ParseIdError { expected_digits: 2 * $len, got: text.chars().take(100).collect() };
-                // People read it aloud and copy it from paper in groups of four, in capital or small letters.
+                // People read ids aloud and copy them from paper in groups of four, so accept spaces and either case.
                 let digits: String = text.chars().filter(|letter| !letter.is_whitespace()).collect();
                 hex::decode_to_slice(digits, &mut bytes).map_err(|_| error())?;
                 Ok(Self(bytes))
@@ -96,30 +96,31 @@ macro_rules! byte_id {
 }
 
 byte_id!(
-    /// The election: BLAKE3 of the genesis record's bytes (context `tamga 2025 election id v1`). Also called the genesis
-    /// digest; it is what a verifier pins.
+    /// An election's id: the BLAKE3 hash of the genesis record (context `tamga 2025 election id v1`). It is also called
+    /// the genesis digest, and is the value that a verifier pins.
     ElectionId, 32);
 byte_id!(
-    /// A record: BLAKE3 of its bytes without signatures (context `tamga 2025 record id v1`).
+    /// A record's id: the BLAKE3 hash of its bytes without signatures (context `tamga 2025 record id v1`).
     RecordId, 32);
 byte_id!(
-    /// A public key's short name: the first 16 bytes of BLAKE3 of its 32 bytes (context `tamga 2025 key id v1`).
+    /// A public key's id: the first 16 bytes of the BLAKE3 hash of the 32-byte key (context `tamga 2025 key id v1`).
     KeyId, 16);
 byte_id!(
-    /// An Ed25519 public key as RFC 8032 encodes it. Not known to be a valid point: [`crate::sign`] decides that.
+    /// An Ed25519 public key in RFC 8032 encoding. It may not be a valid point; [`crate::sign`] checks that.
     PublicKey, 32);
 byte_id!(
     /// An Ed25519 signature, R ‖ S.
     Signature, 64);
 byte_id!(
-    /// 32 bytes of digest; which function and context is said where it is used.
+    /// A 32-byte digest. The hash function and context are documented wherever it is used.
     Digest, 32);
 byte_id!(
-    /// A voter tag: keyed hash of the personal number, opaque here (docs/HOW-IT-WORKS.md). Confidential class V.
+    /// A voter tag: a keyed hash of the voter's personal number (docs/HOW-IT-WORKS.md). It is opaque to this crate and
+    /// belongs to confidentiality class V.
     Tag, 32);
 byte_id!(
-    /// What the roll holds of a voter: the first 16 bytes of BLAKE3 of the tag (context `tamga 2025 roll leaf v1`). Whoever
-    /// knows a tag can find its roll leaf; nobody can go the other way.
+    /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag (context `tamga 2025 roll leaf
+    /// v1`). Anyone who knows a tag can compute its roll leaf, but the tag cannot be recovered from the leaf.
     RollLeaf, 16);
 byte_id!(
     /// 16 bytes chosen by the author so that ids cannot be guessed.
@@ -137,10 +138,10 @@ fn derive<const N: usize>(context: &str, bytes: &[u8]) -> [u8; N] {
 }
 
 impl ElectionId {
-    /// In the genesis record itself, where the id cannot stand yet, and in an empty state.
+    /// The placeholder used in an empty state, and in the genesis record, which cannot contain its own id.
     pub const ZERO: Self = Self([0; 32]);
 
-    /// The id that belongs to these genesis record bytes.
+    /// Computes the election id from the bytes of the genesis record.
     #[must_use]
     pub fn of_genesis(record: &[u8]) -> Self {
         Self(derive(ELECTION_ID, record))
@@ -148,13 +149,13 @@ impl ElectionId {
 }
 
 impl RecordId {
-    /// The id of these record bytes (without signatures).
+    /// Computes the id from a record's bytes, without signatures.
     #[must_use]
     pub fn of(record: &[u8]) -> Self {
         Self(derive(RECORD_ID, record))
     }
 
-    /// The half that judging keeps in memory.
+    /// Returns the first half of the id, which is all that the judging state keeps in memory.
     #[must_use]
     pub fn short(&self) -> [u8; 16] {
         let mut short = [0; 16];
@@ -164,7 +165,7 @@ impl RecordId {
 }
 
 impl PublicKey {
-    /// The key's short name.
+    /// Computes the key's id.
     #[must_use]
     pub fn id(&self) -> KeyId {
         KeyId(derive(KEY_ID, &self.0))
@@ -172,14 +173,14 @@ impl PublicKey {
 }
 
 impl Tag {
-    /// The roll leaf of this tag.
+    /// Computes the roll leaf for this tag.
     #[must_use]
     pub fn roll_leaf(&self) -> RollLeaf {
         RollLeaf(derive(ROLL_LEAF, &self.0))
     }
 }
 
-/// A value or its absence; absent is an empty byte string in canonical bytes.
+/// An optional value, encoded as an empty byte string when absent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Maybe<T>(pub Option<T>);
 

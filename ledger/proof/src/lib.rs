@@ -1,27 +1,27 @@
-//! What a public verifier of the Tamga ledger needs, and nothing else.
+//! The minimal library needed to verify a Tamga ledger's checkpoints and receipts.
 //!
-//! From the pinned genesis digest to an entry that is proven to be in the ledger:
+//! Verification starts from a pinned genesis digest and ends with proof that an entry is in the ledger:
 //!
 //! ```text
-//! genesis record ─► Trust ─► History (decisions about who cosigns) ─► Trust today ─► Receipt ─► VerifiedReceipt
+//! genesis record ─► Trust ─► History (decisions about who cosigns) ─► current Trust ─► Receipt ─► VerifiedReceipt
 //! ```
 //!
-//! Read in this order. A module uses only modules above it:
+//! Read the modules in this order. Each one uses only the modules above it.
 //!
-//! | layer | modules | what they decide |
+//! | layer | modules | contents |
 //! |---|---|---|
 //! | bytes | [`codec`], [`ids`], [`sign`] | canonical CBOR, identifiers, signatures |
-//! | mathematics | [`tree`] | two hash trees and their proofs |
-//! | checkpoints | [`note`], [`policy`], [`checkpoint`] | signed notes, who must cosign, size and roots that may be believed |
-//! | records | [`record`], [`verdict`], [`entry`], [`submission`] | signed records, what a leaf is |
-//! | who runs the ledger | [`genesis`], [`governance`], [`nodes`] | the genesis record, later decisions, the nodes and keys they make |
-//! | proofs | [`trust`], [`receipt`], [`history`], [`promise`] | what is trusted, what is proven, what a node has promised |
+//! | mathematics | [`tree`] | two Merkle trees and their proofs |
+//! | checkpoints | [`note`], [`policy`], [`checkpoint`] | signed notes, trust policies, verified sizes and roots |
+//! | records | [`record`], [`verdict`], [`entry`], [`submission`] | signed records and the leaf format |
+//! | operators | [`genesis`], [`governance`], [`nodes`] | the genesis record, later decisions, the node registry |
+//! | proofs | [`trust`], [`receipt`], [`history`], [`promise`] | trust state, inclusion proofs, nodes' promises |
 //!
-//! There is no judge here: whether a verdict is right is checked by an audit (`tamga_ledger::audit`). The crate has no
-//! state of an election, no disk, no sockets, no clock and no threads.
+//! This crate does not judge records; an audit (`tamga_ledger::audit`) checks whether verdicts are correct. It holds no
+//! election state and uses no disk, sockets, clock or threads.
 
-/// An enum whose variants have numbers in the format. The numbers are there once; reading them, listing them and their CBOR
-/// follow.
+/// Defines an enum whose variants are numbered in the wire format. Each number is written once, and the macro derives
+/// the lookup by number, the list of variants and the CBOR encoding.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! numbered {
@@ -35,10 +35,10 @@ macro_rules! numbered {
         }
 
         impl $name {
-            /// All of them, by ascending number.
+            /// All variants, in ascending numeric order.
             pub const ALL: [Self; [$($number),+].len()] = [$(Self::$variant),+];
 
-            /// The one with this number, if this version knows it.
+            /// Returns the variant with this number, or `None` if this version does not know it.
             #[must_use]
             pub const fn from_number(number: $number_type) -> Option<Self> {
                 match number {

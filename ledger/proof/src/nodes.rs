@@ -1,17 +1,17 @@
-//! The registry: who has ever been a node, with which keys, in which role, until when; the organisations' keys; and who has
-//! had to cosign, epoch after epoch.
+//! The node registry: every past and present node with its keys and role, the organisations' keys, and the trust policy
+//! of each epoch.
 //!
-//! It begins with the genesis record and changes by accepted Governance records only, so at one tree size every node and
-//! every auditor has the same one. Entries are never dropped: what a removed node or a replaced key signed stays verifiable,
-//! and ids and keys stay used.
+//! The registry starts from the genesis record and changes only through accepted governance records, so all nodes and
+//! auditors have the same registry at a given tree size. Entries are never deleted. Signatures by removed nodes and
+//! replaced keys therefore remain verifiable, and ids and keys cannot be reused.
 //!
-//! A program that does not follow the ledger starts from [`Nodes::of_genesis`] and learns from receipts ([`Nodes::learn`]), or walks
-//! a [`crate::history::History`].
+//! A program that does not read the whole ledger starts from [`Nodes::of_genesis`], then either applies receipts with
+//! [`Nodes::learn`] or replays a [`crate::history::History`].
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `nodes` | what there is, and looking it up |
-//! | `change` | what a Governance record changes |
+//! | `nodes` | types and lookups |
+//! | `change` | applying a governance record |
 
 mod change;
 
@@ -23,66 +23,66 @@ use crate::ids::{Digest, PublicKey};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Most nodes an election ever has, removed ones included: a verifier's policy has a line for each.
+/// Maximum number of nodes in an election, including removed ones. A verifier's policy needs a `log` line for each.
 pub const NODES_MAX: usize = crate::policy::LOGS_MAX;
-/// Most times that the keys of one node, or of one organisation, are replaced.
+/// Maximum number of key rotations for one node or one organisation.
 pub const ROTATIONS_MAX: usize = 64;
 
-/// One node.
+/// A node's entry in the registry.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct NodeEntry {
-    /// Name of its organisation.
+    /// The name of the node's organisation.
     #[n(0)]
     pub organisation: String,
-    /// Its keys now.
+    /// The node's current keys.
     #[n(1)]
     pub keys: NodeKeys,
-    /// What it is, or was when it was removed.
+    /// The node's current role, or its last role if it was removed.
     #[n(2)]
     pub role: NodeRole,
-    /// The leaf that added it; 0 is the genesis record.
+    /// The leaf that added the node; 0 is the genesis record.
     #[n(3)]
     pub since_leaf: u64,
-    /// The leaf that gave it its role.
+    /// The leaf that assigned the node's role.
     #[n(4)]
     pub role_leaf: u64,
-    /// The leaf that removed it.
+    /// The leaf that removed the node, if any.
     #[n(5)]
     pub removed: Option<u64>,
-    /// Keys it had before, oldest first.
+    /// The node's previous keys, oldest first.
     #[n(6)]
     pub retired: Vec<RetiredKeys>,
 }
 
-/// Keys that a node has no more.
+/// A set of node keys that has been replaced.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RetiredKeys {
-    /// All of them; some may be the same as in the next set.
+    /// The full set. Some of the keys may be unchanged in the next set.
     #[n(0)]
     pub keys: NodeKeys,
     /// The leaf that replaced them.
     #[n(1)]
     pub leaf: u64,
-    /// Number of a [`RotationReason`].
+    /// The [`RotationReason`], as a number.
     #[n(2)]
     pub reason: u8,
 }
 
 impl NodeEntry {
-    /// A node as it is added by `leaf`.
+    /// Creates the entry for a node added at `leaf`.
     #[must_use]
     pub const fn new(organisation: String, keys: NodeKeys, role: NodeRole, leaf: u64) -> Self {
         Self { organisation, keys, role, since_leaf: leaf, role_leaf: leaf, removed: None, retired: Vec::new() }
     }
 
-    /// All sets of keys it ever had, the one in force first.
+    /// Returns every key set that the node has had, newest first.
     pub fn all_keys(&self) -> impl Iterator<Item = &NodeKeys> {
         std::iter::once(&self.keys).chain(self.retired.iter().rev().map(|retired| &retired.keys))
     }
 
-    /// The TLS keys it is let in with: the registered one, and the one before it if that was replaced in good order.
+    /// Returns the node's accepted TLS keys: the current one, plus the previous one if the last rotation was routine.
     pub fn pins(&self) -> impl Iterator<Item = Digest> {
         let last = self.retired.last().filter(|last| last.reason == RotationReason::Routine as u8);
         let before = last.map(|last| last.keys.tls_spki_sha256).filter(|pin| *pin != self.keys.tls_spki_sha256);
@@ -90,17 +90,17 @@ impl NodeEntry {
     }
 }
 
-/// One organisation's own keys.
+/// An organisation's own keys, as opposed to those of its nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct OrganisationEntry {
-    /// Signs records in its name.
+    /// The key that signs records on behalf of the organisation.
     #[n(0)]
     pub record_key: PublicKey,
-    /// Cosigns if a node's own key is lost.
+    /// A spare cosigner key, for use if a node's own key is lost.
     #[n(1)]
     pub standby_cosigner_key: PublicKey,
-    /// Keys it had before, oldest first: record key, standby key, the leaf that replaced them.
+    /// Previous keys, oldest first, as (record key, standby key, leaf that replaced them).
     #[n(2)]
     pub retired: Vec<(PublicKey, PublicKey, u64)>,
 }
@@ -109,7 +109,7 @@ pub struct OrganisationEntry {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct PolicyEpoch {
-    /// The leaf that decided it: in force for every tree size above.
+    /// The leaf of the decision. The policy applies to every tree size greater than this index.
     #[n(0)]
     pub leaf: u64,
     /// C2SP tlog-policy text without `log` lines.
@@ -117,19 +117,19 @@ pub struct PolicyEpoch {
     pub policy: String,
 }
 
-/// A new beginning of the cluster from a published size.
+/// A restart of the cluster from a published size.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClusterEpoch {
-    /// The leaf that decided it; also the size that it began from.
+    /// The leaf of the decision, which is also the size that the cluster restarted from.
     #[n(0)]
     pub leaf: u64,
-    /// Its number: batches carry it.
+    /// The epoch number, which every batch carries.
     #[n(1)]
     pub number: u32,
 }
 
-/// All nodes by id, all organisations by name, all policy epochs and cluster epochs after the genesis record's.
+/// The registry of nodes (by id), organisations (by name), and policy and cluster epochs since genesis.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Nodes {
@@ -147,7 +147,7 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    /// The nodes of the genesis record: all are voters.
+    /// Creates the registry defined by the genesis record. All initial nodes are voters.
     #[must_use]
     pub fn of_genesis(election: &Election) -> Self {
         let nodes = election.organisations.iter().flat_map(|organisation| {
@@ -173,102 +173,102 @@ impl Nodes {
         }
     }
 
-    /// Any node that ever was.
+    /// Looks up a node, even if it has been removed.
     #[must_use]
     pub fn get(&self, id: u32) -> Option<&NodeEntry> {
         self.nodes.get(&id)
     }
 
-    /// Every node that ever was, ascending by id.
+    /// Iterates over all nodes, including removed ones, in order of id.
     pub fn iter(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         self.nodes.iter().map(|(id, node)| (*id, node))
     }
 
-    /// How many nodes there ever were.
+    /// Returns the number of nodes, including removed ones.
     #[must_use]
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// Whether there never was a node: before the genesis record.
+    /// Returns whether no node has been registered, which is only the case before the genesis record.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
 
-    /// The nodes that have not been removed, ascending by id.
+    /// Iterates over the nodes that have not been removed, in order of id.
     pub fn members(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         self.iter().filter(|(_, node)| node.removed.is_none())
     }
 
-    /// A node that has not been removed.
+    /// Looks up a node that has not been removed.
     #[must_use]
     pub fn member(&self, id: u32) -> Option<&NodeEntry> {
         self.get(id).filter(|node| node.removed.is_none())
     }
 
-    /// The members that vote in consensus, ascending by id.
+    /// Iterates over the members that vote in consensus, in order of id.
     pub fn voters(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         self.members().filter(|(_, node)| node.role == NodeRole::Voter)
     }
 
-    /// An organisation's own keys, by its name in the genesis record.
+    /// Looks up an organisation's own keys by its name in the genesis record.
     #[must_use]
     pub fn organisation(&self, name: &str) -> Option<&OrganisationEntry> {
         self.organisations.get(name)
     }
 
-    /// All organisations, ascending by name.
+    /// Iterates over all organisations, in order of name.
     pub fn organisations(&self) -> impl Iterator<Item = (&str, &OrganisationEntry)> {
         self.organisations.iter().map(|(name, organisation)| (name.as_str(), organisation))
     }
 
-    /// The changes of the trust policy, in order: the first is epoch 1.
+    /// Returns the trust policy changes in order. The first is epoch 1.
     #[must_use]
     pub fn epochs(&self) -> &[PolicyEpoch] {
         &self.epochs
     }
 
-    /// The new beginnings of the cluster, in order; none in a cluster that was never recovered.
+    /// Returns the cluster restarts in order. The list is empty if the cluster has never been recovered.
     #[must_use]
     pub fn cluster_epochs(&self) -> &[ClusterEpoch] {
         &self.cluster_epochs
     }
 
-    /// The cluster epoch in force: batches are signed for it.
+    /// Returns the current cluster epoch, for which batches are signed.
     #[must_use]
     pub fn cluster_epoch(&self) -> u32 {
         self.cluster_epochs.last().map_or(self.cluster_epoch_first, |epoch| epoch.number)
     }
 
-    /// The text of the trust policy that the next checkpoint needs.
+    /// Returns the text of the trust policy that the next checkpoint must satisfy.
     #[must_use]
     pub fn policy_text<'a>(&'a self, election: &'a Election) -> &'a str {
         self.epochs.last().map_or(&election.trust_policy, |epoch| &epoch.policy)
     }
 
-    /// The key a node's batches are signed with; it never changes. Of removed nodes too: whether the proposer was a member
-    /// where a batch stands is asked apart (`tamga_ledger::batch::SignedBatch::check_member`).
+    /// Returns a node's batch key, which never changes. Removed nodes are included: whether the proposer was a member
+    /// at the batch's position is checked separately, by `tamga_ledger::batch::SignedBatch::check_member`.
     #[must_use]
     pub fn batch_key(&self, id: u32) -> Option<PublicKey> {
         self.get(id).map(|node| node.keys.batch_key)
     }
 
-    /// The keys a node's promises and refusals are or were signed with, the one in force first. Of removed nodes too: a
-    /// promise outlives its node and its key.
+    /// Returns every key that a node has used for promises and refusals, newest first. Removed nodes are included,
+    /// because a promise outlives its node and its key.
     pub fn promise_keys(&self, id: u32) -> impl Iterator<Item = PublicKey> {
         self.get(id).into_iter().flat_map(NodeEntry::all_keys).map(|keys| keys.promise_key)
     }
 
-    /// Every key that ever signed checkpoints as the log, each once.
+    /// Returns every past and present log key, without duplicates.
     pub fn log_keys(&self) -> impl Iterator<Item = PublicKey> {
         let mut seen = std::collections::BTreeSet::new();
         let all = self.nodes.values().flat_map(NodeEntry::all_keys).map(|keys| keys.log_key);
         all.filter(move |key| seen.insert(*key))
     }
 
-    /// The leaf that registered a log key: who reads a ledger that ends before it does not know the key. 0 for the genesis
-    /// record's; none if it never was one.
+    /// Returns the leaf that registered a log key (0 for genesis), or `None` if it was never a log key. A reader whose
+    /// copy of the ledger ends before that leaf does not know the key.
     #[must_use]
     pub fn log_key_since(&self, key: &PublicKey) -> Option<u64> {
         let since = |node: &NodeEntry| {
@@ -284,7 +284,8 @@ impl Nodes {
         self.nodes.values().filter_map(since).min()
     }
 
-    /// The leaf that put another key in the place of this one; none if it is still in force, or never was a node's or an organisation's.
+    /// Returns the leaf that replaced this key, or `None` if it is still current or never belonged to a node or an
+    /// organisation.
     #[must_use]
     pub fn replaced_at(&self, key: &PublicKey) -> Option<u64> {
         let nodes = self.nodes.values().filter(|node| !signing_keys(&node.keys).contains(key));
@@ -294,19 +295,19 @@ impl Nodes {
         retired.map(|one| one.leaf).chain(before.map(|(.., leaf)| *leaf)).max()
     }
 
-    /// The member whose TLS certificate has this SubjectPublicKeyInfo digest.
+    /// Finds the member whose TLS certificate has this `SubjectPublicKeyInfo` digest.
     #[must_use]
     pub fn by_spki(&self, digest: &Digest) -> Option<u32> {
         self.members().find(|(_, node)| node.pins().any(|pin| pin == *digest)).map(|(id, _)| id)
     }
 
-    /// Whether a public key is or was some node's, in any role.
+    /// Returns whether a public key has ever belonged to a node, in any role.
     #[must_use]
     pub fn is_of_node(&self, key: &PublicKey) -> bool {
         self.nodes.values().flat_map(NodeEntry::all_keys).any(|keys| signing_keys(keys).contains(key))
     }
 
-    /// Whether a public key is or was some node's or some organisation's own, in any role.
+    /// Returns whether a public key has ever belonged to a node or an organisation, in any role.
     #[must_use]
     pub fn holds_key(&self, key: &PublicKey) -> bool {
         let own = |organisation: &OrganisationEntry| {
@@ -317,20 +318,20 @@ impl Nodes {
         self.is_of_node(key) || self.organisations.values().any(own)
     }
 
-    /// Whether a TLS key is or was some node's.
+    /// Returns whether a TLS key has ever belonged to a node.
     #[must_use]
     pub fn holds_spki(&self, digest: &Digest) -> bool {
         self.nodes.values().flat_map(NodeEntry::all_keys).any(|keys| keys.tls_spki_sha256 == *digest)
     }
 
-    /// The leaf of the last record that made this registry; 0 for the genesis record's. Of two registries of one ledger the one
-    /// with the larger is ahead.
+    /// Returns the leaf of the last record that changed this registry, or 0 for genesis. Of two registries for the same
+    /// ledger, the one with the larger value is more recent.
     #[must_use]
     pub fn last_leaf(&self) -> u64 {
         self.leaves().last().copied().unwrap_or(0)
     }
 
-    /// The leaves whose records made this registry, ascending; not the genesis record's.
+    /// Returns the leaves of the records that produced this registry, in ascending order and excluding genesis.
     #[must_use]
     pub fn leaves(&self) -> Vec<u64> {
         let nodes = self.nodes.values().flat_map(|node| {
@@ -348,7 +349,7 @@ impl Nodes {
     }
 }
 
-/// The keys a node signs with: cosigner, log, promises, batches.
+/// Returns a node's signing keys: cosigner, log, promise and batch.
 #[must_use]
 pub const fn signing_keys(keys: &NodeKeys) -> [PublicKey; 4] {
     [keys.cosigner_key, keys.log_key, keys.promise_key, keys.batch_key]

@@ -1,5 +1,7 @@
-//! What a node answers at once: a signed promise that a record will be in the ledger (or is, with which verdict), or a
-//! signed refusal that says why it will not.
+//! A node's immediate response to a submission.
+//!
+//! A signed promise says that the record will be in the ledger, or that it already is and with which verdict. A signed
+//! refusal says why it will not be.
 
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, PublicKey, RecordId};
@@ -9,7 +11,7 @@ use crate::verdict::{Flag, Verdict};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-/// Longest encoded promise or refusal.
+/// Maximum size of an encoded promise or refusal.
 pub const PROMISE_BYTES_MAX: usize = 4_096;
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -44,37 +46,37 @@ struct JudgedBytes {
     flags: Vec<Flag>,
 }
 
-/// What a node promises about a record.
+/// A node's promise to include a record in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Promise {
     /// The election.
     pub election: ElectionId,
     /// The record.
     pub record: RecordId,
-    /// The node that promises.
+    /// The id of the node that makes the promise.
     pub node: u32,
-    /// The record is covered by a published checkpoint by then, ms UTC.
+    /// The time by which a published checkpoint will cover the record, in Unix milliseconds.
     pub deadline_ms: u64,
-    /// Where it is and what the rules said, if this node has applied it already.
+    /// The record's position and verdict, if this node has already applied it.
     pub judged: Option<Judged>,
 }
 
-/// A leaf and its verdict.
+/// The position, time and verdict of a judged record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Judged {
-    /// Where.
+    /// The record's leaf index.
     pub leaf: LeafIndex,
-    /// Sequenced time, ms UTC.
+    /// The sequenced time, in Unix milliseconds.
     pub time_ms: u64,
-    /// What the rules said.
+    /// The outcome of judging the record.
     pub verdict: Verdict,
 }
 
-/// Why the node did not take a submission. Not recorded in the ledger.
+/// A node's statement of why it rejected a submission. Refusals of this kind are not recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct NodeRefusal {
-    /// 1.
+    /// The format version, currently 1.
     #[n(0)]
     pub version: u64,
     /// The election.
@@ -83,16 +85,16 @@ pub struct NodeRefusal {
     /// BLAKE3 of the bytes as submitted.
     #[n(2)]
     pub submission: Digest,
-    /// The node.
+    /// The id of the refusing node.
     #[n(3)]
     pub node: u32,
-    /// Its clock, ms UTC.
+    /// The time by the node's clock, in Unix milliseconds.
     #[n(4)]
     pub time_ms: u64,
-    /// A name for programs.
+    /// A machine-readable error code.
     #[n(5)]
     pub code: String,
-    /// What the author can do, for people.
+    /// A human-readable explanation of what the author can do.
     #[n(6)]
     pub text: String,
 }
@@ -104,10 +106,10 @@ impl Promise {
         Signed::seal(key, Domain::Promise, self.message())
     }
 
-    /// As [`sign`](Self::sign), with a key that may be in a device.
+    /// Like [`sign`](Self::sign), but the key may be held in a device.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// A [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
         Signed::seal_with(signer, Domain::Promise, self.message())
     }
@@ -130,10 +132,10 @@ impl Promise {
         })
     }
 
-    /// Reads and verifies with the promise keys of the node it names ([`crate::nodes::Nodes::promise_keys`]).
+    /// Decodes a promise and verifies it against the named node's keys ([`crate::nodes::Nodes::promise_keys`]).
     ///
     /// # Errors
-    /// [`PromiseError`].
+    /// A [`PromiseError`] if the promise is malformed, the node is unknown or the signature is invalid.
     pub fn verify<K: IntoIterator<Item = PublicKey>>(
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
@@ -141,10 +143,10 @@ impl Promise {
         Self::verify_prepared(bytes, |node| keys_of(node).into_iter().map(|key| VerificationKey::new(&key)))
     }
 
-    /// As [`verify`](Self::verify), for who reads many promises of the same nodes: their keys are prepared once.
+    /// Like [`verify`](Self::verify), but takes prepared keys. This is faster for many promises from the same nodes.
     ///
     /// # Errors
-    /// [`PromiseError`].
+    /// A [`PromiseError`] if the promise is malformed, the node is unknown or the signature is invalid.
     pub fn verify_prepared<K: IntoIterator<Item = VerificationKey>>(
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
@@ -174,18 +176,18 @@ impl NodeRefusal {
         Signed::seal(key, Domain::Refusal, codec::encode(self))
     }
 
-    /// As [`sign`](Self::sign), with a key that may be in a device.
+    /// Like [`sign`](Self::sign), but the key may be held in a device.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// A [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
         Signed::seal_with(signer, Domain::Refusal, codec::encode(self))
     }
 
-    /// Reads and verifies with the promise keys of the node it names ([`crate::nodes::Nodes::promise_keys`]).
+    /// Decodes a refusal and verifies it against the named node's keys ([`crate::nodes::Nodes::promise_keys`]).
     ///
     /// # Errors
-    /// [`PromiseError`].
+    /// A [`PromiseError`] if the refusal is malformed, the node is unknown or the signature is invalid.
     pub fn verify<K: IntoIterator<Item = PublicKey>>(
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
@@ -215,20 +217,20 @@ fn check<K: IntoIterator<Item = VerificationKey>>(
     }
 }
 
-/// Why bytes are no promise or refusal to rely on.
+/// An error from decoding or verifying a promise or refusal.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PromiseError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// Numbers out of range.
+    /// The leaf index or the verdict is invalid.
     #[error("a verdict or leaf in it does not exist")]
     Content,
-    /// A node the election does not name.
+    /// The named node is not registered in this election.
     #[error("node {0} is not one of the election's")]
     UnknownNode(u32),
-    /// Not signed by that node.
+    /// The signature does not verify under any of the node's keys.
     #[error("the signature of node {0} does not verify")]
     Signature(u32),
 }

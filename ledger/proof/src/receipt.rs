@@ -1,4 +1,4 @@
-//! A receipt: everything needed to show, offline and years later, that an entry is in the ledger.
+//! Receipts: everything needed to prove, offline and years later, that an entry is in the ledger.
 
 use crate::checkpoint::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::codec::{self, CodecError};
@@ -11,7 +11,7 @@ use crate::tree::{
 use crate::trust::Trust;
 use minicbor::{Decode, Encode};
 
-/// Longest encoded receipt: an entry, two proofs, a note.
+/// Maximum size of an encoded receipt, which holds an entry, two proofs and a note.
 pub const RECEIPT_BYTES_MAX: usize = 1 << 18;
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -36,14 +36,14 @@ struct ReceiptBytes {
 #[cbor(transparent)]
 struct Path(#[n(0)] crate::ids::Digest);
 
-/// A leaf, its entry, its place in both trees, and a published checkpoint. Not verified.
+/// An unverified receipt: an entry, its inclusion proofs in both trees, and a published checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Receipt {
-    /// Where.
+    /// The entry's leaf index.
     pub leaf: LeafIndex,
     /// The entry's bytes.
     pub entry: Vec<u8>,
-    /// Inclusion in both trees of the checkpoint.
+    /// The inclusion proofs for both of the checkpoint's trees.
     pub proof: TwinInclusionProof,
     /// The published checkpoint, as a signed note.
     pub checkpoint: String,
@@ -52,28 +52,29 @@ pub struct Receipt {
 /// The first line of a C2SP tlog-proof.
 const TLOG_PROOF: &str = "c2sp.org/tlog-proof@v1";
 
-/// A C2SP tlog-proof: a place in the SHA-256 tree under a published checkpoint. The entry lies in another file. Not verified.
+/// An unverified C2SP tlog-proof: an inclusion proof in the SHA-256 tree, with a published checkpoint. The entry itself
+/// is stored in a separate file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlogProof {
-    /// Where.
+    /// The entry's leaf index.
     pub leaf: LeafIndex,
-    /// Inclusion in the SHA-256 tree.
+    /// The inclusion proof for the SHA-256 tree.
     pub proof: InclusionProof<Sha256Tree>,
     /// The published checkpoint, as a signed note.
     pub checkpoint: String,
 }
 
 impl TlogProof {
-    /// Whether a file says of itself that it is a tlog-proof, of whichever version.
+    /// Returns whether the text starts with a tlog-proof header of any version.
     #[must_use]
     pub fn is_one(text: &str) -> bool {
         text.starts_with("c2sp.org/tlog-proof@")
     }
 
-    /// Reads the text; verifies nothing. Extra data, which nobody has signed, is passed over.
+    /// Parses a tlog-proof without verifying it. The `extra` line is unsigned, so it is ignored.
     ///
     /// # Errors
-    /// [`ReceiptError::Content`].
+    /// [`ReceiptError::Content`] if the text is malformed.
     pub fn from_text(text: &str) -> Result<Self, ReceiptError> {
         let (head, checkpoint) = text.split_once("\n\n").ok_or(ReceiptError::Content)?;
         let mut lines = head.split('\n').peekable();
@@ -89,10 +90,11 @@ impl TlogProof {
         Ok(Self { leaf, proof, checkpoint: checkpoint.to_owned() })
     }
 
-    /// Verifies signatures, quorum and the place of `entry` in the SHA-256 tree, against the pinned election.
+    /// Verifies the checkpoint's signatures and quorum against the pinned election, and the inclusion of `entry` in the
+    /// SHA-256 tree.
     ///
     /// # Errors
-    /// [`ReceiptError`] saying what does not hold.
+    /// A [`ReceiptError`] for the first check that fails.
     pub fn verify(&self, entry: &[u8], trust: &Trust) -> Result<VerifiedReceipt, ReceiptError> {
         let checkpoint = trust.verify_checkpoint(self.checkpoint.as_bytes())?;
         let head = checkpoint.checkpoint().head();
@@ -102,7 +104,7 @@ impl TlogProof {
     }
 }
 
-/// A receipt that verified. Only [`Receipt::verify`] and [`TlogProof::verify`] make one.
+/// A verified receipt. Only [`Receipt::verify`] and [`TlogProof::verify`] can construct one.
 #[derive(Debug, Clone)]
 pub struct VerifiedReceipt {
     leaf: LeafIndex,
@@ -111,7 +113,7 @@ pub struct VerifiedReceipt {
 }
 
 impl VerifiedReceipt {
-    /// Where the entry is.
+    /// Returns the entry's leaf index.
     #[must_use]
     pub const fn leaf(&self) -> LeafIndex {
         self.leaf
@@ -123,13 +125,13 @@ impl VerifiedReceipt {
         &self.entry
     }
 
-    /// Id of the record in it.
+    /// Returns the id of the entry's record.
     #[must_use]
     pub fn record_id(&self) -> RecordId {
         self.entry.record_id()
     }
 
-    /// The checkpoint that covers it, with who cosigned.
+    /// Returns the checkpoint that covers the entry, including its cosigners.
     #[must_use]
     pub const fn checkpoint(&self) -> &VerifiedCheckpoint {
         &self.checkpoint
@@ -137,7 +139,7 @@ impl VerifiedReceipt {
 }
 
 impl Receipt {
-    /// Canonical bytes.
+    /// Encodes the receipt canonically.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let path = |hashes: &[Hash]| hashes.iter().map(|hash| Path(crate::ids::Digest(hash.to_bytes()))).collect();
@@ -151,10 +153,10 @@ impl Receipt {
         })
     }
 
-    /// Reads canonical bytes; verifies nothing.
+    /// Decodes a receipt without verifying it.
     ///
     /// # Errors
-    /// [`ReceiptError::Codec`], [`ReceiptError::Content`].
+    /// [`ReceiptError::Codec`] for non-canonical bytes, or [`ReceiptError::Content`] if a field is out of range.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, ReceiptError> {
         let raw: ReceiptBytes = codec::decode(bytes, RECEIPT_BYTES_MAX)?;
         let leaf = LeafIndex::new(raw.leaf).map_err(|_| ReceiptError::Content)?;
@@ -169,30 +171,32 @@ impl Receipt {
         Ok(Self { leaf, entry: raw.entry, proof, checkpoint: raw.checkpoint })
     }
 
-    /// As C2SP tlog-proof (`.tlog-proof`): index, SHA-256 path, checkpoint. For verifiers that know tlogs and nothing of us; whoever
-    /// gets it needs the entry's bytes beside it, and has one of the two trees.
+    /// Formats the receipt as a C2SP tlog-proof (`.tlog-proof`): the index, the SHA-256 path and the checkpoint.
+    ///
+    /// This is for generic transparency-log verifiers. The recipient also needs the entry's bytes, and can check only
+    /// one of the two trees.
     #[must_use]
     pub fn to_tlog_proof(&self) -> String {
         let hashes: String = self.proof.sha256.path().iter().map(|hash| hash.to_base64() + "\n").collect();
         format!("{TLOG_PROOF}\nindex {}\n{hashes}\n{}", self.leaf, self.checkpoint)
     }
 
-    /// Verifies signatures, quorum and both proofs against the pinned election.
+    /// Verifies the checkpoint's signatures and quorum against the pinned election, and both inclusion proofs.
     ///
     /// # Errors
-    /// [`ReceiptError`] saying what does not hold.
+    /// A [`ReceiptError`] for the first check that fails.
     pub fn verify(&self, trust: &Trust) -> Result<VerifiedReceipt, ReceiptError> {
         self.under(trust.verify_checkpoint(self.checkpoint.as_bytes())?)
     }
 
-    /// Verifies both proofs; the checkpoint is the receipt's own.
+    /// Verifies both proofs against `checkpoint`, which must be this receipt's own checkpoint.
     fn under(&self, checkpoint: VerifiedCheckpoint) -> Result<VerifiedReceipt, ReceiptError> {
         self.proof.verify(&self.entry, self.leaf, &checkpoint.checkpoint().head())?;
         Ok(VerifiedReceipt { leaf: self.leaf, entry: Entry::from_bytes(&self.entry)?, checkpoint })
     }
 }
 
-/// Verifies one receipt after the other. A checkpoint that several in a row share has its signatures checked once.
+/// Verifies a sequence of receipts. If consecutive receipts share a checkpoint, its signatures are checked only once.
 #[derive(Debug)]
 pub struct ReceiptVerifier<'a> {
     trust: &'a Trust,
@@ -200,16 +204,16 @@ pub struct ReceiptVerifier<'a> {
 }
 
 impl<'a> ReceiptVerifier<'a> {
-    /// Against the pinned election.
+    /// Creates a verifier for the pinned election.
     #[must_use]
     pub const fn new(trust: &'a Trust) -> Self {
         Self { trust, last: None }
     }
 
-    /// As [`Receipt::verify`].
+    /// Verifies a receipt, like [`Receipt::verify`].
     ///
     /// # Errors
-    /// [`ReceiptError`] saying what does not hold.
+    /// A [`ReceiptError`] for the first check that fails.
     pub fn verify(&mut self, receipt: &Receipt) -> Result<VerifiedReceipt, ReceiptError> {
         let known = self.last.as_ref().filter(|(note, _)| *note == receipt.checkpoint);
         let checkpoint = match known {
@@ -227,7 +231,7 @@ impl<'a> ReceiptVerifier<'a> {
 /// Checks that one verified checkpoint extends another.
 ///
 /// # Errors
-/// [`ReceiptError::Proof`].
+/// [`ReceiptError::Proof`] if either consistency proof is invalid.
 pub fn verify_extends(
     old: &VerifiedCheckpoint,
     new: &VerifiedCheckpoint,
@@ -238,23 +242,23 @@ pub fn verify_extends(
     Ok(proof.verify(&old.checkpoint().head(), &new.checkpoint().head())?)
 }
 
-/// Why a receipt does not hold.
+/// An error from decoding or verifying a receipt.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ReceiptError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("the receipt is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// Numbers out of range.
+    /// The version, the leaf index or a proof's length is invalid.
     #[error("the receipt has an unknown version, an impossible leaf index or a proof that is too long")]
     Content,
-    /// The checkpoint is not published under the trust policy.
+    /// The checkpoint does not satisfy the trust policy.
     #[error("checkpoint: {0}")]
     Checkpoint(#[from] CheckpointVerifyError),
-    /// The entry is not where the receipt says.
+    /// An inclusion or consistency proof is invalid.
     #[error("proof: {0}")]
     Proof(#[from] TwinProofError),
-    /// The entry cannot be read.
+    /// The entry cannot be decoded.
     #[error("entry: {0}")]
     Entry(#[from] EntryError),
 }

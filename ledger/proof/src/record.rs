@@ -1,7 +1,8 @@
-//! The signed record: a header every kind shares, and a body only its kind can read.
+//! Signed records: a header shared by all kinds, and a body whose format depends on the kind.
 //!
-//! FORMAT.md §3. A record is an array of 13; its signatures stand beside it, so the record id does not depend on them:
-//! [`SignedRecord`] is `[bytes of the record, [signature, …]]`, one signature for each required key, in the same order.
+//! A record is an array of 13 elements (FORMAT.md §3). The signatures are stored next to it rather than inside it, so
+//! the record id does not depend on them. [`SignedRecord`] is encoded as `[record bytes, [signature, …]]`, with one
+//! signature per signer, in the order of the signers.
 
 mod kind;
 
@@ -13,17 +14,18 @@ use crate::sign::{self, Domain, SignatureCheck, VerificationKey};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-/// The version of the header that this code writes and reads.
+/// The header version that this code reads and writes.
 pub const RECORD_FORMAT: u64 = 1;
-/// Longest record: with 32 signatures and the entry's own fields it still fits the 65,535 bytes of a bundle's prefix
-/// (57,344 + 32 × 66 + 9 + 900 for time, verdict and flags).
+/// Maximum size of a record. With 32 signatures and the entry's own fields, it still fits the 65,535-byte limit of a
+/// bundle's length prefix (57,344 + 32 × 66 + 9, plus 900 for the time, verdict and flags).
 pub const RECORD_BYTES_MAX: usize = 56 * 1024;
-/// Most keys that may be required to sign one record.
+/// Maximum number of signers of one record.
 pub const SIGNERS_MAX: usize = 32;
-/// Longest signed record.
+/// Maximum size of a signed record.
 pub const SIGNED_RECORD_BYTES_MAX: usize = RECORD_BYTES_MAX + SIGNERS_MAX * 66 + 16;
 
-/// What a record is about, as far as permissions are concerned: a level and up to two numbers.
+/// The part of the election that a record concerns, used for permission checks. It is encoded as a level and up to two
+/// numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Scope {
     /// The whole election.
@@ -32,11 +34,11 @@ pub enum Scope {
     Constituency(u32),
     /// One station with all its units.
     Station(u32),
-    /// One unit (the hall, a mobile box) of one station.
+    /// One unit of a station: the voting hall or a mobile ballot box.
     Unit(UnitId),
 }
 
-/// A unit of a polling station: the hall is unit 1, mobile boxes follow.
+/// Identifies a unit of a polling station. The voting hall is unit 1, and mobile ballot boxes are numbered from 2.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, serde::Serialize, serde::Deserialize,
 )]
@@ -51,7 +53,7 @@ pub struct UnitId {
 }
 
 impl UnitId {
-    /// Whether it is a mobile box, not the hall.
+    /// Returns whether the unit is a mobile ballot box rather than the hall.
     #[must_use]
     pub const fn is_mobile(self) -> bool {
         self.unit > 1
@@ -65,7 +67,7 @@ impl std::fmt::Display for UnitId {
 }
 
 impl Scope {
-    /// Whether a key of this scope may speak about `other`.
+    /// Returns whether a key with this scope may sign records with scope `other`.
     #[must_use]
     pub fn covers(&self, other: &Self) -> bool {
         match (self, other) {
@@ -76,7 +78,7 @@ impl Scope {
         }
     }
 
-    /// The station this scope lies in.
+    /// Returns the station that contains this scope, if there is one.
     #[must_use]
     pub fn station(&self) -> Option<u32> {
         match self {
@@ -117,38 +119,38 @@ impl<'b, C> Decode<'b, C> for Scope {
     }
 }
 
-/// The header and the opaque body.
+/// A record: the header fields and the encoded body.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Record {
-    /// [`RECORD_FORMAT`].
+    /// The header version, [`RECORD_FORMAT`].
     #[n(0)]
     pub format: u64,
-    /// The election this record belongs to; zeros in the genesis record only.
+    /// The election that this record belongs to. It is all zeros in the genesis record and nowhere else.
     #[n(1)]
     pub election: ElectionId,
-    /// Number of the kind: [`Kind`].
+    /// The record's [`Kind`], as a number.
     #[n(2)]
     pub kind: u16,
     /// Version of the kind's body.
     #[n(3)]
     pub kind_version: u16,
-    /// What the record speaks about.
+    /// The part of the election that the record concerns.
     #[n(4)]
     pub scope: Scope,
-    /// Keys that must sign, ascending, each once. All of them, and no other.
+    /// The keys that must sign, in ascending order without duplicates. Exactly these keys must sign.
     #[n(5)]
     pub signers: Vec<KeyId>,
     /// Which of the signers is the author, as an index into `signers`.
     #[n(6)]
     pub author: u32,
-    /// The author's own number for this record, used once.
+    /// The author's sequence number for this record. Each number may be used only once.
     #[n(7)]
     pub sequence: u64,
-    /// Sequenced time in ms after which the record is refused; 0 for none.
+    /// The record is refused after this sequenced time, in milliseconds. Zero means that it never expires.
     #[n(8)]
     pub not_after_ms: u64,
-    /// The record that this one corrects, or nothing.
+    /// The record that this one corrects, if any.
     #[n(9)]
     pub supersedes: Maybe<RecordId>,
     /// Makes the id unguessable.
@@ -158,19 +160,19 @@ pub struct Record {
     #[n(11)]
     #[cbor(with = "minicbor::bytes")]
     pub body: Vec<u8>,
-    /// BLAKE3 of the confidential body (context `tamga 2025 confidential body v1`), or nothing.
+    /// The BLAKE3 hash of the confidential body (context `tamga 2025 confidential body v1`), if there is one.
     #[n(12)]
     pub confidential: Maybe<Digest>,
 }
 
 impl Record {
-    /// The key that numbers this record.
+    /// Returns the author's key, to which the sequence number belongs.
     #[must_use]
     pub fn author_key(&self) -> Option<KeyId> {
         self.signers.get(usize::try_from(self.author).ok()?).copied()
     }
 
-    /// A record without confidential body, to be signed by `keys`; the first is the author.
+    /// Creates a record with no confidential body, to be signed by `keys`. The first key is the author.
     #[must_use]
     pub fn draft<B: Body>(
         election: ElectionId,
@@ -184,7 +186,7 @@ impl Record {
         Self::draft_for(election, scope, &signers, sequence, nonce, body)
     }
 
-    /// As [`draft`](Self::draft), for keys that are elsewhere.
+    /// Like [`draft`](Self::draft), but takes key ids, for when the secret keys are held elsewhere.
     #[must_use]
     pub fn draft_for<B: Body>(
         election: ElectionId,
@@ -215,16 +217,16 @@ impl Record {
         }
     }
 
-    /// Canonical bytes: what is signed (after the domain line) and hashed into the id.
+    /// Encodes the record canonically. These bytes are signed (after the domain line) and hashed to produce the id.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         codec::encode(self)
     }
 
-    /// Signs with all `keys`, which must be exactly the signers. The order given does not matter.
+    /// Signs the record with `keys`, which must be exactly its signers, in any order.
     ///
     /// # Errors
-    /// [`SignError`] when the keys are not the signers of this record.
+    /// [`SignError`] if the keys are not exactly the record's signers.
     pub fn sign(&self, keys: &[&SigningKey]) -> Result<SignedRecord, SignError> {
         let bytes = self.to_bytes();
         let mut signed: Vec<(KeyId, Signature)> =
@@ -242,7 +244,7 @@ impl Record {
 #[error("the keys given are not exactly the signers the record names")]
 pub struct SignError;
 
-/// A record's bytes with its signatures, as sent and as stored. Nothing is verified.
+/// An encoded record with its unverified signatures, as transmitted and stored.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct SignedRecord {
@@ -250,7 +252,7 @@ pub struct SignedRecord {
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub record: Vec<u8>,
-    /// One signature a signer, in the signers' order.
+    /// One signature per signer, in the same order as the signers.
     #[n(1)]
     pub signatures: Vec<Signature>,
 }
@@ -262,16 +264,16 @@ impl SignedRecord {
         RecordId::of(&self.record)
     }
 
-    /// Canonical bytes.
+    /// Encodes the record and its signatures canonically.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         codec::encode(self)
     }
 
-    /// Reads the record; checks shape and header rules, not signatures.
+    /// Decodes the record and validates its header. This does not verify the signatures.
     ///
     /// # Errors
-    /// [`RecordError`] naming the rule.
+    /// A [`RecordError`] if the record is malformed or its header is invalid.
     pub fn parse(&self) -> Result<Record, RecordError> {
         let record: Record = codec::decode(&self.record, RECORD_BYTES_MAX)?;
         if record.format != RECORD_FORMAT {
@@ -295,18 +297,18 @@ impl SignedRecord {
         Ok(record)
     }
 
-    /// Verifies every signature strictly with the keys that `find` knows.
+    /// Strictly verifies every signature, using `find` to look up the keys.
     ///
     /// # Errors
-    /// [`RecordError::UnknownKey`] or [`RecordError::Signature`].
+    /// [`RecordError::UnknownKey`] if `find` returns `None`, or [`RecordError::Signature`] for an invalid signature.
     pub fn verify(&self, record: &Record, find: impl Fn(&KeyId) -> Option<VerificationKey>) -> Result<(), RecordError> {
         self.verify_by(record, find, &mut VerificationKey::verify)
     }
 
-    /// As [`verify`](Self::verify), but `holds` decides about each signature.
+    /// Like [`verify`](Self::verify), but calls `holds` to check each signature.
     ///
     /// # Errors
-    /// As [`verify`](Self::verify).
+    /// The same as [`verify`](Self::verify).
     pub fn verify_by(
         &self,
         record: &Record,
@@ -323,31 +325,31 @@ impl SignedRecord {
     }
 }
 
-/// Why bytes are not an authentic record. Such bytes yield no leaf.
+/// The reason why bytes are not an authentic record. Such bytes never become a leaf.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecordError {
-    /// Not canonical, or not of the header's shape.
+    /// The bytes are not canonical, or do not have the structure of a header.
     #[error("the record is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// A header version this code does not know.
+    /// The header version is unsupported.
     #[error("record format {0} is not known here; this software reads format {RECORD_FORMAT}")]
     Format(u64),
-    /// No signer, or too many.
+    /// There are no signers, or too many.
     #[error("{0} signers; a record has 1 to {SIGNERS_MAX}")]
     SignerCount(usize),
-    /// Signers not ascending or twice the same.
+    /// The signers are out of order or contain a duplicate.
     #[error("the signers are not in ascending order, each once")]
     SignerOrder,
-    /// The author's index points at no signer.
+    /// The author index is out of range.
     #[error("the author is not one of the signers")]
     Author,
-    /// Not one signature for each signer.
+    /// The number of signatures differs from the number of signers.
     #[error("{signers} signers but {signatures} signatures; all must sign, and no other")]
     SignatureCount {
-        /// Keys the header demands.
+        /// The number of signers in the header.
         signers: usize,
-        /// Signatures given.
+        /// The number of signatures supplied.
         signatures: usize,
     },
     /// A key that is not registered.

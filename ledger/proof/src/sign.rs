@@ -1,8 +1,9 @@
-//! Ed25519 as this ledger accepts it, and the domain strings that keep one kind of signature from passing as another.
+//! Ed25519 signatures: the ledger's acceptance rule, and the domain separation that stops one kind of signature from
+//! passing as another.
 //!
-//! Acceptance rule (pinned, FORMAT.md §4): RFC 8032 with S < L; A and R decode canonically and neither has small order;
-//! the equation without cofactor, S·B = R + k·A. This is `verify_strict` of ed25519-dalek. Checking many signatures
-//! together may confirm this rule, and never replaces it.
+//! The acceptance rule is fixed (FORMAT.md §4). It is RFC 8032 with S < L, where A and R must be canonically encoded
+//! and not of small order, using the cofactorless equation S·B = R + k·A. This matches `verify_strict` in
+//! ed25519-dalek. Batch verification may be used to confirm this rule, but never replaces it.
 
 mod short;
 
@@ -13,7 +14,7 @@ use ed25519_dalek::{Signer as _, SigningKey, Verifier as _, VerifyingKey};
 use minicbor::{Decode, Encode};
 use sha2::{Digest as _, Sha512};
 
-/// What a signature is for: the bytes signed are this line followed by the message.
+/// The purpose of a signature. The signed bytes are the domain's line followed by the message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Domain {
     /// A record (FORMAT.md §3).
@@ -28,18 +29,18 @@ pub enum Domain {
     Refusal,
     /// A batch, by its proposer.
     Batch,
-    /// A question about one voter, to one node.
+    /// An inquiry to one node about one voter.
     Inquiry,
-    /// A node's answer to it.
+    /// A node's answer to an inquiry.
     Answer,
-    /// A key card: possession of keys before there is an election.
+    /// A key card, which proves possession of keys before the election exists.
     Card,
-    /// A request for numbers of records that are being drafted.
+    /// A request to reserve sequence numbers for records that are being drafted.
     Reservation,
 }
 
 impl Domain {
-    /// The line that comes before the message.
+    /// Returns the line that is prepended to the message.
     #[must_use]
     pub const fn line(self) -> &'static [u8] {
         match self {
@@ -61,24 +62,25 @@ impl Domain {
     }
 }
 
-/// A secret key that signs: in this process's memory, or in a device that never gives the key away.
+/// A secret signing key, held either in memory or in a device that never reveals it.
 pub trait Signer: Send + Sync + std::fmt::Debug {
-    /// The public half.
+    /// Returns the public key.
     fn public_key(&self) -> PublicKey;
 
-    /// An Ed25519 signature over exactly these bytes. May block for as long as the device takes.
+    /// Signs exactly these bytes with Ed25519. This may block until the device responds.
     ///
     /// # Errors
-    /// [`SignerError`], if the device does not sign.
+    /// [`SignerError`] if the device fails to sign.
     fn sign_bytes(&self, message: &[u8]) -> Result<Signature, SignerError>;
 
-    /// Whether signing only computes. If not, it may block: an async task signs on a blocking thread.
+    /// Returns whether signing is a pure computation. If not, it may block, so async code must sign on a blocking
+    /// thread.
     fn is_instant(&self) -> bool {
         false
     }
 }
 
-/// A device that holds a key did not sign.
+/// The device that holds a key failed to sign.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the device that holds the key does not sign: {0}")]
 pub struct SignerError(pub String);
@@ -111,91 +113,91 @@ impl<S: Signer + ?Sized> Signer for std::sync::Arc<S> {
     }
 }
 
-/// As [`sign`], with a key that may be in a device.
+/// Like [`sign`], but the key may be held in a device.
 ///
 /// # Errors
-/// [`SignerError`].
+/// [`SignerError`] if the device fails to sign.
 pub fn sign_with(signer: &dyn Signer, domain: Domain, bytes: &[u8]) -> Result<Signature, SignerError> {
     signer.sign_bytes(&domain.message(bytes))
 }
 
-/// Signs `bytes` for one purpose.
+/// Signs `bytes` in the given domain.
 #[must_use]
 pub fn sign(key: &SigningKey, domain: Domain, bytes: &[u8]) -> Signature {
     Signature(key.sign(&domain.message(bytes)).to_bytes())
 }
 
-/// Canonical bytes with one signature: how batches, promises, refusals, inquiries and answers travel.
+/// A message with one signature. This is the wire format of batches, promises, refusals, inquiries and answers.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Signed {
-    /// What is said.
+    /// The canonically encoded message.
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub message: Vec<u8>,
-    /// Over the message, for the purpose of its kind.
+    /// The signature over the message, in the domain for its type.
     #[n(1)]
     pub signature: Signature,
 }
 
 impl Signed {
-    /// Signs a message. The bytes are what is sent.
+    /// Signs a message and returns the encoded envelope, ready to send.
     #[must_use]
     pub fn seal(key: &SigningKey, domain: Domain, message: Vec<u8>) -> Vec<u8> {
         let signature = sign(key, domain, &message);
         codec::encode(&Self { message, signature })
     }
 
-    /// As [`seal`](Self::seal), with a key that may be in a device.
+    /// Like [`seal`](Self::seal), but the key may be held in a device.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn seal_with(signer: &dyn Signer, domain: Domain, message: Vec<u8>) -> Result<Vec<u8>, SignerError> {
         let signature = sign_with(signer, domain, &message)?;
         Ok(codec::encode(&Self { message, signature }))
     }
 
-    /// Whether this key has signed the message for this purpose.
+    /// Returns whether `key` signed the message in this domain.
     #[must_use]
     pub fn is_by(&self, key: &PublicKey, domain: Domain) -> bool {
         verify(key, domain, &self.message, &self.signature)
     }
 }
 
-/// Verifies strictly. `false` for a key that is no acceptable point.
+/// Verifies a signature strictly. Returns `false` if the key is not an acceptable point.
 #[must_use]
 pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
     VerificationKey::new(key).verify(domain, bytes, signature)
 }
 
-/// A public key whose point is at hand: finding it again costs a fifth of each verification.
+/// A public key with its point already decompressed. Decompressing it each time would cost a fifth of a verification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerificationKey {
     point: Option<VerifyingKey>,
-    /// The point is known to have prime order. Keys of honest makers do.
+    /// Whether the point is known to have prime order, as every honestly generated key does.
     has_prime_order: bool,
 }
 
 impl VerificationKey {
-    /// Finds the key's point. A key that is not [acceptable](is_acceptable) verifies nothing.
+    /// Decompresses the key. If it is not [acceptable](is_acceptable), every verification with it fails.
     #[must_use]
     pub fn new(key: &PublicKey) -> Self {
         Self { point: acceptable_point(key), has_prime_order: false }
     }
 
-    /// The same key, with which many signatures are verified in less time each. Takes as long as one verification.
+    /// Prepares the key for faster verification of many signatures. This costs about as much as one verification.
     #[must_use]
     pub fn for_many(self) -> Self {
         Self { has_prime_order: self.point.is_some_and(|point| point.to_edwards().is_torsion_free()), ..self }
     }
 
-    /// The point; none for a key that verifies nothing.
+    /// Returns the decompressed point, or `None` if the key is not acceptable.
     #[must_use]
     pub const fn point(&self) -> Option<&VerifyingKey> {
         self.point.as_ref()
     }
 
-    /// Whether the point is known to have prime order: only [`for_many`](Self::for_many) finds out.
+    /// Returns whether the point is known to have prime order. Only [`for_many`](Self::for_many) tests this.
     #[must_use]
     pub const fn has_prime_order(&self) -> bool {
         self.has_prime_order
@@ -211,7 +213,8 @@ impl VerificationKey {
     }
 }
 
-/// The number S of a signature, and k: the hash of R, A and what is signed. Nothing if S is not below the order.
+/// Returns a signature's scalar S and its challenge k, the hash of R, A and the signed bytes. Returns `None` if S is
+/// not less than the group order.
 #[must_use]
 pub fn equation(
     key: &VerifyingKey,
@@ -225,7 +228,8 @@ pub fn equation(
     Some((s, Scalar::from_bytes_mod_order_wide(&hash.into())))
 }
 
-/// As [`is_strictly_by`], for a key of prime order. `None`, rarely: then `is_strictly_by` has to decide.
+/// A faster [`is_strictly_by`] for keys of prime order. In rare cases it returns `None`, and the caller must fall back
+/// to `is_strictly_by`.
 fn is_quickly_by(
     key: &VerifyingKey,
     domain: Domain,
@@ -239,14 +243,16 @@ fn is_quickly_by(
     short::holds(&key.to_edwards(), &k, *signature.r_bytes(), &s)
 }
 
-/// Decides whether a signature holds: [`VerificationKey::verify`], or what notes signatures and checks them together.
+/// A callback that checks a signature: either [`VerificationKey::verify`], or a collector that records signatures for
+/// batch verification.
 pub type SignatureCheck<'c> = dyn FnMut(&VerificationKey, Domain, &[u8], &Signature) -> bool + 'c;
 
-/// The rule of `verify_strict`, for a key that is [acceptable](is_acceptable), without finding the point R.
+/// Applies the rule of `verify_strict` to an [acceptable](is_acceptable) key, without decompressing R.
 ///
-/// The library computes S·B - k·A, encodes it and compares the bytes with R. Where they are equal, R is the one encoding
-/// of a point on the curve. What `verify_strict` asks besides is that R has no small order, and such points have eight
-/// encodings. Finding the point only to ask that takes an eighth of each verification.
+/// The library computes S·B - k·A, encodes it and compares the bytes with R. If they are equal, R is the canonical
+/// encoding of a curve point. The only other requirement of `verify_strict` is that R must not have small order, and
+/// there are just eight such encodings to compare against. Decompressing R only for that test would cost an eighth of
+/// each verification.
 fn is_strictly_by(key: &VerifyingKey, message: &[u8], signature: &ed25519_dalek::Signature) -> bool {
     !SMALL_ORDER.contains(signature.r_bytes()) && key.verify(message, signature).is_ok()
 }
@@ -269,7 +275,7 @@ const SMALL_ORDER: [[u8; 32]; 8] = {
     ]
 };
 
-/// Of the four points of order eight, those two whose x is even.
+/// The two points of order eight, out of four, whose x coordinate is even.
 const ORDER_EIGHT: [[u8; 32]; 2] = [
     [
         0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5, 0xdf,
@@ -281,26 +287,26 @@ const ORDER_EIGHT: [[u8; 32]; 2] = [
     ],
 ];
 
-/// The encoding of the point with the same y and the other x.
+/// Returns the encoding of the point with the same y and the opposite x.
 const fn negated(mut point: [u8; 32]) -> [u8; 32] {
     point[31] |= 0x80;
     point
 }
 
-/// The public half.
+/// Returns the public key for a signing key.
 #[must_use]
 pub fn public_key(key: &SigningKey) -> PublicKey {
     PublicKey(key.verifying_key().to_bytes())
 }
 
-/// Whether a key may be registered at all: canonical, on the curve, not of small order.
+/// Returns whether a key may be registered: it must be canonically encoded, on the curve and not of small order.
 #[must_use]
 pub fn is_acceptable(key: &PublicKey) -> bool {
     acceptable_point(key).is_some()
 }
 
-/// The library reads encodings of field elements above the prime too, and gives back the bytes it was given: only the point
-/// encoded anew tells.
+/// Decompresses a key if it is acceptable. The library also accepts unreduced field elements and hands back the
+/// original bytes, so the only way to detect them is to re-encode the point.
 fn acceptable_point(key: &PublicKey) -> Option<VerifyingKey> {
     let point = VerifyingKey::from_bytes(&key.0).ok()?;
     let canonical = point.to_edwards().compress().to_bytes() == key.0;
@@ -314,7 +320,7 @@ mod tests {
     use curve25519_dalek::edwards::EdwardsPoint;
     use std::collections::BTreeSet;
 
-    /// Judges a signature over a record with all that this module has, which must agree with the library's strict rule.
+    /// Verifies a record signature with each method in this module, and asserts that all agree with `verify_strict`.
     fn is_accepted(key: &VerifyingKey, message: &[u8], made: &ed25519_dalek::Signature) -> bool {
         let strict = key.verify_strict(&Domain::Record.message(message), made).is_ok();
         let prepared = VerificationKey::new(&PublicKey(key.to_bytes()));
@@ -330,7 +336,7 @@ mod tests {
         assert_eq!(known, EIGHT_TORSION.iter().map(|point| point.compress().to_bytes()).collect());
     }
 
-    /// Signatures that only the holder of the secret scalar can make: R is what the holder likes, and S fits.
+    /// Uses signatures that only the holder of the secret scalar can craft, by choosing R freely and solving for S.
     #[test]
     fn made_up_signatures_are_judged_as_by_the_librarys_strict_rule() {
         let secret = Scalar::from_bytes_mod_order([7; 32]);

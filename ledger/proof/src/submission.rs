@@ -1,71 +1,72 @@
-//! What authors send to nodes, and why bytes are turned away before the rules are asked.
+//! Submissions, which authors send to nodes, and the reasons for rejecting one before it is judged.
 //!
-//! A verifier reads one submission: the genesis record. Authenticating records of all kinds is `tamga_ledger::submission`.
+//! The only submission that a verifier reads is the genesis record. Records of all kinds are authenticated in
+//! `tamga_ledger::submission`.
 
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId};
 use crate::record::{CONFIDENTIAL_BYTES_MAX, RecordError, SIGNED_RECORD_BYTES_MAX, SignedRecord};
 use minicbor::{Decode, Encode};
 
-/// Longest submission.
+/// Maximum size of a submission.
 pub const SUBMISSION_BYTES_MAX: usize = SIGNED_RECORD_BYTES_MAX + CONFIDENTIAL_BYTES_MAX + 16;
 
-/// What travels from author to nodes: the signed record and its confidential body, if it has one.
+/// The message that an author sends to a node: a signed record and its confidential body, if it has one.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Submission {
     /// The record.
     #[n(0)]
     pub signed: SignedRecord,
-    /// Canonical bytes of the confidential body; empty for none.
+    /// The canonically encoded confidential body, or empty if there is none.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub confidential: Vec<u8>,
 }
 
 impl Submission {
-    /// A record without confidential body.
+    /// Creates a submission with no confidential body.
     #[must_use]
     pub const fn public(signed: SignedRecord) -> Self {
         Self { signed, confidential: Vec::new() }
     }
 
-    /// Canonical bytes.
+    /// Encodes the submission canonically.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         codec::encode(self)
     }
 
-    /// Reads canonical bytes.
+    /// Decodes a submission from canonical bytes.
     ///
     /// # Errors
-    /// As [`codec::decode`].
+    /// The same as [`codec::decode`].
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
         codec::decode(bytes, SUBMISSION_BYTES_MAX)
     }
 }
 
-/// The digest of a confidential body, as the header carries it.
+/// Computes the digest of a confidential body, as stored in the record header.
 #[must_use]
 pub fn confidential_digest(body: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 confidential body v1").update(body).finalize().as_bytes())
 }
 
-/// BLAKE3 of submitted bytes (context `tamga 2025 submission v1`): how a node's refusal names what it refused, which may be
-/// too malformed to have a record id.
+/// Computes the BLAKE3 hash of submitted bytes (context `tamga 2025 submission v1`). A node's refusal uses it to
+/// identify the submission, which may be too malformed to have a record id.
 #[must_use]
 pub fn submission_digest(bytes: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 submission v1").update(bytes).finalize().as_bytes())
 }
 
-/// Why bytes never become a leaf.
+/// The reason why a submission was rejected without becoming a leaf.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Rejection {
     /// The submission itself is not canonical.
     #[error("the submission is not canonical: {0}")]
     Submission(CodecError),
-    /// The record is malformed or unauthentic.
+    /// The record is malformed or not authentic.
     #[error(transparent)]
     Record(#[from] RecordError),
     /// The record belongs to another election.
@@ -82,28 +83,29 @@ pub enum Rejection {
         /// The version asked for.
         version: u16,
     },
-    /// The public body is not what the kind says.
+    /// The public body is not valid for the record's kind.
     #[error("the public body is not canonical for its kind: {0}")]
     Body(CodecError),
-    /// The confidential body is not what the kind says.
+    /// The confidential body is not valid for the record's kind.
     #[error("the confidential body is not canonical for its kind: {0}")]
     ConfidentialBody(CodecError),
-    /// The header promises a confidential body that is missing, or the other way round, or the digest differs.
+    /// The confidential body is missing, is unexpected, or does not match the digest in the header.
     #[error("the confidential body is missing, unexpected, or does not match the digest in the header")]
     ConfidentialDigest,
-    /// A confidential value stands in the public bytes.
+    /// A confidential value appears in the public part of the record.
     #[error("a confidential value (voter tag or salt) stands in the public part of the record; it was not recorded")]
     SecretInClear,
 }
 
 impl Rejection {
-    /// Whether it may be different once a key is registered.
+    /// Returns whether the submission was rejected for an unknown key, and so might succeed once that key is
+    /// registered.
     #[must_use]
     pub const fn wants_key(&self) -> bool {
         matches!(self, Self::Record(RecordError::UnknownKey(_)))
     }
 
-    /// A stable name for programs.
+    /// Returns a stable, machine-readable name for the rejection.
     #[must_use]
     pub const fn slug(&self) -> &'static str {
         match self {

@@ -1,4 +1,5 @@
-//! What a verifier starts from: the pinned genesis digest, and the genesis record that fits it. Never trust on first use.
+//! A verifier's root of trust: the pinned genesis digest and the genesis record that matches it. There is no trust on
+//! first use.
 
 use crate::checkpoint::{CheckpointVerifyError, UnverifiedCheckpoint, VerifiedCheckpoint};
 use crate::entry::{Entry, EntryError, Payload};
@@ -17,43 +18,43 @@ pub struct Trust {
     id: ElectionId,
     election: Election,
     origin: KeyName,
-    /// The leaf from which on (0: the genesis record's), and the policy. Never empty; leaves ascend.
+    /// Each policy with the leaf that introduced it (0 for genesis), in ascending order. Never empty.
     policies: Vec<(u64, Policy)>,
     registry: Nodes,
     nodes: Vec<NodeRegistration>,
 }
 
-/// Why a genesis record is not the pinned one, or not a valid one.
+/// The reason why a genesis record is invalid or is not the pinned one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TrustError {
-    /// Another election.
+    /// The record belongs to a different election.
     #[error("the genesis record's digest is {found}, but {pinned} was pinned: this is another election")]
     OtherElection {
-        /// What the caller asked for.
+        /// The id that the caller pinned.
         pinned: ElectionId,
-        /// What the record gives.
+        /// The id computed from the record.
         found: ElectionId,
     },
-    /// Entry 0 is no entry.
+    /// Entry 0 cannot be decoded.
     #[error("entry 0: {0}")]
     Entry(#[from] EntryError),
-    /// Not authentic.
+    /// The record is malformed or not authentic.
     #[error("genesis record: {0}")]
     Rejected(#[from] Rejection),
-    /// Authentic, but breaks a rule.
+    /// The record is authentic but fails validation.
     #[error("genesis record: {0}")]
     Invalid(#[from] GenesisError),
-    /// Not an Election record.
+    /// The entry is not an accepted `Election` record.
     #[error("entry 0 is not an accepted genesis record")]
     NotGenesis,
 }
 
 impl Trust {
-    /// From entry 0 as a node serves it.
+    /// Establishes trust from entry 0, as served by a node.
     ///
     /// # Errors
-    /// [`TrustError`]; nothing that fails may be believed.
+    /// A [`TrustError`] unless the entry is the valid genesis record for `pinned`. Nothing in it may then be trusted.
     pub fn from_entry(entry: &[u8], pinned: &ElectionId) -> Result<Self, TrustError> {
         let Entry { payload: Payload::Full(signed), verdict, .. } = Entry::from_bytes(entry)? else {
             return Err(TrustError::NotGenesis);
@@ -64,11 +65,11 @@ impl Trust {
         Self::from_submission(Submission::public(signed), Some(pinned))
     }
 
-    /// From the signed genesis record, checked against `pinned` if given. Without it the caller vouches for the record:
-    /// a node does for the file its operator configured.
+    /// Establishes trust from the signed genesis record, checking it against `pinned` if given. Without a pin, the
+    /// caller vouches for the record, as a node does for the file that its operator configured.
     ///
     /// # Errors
-    /// [`TrustError`].
+    /// A [`TrustError`] if the record is invalid or does not match `pinned`.
     pub fn from_submission(genesis: Submission, pinned: Option<&ElectionId>) -> Result<Self, TrustError> {
         let found = ElectionId::of_genesis(&genesis.signed.record);
         if let Some(pinned) = pinned
@@ -86,7 +87,7 @@ impl Trust {
     fn with_registry(id: ElectionId, election: Election, origin: KeyName, registry: Nodes) -> Result<Self, TrustError> {
         let registration =
             |node: &NodeEntry| NodeRegistration { organisation: node.organisation.clone(), keys: node.keys.clone() };
-        // Log keys of removed nodes and replaced ones too: what they signed before is still there to be verified.
+        // Include replaced log keys and those of removed nodes, so that their earlier signatures still verify.
         let keys = registry.log_keys().filter_map(|key| VerifierKey::new(origin.clone(), KeyRole::Log, &key.0).ok());
         let logs: String = keys.map(|key| format!("{}\n", Log { key, url: None })).collect();
         let texts = std::iter::once((0, &election.trust_policy));
@@ -99,12 +100,14 @@ impl Trust {
         Ok(Self { id, election, origin, policies, registry, nodes })
     }
 
-    /// The same election with another registry: nodes that Governance records added are then known, with their log keys, and
-    /// the policy epochs are in force from their leaves on. The registry comes from the ledger
-    /// (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history ([`Trust::follow`]).
+    /// Returns the trust state for the same election with a different node registry. Nodes added by governance records
+    /// become known, along with their log keys, and each policy epoch applies from its leaf. The registry can come from
+    /// the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history
+    /// ([`Trust::follow`]).
     ///
     /// # Errors
-    /// [`TrustError::Invalid`] when the log keys make no policy, which a registry that the rules made cannot cause.
+    /// [`TrustError::Invalid`] if the log keys do not form a valid policy. This cannot happen with a registry that the
+    /// rules produced.
     pub fn with_nodes(&self, registry: &Nodes) -> Result<Self, TrustError> {
         Self::with_registry(self.id, self.election.clone(), self.origin.clone(), registry.clone())
     }
@@ -115,7 +118,7 @@ impl Trust {
         &self.registry
     }
 
-    /// The election's id: what was pinned.
+    /// Returns the pinned election id.
     #[must_use]
     pub const fn election_id(&self) -> &ElectionId {
         &self.id
@@ -133,31 +136,31 @@ impl Trust {
         &self.origin
     }
 
-    /// Who must cosign the next checkpoint, with the nodes' log keys.
+    /// Returns the policy for the next checkpoint, including the nodes' log keys.
     #[must_use]
     pub fn policy(&self) -> &Policy {
         self.policy_of(self.policies.len())
     }
 
-    /// Who must cosign a checkpoint of that size: the last epoch whose record it covers.
+    /// Returns the policy for a checkpoint of the given size, which is that of the last epoch whose record it covers.
     #[must_use]
     pub fn policy_at(&self, size: TreeSize) -> &Policy {
         self.policy_of(self.epoch_at(size))
     }
 
-    /// The number of the policy epoch that is in force at a size; 0 is the genesis record's.
+    /// Returns the number of the policy epoch in force at the given size. Epoch 0 is the genesis policy.
     #[must_use]
     pub fn epoch_at(&self, size: TreeSize) -> usize {
         self.registry.epochs().partition_point(|epoch| epoch.leaf < size.get())
     }
 
     fn policy_of(&self, epoch: usize) -> &Policy {
-        // The constructor puts the genesis record's policy in front.
+        // The list is never empty: the constructor always adds the genesis policy first.
         let last = self.policies.len() - 1;
         &self.policies[epoch.min(last)].1
     }
 
-    /// Every key that any of the policies names, each once, logs first.
+    /// Returns every key in any of the policies, without duplicates, starting with the log keys.
     #[must_use]
     pub fn verifier_keys(&self) -> Vec<&VerifierKey> {
         let mut keys: Vec<&VerifierKey> = Vec::new();
@@ -169,8 +172,8 @@ impl Trust {
         keys
     }
 
-    /// The members' log keys, one a node, as far as a ledger of that size names them. With all nodes up each of them
-    /// signs every checkpoint, so that a client that knows any one of them can verify.
+    /// Returns each member's log key, if a ledger of the given size has registered it. When all nodes are up, each of
+    /// them signs every checkpoint, so a client that knows any one of these keys can verify.
     #[must_use]
     pub fn log_keys_at(&self, size: TreeSize) -> Vec<VerifierKey> {
         let known = |key: &PublicKey| self.registry.log_key_since(key).is_some_and(|leaf| leaf < size.get());
@@ -178,24 +181,24 @@ impl Trust {
         keys.filter_map(|key| VerifierKey::new(self.origin.clone(), KeyRole::Log, &key.0).ok()).collect()
     }
 
-    /// The policies, from the genesis record's to the latest.
+    /// Iterates over the policies, from genesis to the latest.
     pub fn policies(&self) -> impl Iterator<Item = &Policy> {
         self.policies.iter().map(|(_, policy)| policy)
     }
 
-    /// The policies that a checkpoint of `size` has to satisfy if the one published before it has size `before`: the one in
-    /// force there, and every one in force in between.
+    /// Returns the policies that a checkpoint of `size` must satisfy when the previous published checkpoint has size
+    /// `before`: every policy in force from `before` to `size`, inclusive.
     pub fn policies_due(&self, before: TreeSize, size: TreeSize) -> impl Iterator<Item = &Policy> {
         let last = self.epoch_at(size);
         let first = self.epoch_at(before).min(last);
         (first..=last).map(|epoch| self.policy_of(epoch))
     }
 
-    /// Verifies a checkpoint as the one that was published next after one of size `before`: the first that covers a policy
-    /// epoch satisfies the policies on both sides of it.
+    /// Verifies a checkpoint as the direct successor of a published checkpoint of size `before`. The first checkpoint
+    /// that covers a policy change must satisfy both the old and the new policy.
     ///
     /// # Errors
-    /// [`CheckpointVerifyError`] saying what is missing.
+    /// A [`CheckpointVerifyError`] if the note is malformed or fails any of these policies.
     pub fn verify_due(&self, before: TreeSize, note: &[u8]) -> Result<VerifiedCheckpoint, CheckpointVerifyError> {
         let unverified = UnverifiedCheckpoint::from_bytes(note)?;
         for policy in self.policies_due(before, unverified.claimed().size) {
@@ -204,29 +207,31 @@ impl Trust {
         self.verify_checkpoint(note)
     }
 
-    /// The nodes that are members, ascending by id: those of the genesis record unless a registry said otherwise.
+    /// Returns the current members in order of id. These are the genesis nodes unless a later registry has been
+    /// applied.
     #[must_use]
     pub fn nodes(&self) -> &[NodeRegistration] {
         &self.nodes
     }
 
-    /// One member.
+    /// Looks up a current member by id.
     #[must_use]
     pub fn node(&self, id: u32) -> Option<&NodeRegistration> {
         self.nodes.iter().find(|node| node.keys.id == id)
     }
 
-    /// Verifies a checkpoint as served, under the policy in force at its size.
+    /// Verifies a checkpoint note under the policy in force at its size.
     ///
     /// # Errors
-    /// [`CheckpointVerifyError`] saying what is missing.
+    /// A [`CheckpointVerifyError`] if the note is malformed or does not satisfy the policy.
     pub fn verify_checkpoint(&self, note: &[u8]) -> Result<VerifiedCheckpoint, CheckpointVerifyError> {
         let unverified = UnverifiedCheckpoint::from_bytes(note)?;
         self.verify_by(self.policy_at(unverified.claimed().size), unverified)
     }
 
-    /// A false line under the name of a log key was passed over as long as the key was not registered. A key that is registered behind
-    /// the checkpoint must not make it bad afterwards.
+    /// Verifies a note under `policy`, ignoring invalid signatures that name a log key registered after the checkpoint.
+    /// Such lines were ignored while the key was unknown, and registering it must not invalidate the checkpoint
+    /// retroactively.
     fn verify_by(
         &self,
         policy: &Policy,
@@ -242,7 +247,7 @@ impl Trust {
     }
 }
 
-/// Parses a genesis record and verifies its signatures with the keys that it names itself.
+/// Parses a genesis record and verifies its signatures with the keys that the record itself lists.
 fn authentic_genesis(genesis: &Submission) -> Result<(Election, Record), TrustError> {
     let Submission { signed, confidential } = genesis;
     let record = signed.parse().map_err(Rejection::from)?;
@@ -264,10 +269,11 @@ fn authentic_genesis(genesis: &Submission) -> Result<(Election, Record), TrustEr
     Ok((election, record))
 }
 
-/// The checkpoint origin: the genesis record's prefix, a slash, the first 16 hexadecimal digits of the election id.
+/// Builds the checkpoint origin: the genesis record's prefix, a slash, and the first 16 hexadecimal digits of the
+/// election id.
 ///
 /// # Errors
-/// If the prefix is no key name.
+/// Fails if the result is not a valid key name.
 pub fn origin(election: &Election, id: &ElectionId) -> Result<KeyName, VerifierKeyError> {
     KeyName::new(&format!("{}/{}", election.origin_prefix, &id.to_string()[..16]))
 }

@@ -1,7 +1,8 @@
-//! Verdicts: what the ledger says about a record, with codes that mean the same for ever.
+//! Verdicts: the outcome of judging a record, expressed in codes whose meaning never changes.
 //!
-//! A *refusal* means the record has no effect; a *flag* says which rule a recorded fact breaks (permissions may
-//! be refused, facts are accepted and flagged). Numbers are part of the format and are never reused.
+//! A *refusal* means that the record has no effect. A *flag* marks a rule that an accepted record breaks. Requests for
+//! permission may be refused, but reports of fact are accepted and flagged. The numbers are part of the format and are
+//! never reused.
 
 use minicbor::{Decode, Encode};
 
@@ -15,10 +16,10 @@ macro_rules! codes {
         }
 
         impl $name {
-            /// All codes of this version, ascending.
+            /// All codes known to this version, in ascending order.
             pub const ALL: &'static [Self] = &[$(Self::$variant),*];
 
-            /// The number in the format.
+            /// Returns the code's number in the wire format.
             #[must_use]
             pub const fn number(self) -> u16 {
                 self as u16
@@ -33,13 +34,13 @@ macro_rules! codes {
                 }
             }
 
-            /// A name for programs.
+            /// Returns the code's machine-readable name.
             #[must_use]
             pub const fn slug(self) -> &'static str {
                 match self { $(Self::$variant => $slug,)* }
             }
 
-            /// A sentence for people.
+            /// Returns a human-readable description.
             #[must_use]
             pub const fn text(self) -> &'static str {
                 match self { $(Self::$variant => $text,)* }
@@ -130,7 +131,7 @@ codes! {
 }
 
 codes! {
-    /// Which rule an accepted fact breaks.
+    /// A rule that an accepted record breaks.
     FlagCode {
         ListTotalDiffers = 1, "list-total-differs", "The station's list total differs from the roll in the ledger.";
         CountersNotZero = 2, "counters-not-zero", "The zero report has a counter above zero.";
@@ -185,14 +186,14 @@ codes! {
     }
 }
 
-/// A broken rule with one number that says more.
+/// A rule violation, with one number of additional detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(array)]
 pub struct Flag {
-    /// Number of a [`FlagCode`].
+    /// The [`FlagCode`], as a number.
     #[n(0)]
     pub code: u16,
-    /// What the code says it is; otherwise 0.
+    /// A value whose meaning depends on the code, or 0 if the code defines none.
     #[n(1)]
     pub detail: u64,
 }
@@ -211,12 +212,12 @@ impl Flag {
     }
 }
 
-/// What the ledger says about a record.
+/// The outcome of judging a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// In force, with the rules it breaks (none for a clean record), ascending.
+    /// The record takes effect. The flags list the rules that it breaks, if any, in ascending order.
     Accepted(Vec<Flag>),
-    /// Recorded, without effect.
+    /// The record is stored in the ledger but has no effect.
     Refused(Refusal),
 }
 
@@ -227,7 +228,7 @@ impl Verdict {
         matches!(self, Self::Accepted(_))
     }
 
-    /// 0 accepted, 1 accepted with flags, 2 refused.
+    /// Returns the verdict's number: 0 for accepted, 1 for accepted with flags, 2 for refused.
     #[must_use]
     pub fn number(&self) -> u8 {
         match self {
@@ -237,7 +238,7 @@ impl Verdict {
         }
     }
 
-    /// The refusal's number, 0 if accepted.
+    /// Returns the refusal code, or 0 if the record was accepted.
     #[must_use]
     pub fn code(&self) -> u16 {
         match self {
@@ -246,7 +247,7 @@ impl Verdict {
         }
     }
 
-    /// The flags; none if refused.
+    /// Returns the flags. A refused record has none.
     #[must_use]
     pub fn flags(&self) -> &[Flag] {
         match self {
@@ -255,7 +256,8 @@ impl Verdict {
         }
     }
 
-    /// Puts a verdict together from its numbers, as entries and promises carry it.
+    /// Builds a verdict from the numbers stored in entries and promises. Returns `None` if they are unknown or
+    /// inconsistent.
     #[must_use]
     pub fn from_parts(number: u8, code: u16, flags: Vec<Flag>) -> Option<Self> {
         let known = flags.iter().all(|flag| FlagCode::from_number(flag.code).is_some());

@@ -1,11 +1,11 @@
-//! Checkpoints: size and roots of the ledger in a signed note, and whether a trust policy accepts it.
+//! Checkpoints: signed notes that state the ledger's size and roots, and their verification against a trust policy.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `text` | [tlog-checkpoint] with exactly one extension line, the BLAKE3 root |
-//! | `verified` | a checkpoint that satisfies a trust policy; only the verifier makes one |
+//! | `text` | the [tlog-checkpoint] text format, with exactly one extension line for the BLAKE3 root |
+//! | `verified` | a checkpoint that satisfies a trust policy; only the verifier can construct one |
 //!
-//! Knows nothing of elections, and no clock: cosigning times are reported, not judged.
+//! This module knows nothing about elections and has no clock: cosigning times are reported but not validated.
 //!
 //! [tlog-checkpoint]: https://c2sp.org/tlog-checkpoint
 

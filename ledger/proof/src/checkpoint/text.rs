@@ -13,42 +13,43 @@ use std::str::FromStr;
 use crate::note::{KEY_NAME_BYTES_MAX, KeyName};
 use crate::tree::{Hash, HashParseError, PositionError, Roots, TreeHead, TreeSize};
 
-/// The longest origin: it is also the name of the log keys.
+/// Maximum length of an origin. The origin is also the name of the log keys, so the key name limit applies.
 pub const ORIGIN_BYTES_MAX: usize = KEY_NAME_BYTES_MAX;
 
 /// The first word of the extension line.
 const BLAKE3_LINE: &str = "blake3 ";
 
-/// Why a text is not one of our checkpoints.
+/// An error from parsing the text of a checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointError {
-    /// Not exactly four lines.
+    /// The text does not have exactly four lines.
     #[error("a checkpoint is origin, size, SHA-256 root and a blake3 line, each ending in a newline; found {0} lines")]
     WrongLines(usize),
-    /// The origin cannot be the name of a log key.
+    /// The origin is not a valid key name.
     #[error("line 1: the origin is 1 to 255 bytes without spaces, plus signs or control characters")]
     BadOrigin,
-    /// Not a decimal number without sign or leading zeros.
+    /// The size is not a decimal number, or has a sign or leading zeros.
     #[error("line 2: the tree size is a decimal number without sign or leading zeros")]
     BadSize,
-    /// Too large.
+    /// The size exceeds the maximum tree size.
     #[error("line 2: {0}")]
     SizeTooLarge(PositionError),
-    /// Not base64 of 32 bytes.
+    /// The SHA-256 root is not 32 bytes in base64.
     #[error("line 3: {0}")]
     BadSha256(HashParseError),
-    /// Not a `blake3` line.
+    /// The fourth line does not start with `blake3`.
     #[error("line 4: expected \"blake3 <base64 root>\" and no other extension line")]
     NoBlake3Line,
-    /// Not base64 of 32 bytes.
+    /// The BLAKE3 root is not 32 bytes in base64.
     #[error("line 4: {0}")]
     BadBlake3(HashParseError),
 }
 
-/// What the organisations cosign: under this origin, the first `size` entries have these roots.
+/// The statement that organisations cosign: the first `size` entries of the log named `origin` have these roots.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Checkpoint {
-    /// The log's identity, the name of its log keys. Ends in the election id's hexadecimal prefix.
+    /// The log's identity, which is also the name of its log keys. It ends with a hexadecimal prefix of the election
+    /// id.
     pub origin: KeyName,
     /// Number of entries.
     pub size: TreeSize,
@@ -57,14 +58,14 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// Size and roots without the origin.
+    /// Returns the size and roots, without the origin.
     #[must_use]
     pub const fn head(&self) -> TreeHead {
         TreeHead { size: self.size, roots: self.roots }
     }
 }
 
-/// The note text, each line ending in a newline.
+/// Formats the note text. Every line ends with a newline.
 impl fmt::Display for Checkpoint {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Roots { sha256, blake3 } = self.roots;

@@ -1,44 +1,46 @@
-//! From a note of unknown origin to a checkpoint that may be believed.
+//! Verification of an untrusted note as a checkpoint.
 //!
-//! *Verified* is a value only [`UnverifiedCheckpoint::verify`] makes; whatever relies on a checkpoint takes one.
+//! Only [`UnverifiedCheckpoint::verify`] can construct a `VerifiedCheckpoint`. Code that relies on a checkpoint takes
+//! that type, so it cannot skip verification.
 
 use super::{Checkpoint, CheckpointError};
 use crate::note::{KeyName, NoteError, NoteSignature, SignatureError, SignedNote, VerifierKey};
 use crate::policy::{Evaluation, Name, Policy, Witness};
 use std::sync::Arc;
 
-/// Why a note is not a checkpoint the policy accepts.
+/// The reason why a note was not accepted as a checkpoint under a policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointVerifyError {
-    /// Not a signed note.
+    /// The bytes are not a signed note.
     #[error("not a signed note: {0}")]
     Note(#[from] NoteError),
-    /// Not one of our checkpoints.
+    /// The note's text is not a Tamga checkpoint.
     #[error("not a checkpoint of this ledger: {0}")]
     Text(#[from] CheckpointError),
-    /// Another log's.
+    /// The checkpoint belongs to a different log.
     #[error("the checkpoint is of log {found}, not of {expected}")]
     OtherOrigin {
-        /// The log asked about.
+        /// The origin that the caller expected.
         expected: KeyName,
         /// The log named in the checkpoint.
         found: KeyName,
     },
-    /// A key the policy knows is named, but the signature is bad. signed-note: reject the whole note.
+    /// A signature line names a key in the policy but does not verify. C2SP signed-note requires rejecting the whole
+    /// note.
     #[error("the signature of {name}, a key of the policy, is bad: {error}")]
     BadSignature {
         /// Name of the key.
         name: KeyName,
-        /// What is wrong.
+        /// Why the signature is invalid.
         error: SignatureError,
     },
-    /// The policy lists logs, none of which signed.
+    /// The policy lists log keys, but none of them signed.
     #[error("no log key of the policy named {origin} signed the checkpoint")]
     NoLogSignature {
-        /// The log asked about.
+        /// The origin that the caller expected.
         origin: KeyName,
     },
-    /// Too few organisations.
+    /// Too few organisations cosigned.
     #[error("the trust policy is not satisfied; cosigned by: {}", shown(.organisations))]
     NoQuorum {
         /// Organisations that did cosign.
@@ -53,23 +55,23 @@ fn shown(organisations: &[Name]) -> String {
     }
 }
 
-/// One cosignature that verified.
+/// A verified cosignature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cosignature {
     /// The cosigner's name in the policy.
     pub cosigner: Name,
-    /// The organisation it counts for; none if the quorum does not count it.
+    /// The organisation that the cosigner counts towards, or `None` if the quorum does not count this cosigner.
     pub organisation: Option<Name>,
-    /// Its key.
+    /// The cosigner's key.
     pub key: VerifierKey,
-    /// When it cosigned, by its own clock, in seconds since 1970. Not judged here.
+    /// The signing time by the cosigner's own clock, in Unix seconds. It is not validated here.
     pub time_s: u64,
 }
 
-/// How far the cosignatures of a note go under a policy.
+/// The valid signatures on a note, and whether they satisfy a policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CosignatureCheck {
-    /// The cosignatures that verified, one a key, in the policy's order of witnesses.
+    /// The verified cosignatures, one per key, in the order in which the policy lists the witnesses.
     pub cosignatures: Vec<Cosignature>,
     /// The log keys that signed.
     pub logs: Vec<VerifierKey>,
@@ -77,7 +79,7 @@ pub struct CosignatureCheck {
     pub evaluation: Evaluation,
 }
 
-/// A note whose text is a checkpoint. Nothing in it is to be believed yet.
+/// A note whose text parses as a checkpoint. Its signatures have not been checked, so nothing in it can be trusted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnverifiedCheckpoint {
     note: SignedNote,
@@ -85,65 +87,67 @@ pub struct UnverifiedCheckpoint {
 }
 
 impl UnverifiedCheckpoint {
-    /// Reads a note and its text.
+    /// Parses a signed note and its checkpoint text.
     ///
     /// # Errors
-    /// [`CheckpointVerifyError::Note`], [`CheckpointVerifyError::Text`].
+    /// [`CheckpointVerifyError::Note`] if the note is malformed, or [`CheckpointVerifyError::Text`] if its text is.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CheckpointVerifyError> {
         Self::from_note(SignedNote::from_bytes(bytes)?)
     }
 
-    /// Reads a note's text.
+    /// Parses a note's text as a checkpoint.
     ///
     /// # Errors
-    /// [`CheckpointVerifyError::Text`].
+    /// [`CheckpointVerifyError::Text`] if the text is not a checkpoint.
     pub fn from_note(note: SignedNote) -> Result<Self, CheckpointVerifyError> {
         let checkpoint = note.text().parse()?;
         Ok(Self { note, checkpoint })
     }
 
-    /// The note that is to be cosigned for a checkpoint.
+    /// Creates the unsigned note for a checkpoint, ready to be cosigned.
     ///
     /// # Errors
-    /// [`CheckpointVerifyError::Note`], which a checkpoint with a checked origin never gives.
+    /// [`CheckpointVerifyError::Note`] if the text is not valid in a note. This cannot happen with a validated origin.
     pub fn unsigned(checkpoint: Checkpoint) -> Result<Self, CheckpointVerifyError> {
         Ok(Self { note: SignedNote::unsigned(checkpoint.to_string())?, checkpoint })
     }
 
-    /// What the note says, unverified.
+    /// Returns the checkpoint that the note claims, without verifying it.
     #[must_use]
     pub const fn claimed(&self) -> &Checkpoint {
         &self.checkpoint
     }
 
-    /// The note.
+    /// Returns the underlying note.
     #[must_use]
     pub const fn note(&self) -> &SignedNote {
         &self.note
     }
 
-    /// Adds a signature; as [`SignedNote::add`].
+    /// Adds a signature. See [`SignedNote::add`].
     ///
     /// # Errors
-    /// As [`SignedNote::add`].
+    /// The same as [`SignedNote::add`].
     pub fn add(&mut self, signature: NoteSignature) -> Result<bool, NoteError> {
         self.note.add(signature)
     }
 
-    /// Takes over the signatures of another note with the same text; as [`SignedNote::merge`].
+    /// Copies the signatures from another note with the same text. See [`SignedNote::merge`].
     ///
     /// # Errors
-    /// As [`SignedNote::merge`].
+    /// The same as [`SignedNote::merge`].
     pub fn merge(&mut self, other: &SignedNote) -> Result<(), NoteError> {
         self.note.merge(other)
     }
 
-    /// Drops signatures that name a key of the policy and are by none that they name; those by unknown keys stay.
+    /// Removes signatures that name keys in the policy but verify under none of them. Signatures by unknown keys are
+    /// kept.
     pub fn drop_bad_signatures(&mut self, policy: &Policy) {
         self.drop_bad_signatures_of(policy, |_| true);
     }
 
-    /// As [`drop_bad_signatures`](Self::drop_bad_signatures), where all keys of the policy that a signature names are among these.
+    /// Like [`drop_bad_signatures`](Self::drop_bad_signatures), but removes a signature only if `these` selects every
+    /// policy key that it names.
     pub(crate) fn drop_bad_signatures_of(&mut self, policy: &Policy, these: impl Fn(&VerifierKey) -> bool) {
         let text = self.note.text().to_owned();
         self.note.retain(|line| {
@@ -152,10 +156,11 @@ impl UnverifiedCheckpoint {
         });
     }
 
-    /// Who has signed so far, whether or not that is enough: for collecting a quorum.
+    /// Reports who has signed so far, without requiring a quorum. Use this while collecting cosignatures.
     ///
     /// # Errors
-    /// [`CheckpointVerifyError::OtherOrigin`], [`CheckpointVerifyError::BadSignature`].
+    /// [`CheckpointVerifyError::OtherOrigin`] if the checkpoint is for another log, or
+    /// [`CheckpointVerifyError::BadSignature`] if a signature by a policy key is invalid.
     pub fn standing(&self, policy: &Policy, origin: &KeyName) -> Result<CosignatureCheck, CheckpointVerifyError> {
         if self.checkpoint.origin != *origin {
             let (expected, found) = (origin.clone(), self.checkpoint.origin.clone());
@@ -179,11 +184,12 @@ impl UnverifiedCheckpoint {
         Ok(CosignatureCheck { cosignatures, logs, evaluation })
     }
 
-    /// What the signature lines of each of these keys say: none if there is none, the (latest) time of a cosignature.
+    /// Verifies the signature lines against `keys`. For each key, returns `None` if it did not sign, `Some(None)` for a
+    /// log signature, or the time of its latest cosignature.
     ///
-    /// A line that names keys has to be by one of them. It can name several: a key hash has 32 bits, so anybody can make a
-    /// key that shares name and hash with another's. If the line had to be by both, registering such a key would make
-    /// every checkpoint bad that the other one has signed, the published ones too.
+    /// A line can match several keys: a key hash has only 32 bits, so anyone can generate a key with the same name and
+    /// hash as another. The line only has to verify under one of them. If it had to verify under all, registering a
+    /// colliding key would invalidate every checkpoint that the other key has signed, including published ones.
     fn said_by(&self, keys: &[&VerifierKey]) -> Result<Vec<Option<Option<u64>>>, CheckpointVerifyError> {
         let mut said = vec![None; keys.len()];
         for line in self.note.signatures() {
@@ -204,11 +210,11 @@ impl UnverifiedCheckpoint {
         Ok(said)
     }
 
-    /// Checks everything: the origin, that a listed log signed (unless the policy lists none), every signature by a key of
-    /// the policy, and the quorum. Fails closed.
+    /// Verifies the checkpoint, failing closed. This checks the origin, every signature by a policy key, the quorum,
+    /// and that one of the listed log keys signed (unless the policy lists none).
     ///
     /// # Errors
-    /// [`CheckpointVerifyError`] saying what is missing.
+    /// A [`CheckpointVerifyError`] for the first check that fails.
     pub fn verify(self, policy: &Policy, origin: &KeyName) -> Result<VerifiedCheckpoint, CheckpointVerifyError> {
         let CosignatureCheck { cosignatures, logs, evaluation } = self.standing(policy, origin)?;
         if logs.is_empty() && policy.names_logs() {
@@ -223,7 +229,7 @@ impl UnverifiedCheckpoint {
     }
 }
 
-/// A checkpoint that satisfied a trust policy. Only [`UnverifiedCheckpoint::verify`] makes one.
+/// A checkpoint that satisfied a trust policy. Only [`UnverifiedCheckpoint::verify`] can construct one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VerifiedCheckpoint {
     note: SignedNote,
@@ -233,25 +239,25 @@ pub struct VerifiedCheckpoint {
 }
 
 impl VerifiedCheckpoint {
-    /// Origin, size and roots, to be believed as far as the policy is.
+    /// Returns the origin, size and roots. They are as trustworthy as the policy that they were verified against.
     #[must_use]
     pub const fn checkpoint(&self) -> &Checkpoint {
         &self.checkpoint
     }
 
-    /// The note with all its signatures.
+    /// Returns the note with all its signatures.
     #[must_use]
     pub const fn note(&self) -> &SignedNote {
         &self.note
     }
 
-    /// The same note as one that has to be verified again: for comparing it with another.
+    /// Converts this back into an unverified checkpoint, for example to compare it with another one.
     #[must_use]
     pub fn into_unverified(self) -> UnverifiedCheckpoint {
         UnverifiedCheckpoint { note: self.note, checkpoint: self.checkpoint }
     }
 
-    /// The cosignatures that verified: who, for which organisation, when.
+    /// Returns the verified cosignatures, each with its cosigner, organisation and time.
     #[must_use]
     pub fn cosignatures(&self) -> &[Cosignature] {
         &self.cosignatures

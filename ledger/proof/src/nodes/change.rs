@@ -1,4 +1,4 @@
-//! What an accepted Governance record changes. Applying it again, or an older one, changes nothing.
+//! Applies accepted governance records to the registry. Reapplying a record, or applying an older one, has no effect.
 
 use super::{ClusterEpoch, NodeEntry, Nodes, PolicyEpoch, RetiredKeys};
 use crate::entry::{Entry, Payload};
@@ -8,13 +8,13 @@ use crate::record::{Body as _, Kind};
 use crate::tree::LeafIndex;
 
 impl Nodes {
-    /// Learns from an entry of a ledger whose roots are known, policy epochs included: for programs that read all
-    /// entries in order. Whether it was an accepted decision that changed anything.
+    /// Applies an entry if it is an accepted decision, including a policy epoch, and returns whether anything changed.
+    /// This is for programs that read every entry in order from a ledger whose roots they already know.
     pub fn learn_entry(&mut self, entry: &Entry, leaf: LeafIndex, election: &ElectionId) -> bool {
         decision(entry, election).is_some_and(|change| self.apply(&change, leaf.get()))
     }
 
-    /// Applies an accepted change. Whether anything changed.
+    /// Applies an accepted decision and returns whether anything changed.
     pub fn apply(&mut self, change: &Governance, leaf: u64) -> bool {
         match change {
             Governance::NodeAdd { organisation, role, keys } => {
@@ -72,14 +72,14 @@ impl Nodes {
                 }
                 next
             }
-            // It is about programs, not about who runs them.
+            // A release concerns the software, not the nodes or their keys.
             Governance::Release { .. } => false,
         }
     }
 }
 
 impl Nodes {
-    /// The nodes named go on; all others have left.
+    /// Gives the listed nodes their roles and removes all the others.
     fn go_on_with(&mut self, voters: &[u32], learners: &[u32], leaf: u64) {
         for (id, node) in self.nodes.iter_mut().filter(|(_, node)| node.removed.is_none()) {
             let role = match (voters.contains(id), learners.contains(id)) {
@@ -97,7 +97,7 @@ impl Nodes {
     }
 }
 
-/// The decision in an accepted entry of this election.
+/// Extracts the decision from an entry, if it is an accepted governance record of this election.
 #[must_use]
 pub fn decision(entry: &Entry, election: &ElectionId) -> Option<Governance> {
     let Entry { verdict, payload: Payload::Full(signed), .. } = entry else { return None };

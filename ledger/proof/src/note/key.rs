@@ -1,4 +1,4 @@
-//! Verifier keys (C2SP signed-note, "Verifier keys"): a name, what the key is for, and the Ed25519 key.
+//! Verifier keys (C2SP signed-note, "Verifier keys"), which consist of a name, a role and an Ed25519 public key.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,65 +9,65 @@ use ed25519_dalek::VerifyingKey;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
-/// The longest key name accepted. C2SP sets no limit.
+/// Maximum length of a key name. C2SP itself sets no limit.
 pub const KEY_NAME_BYTES_MAX: usize = 255;
 
-/// Why a text is not a verifier key.
+/// An error from parsing or constructing a verifier key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VerifierKeyError {
-    /// Not `name+hash+key`.
+    /// The text does not have the form `name+hash+key`.
     #[error("a verifier key is written name+hash+base64; a plus sign is missing")]
     Shape,
-    /// The name breaks the rules of signed-note.
+    /// The name is not valid under signed-note.
     #[error("a key name is 1 to 255 bytes without spaces, plus signs or control characters")]
     BadName,
     /// The middle part is not 8 lower-case hexadecimal digits.
     #[error("the key hash of {name} is not 8 lower-case hexadecimal digits")]
     BadHash {
-        /// The name before it.
+        /// The key's name.
         name: KeyName,
     },
     /// The last part is not the canonical base64 of 33 bytes.
     #[error("the key of {name} is not the padded base64 of a type byte and a 32-byte Ed25519 key")]
     BadKeyBytes {
-        /// The name before it.
+        /// The key's name.
         name: KeyName,
     },
-    /// Neither 0x01 nor 0x04.
+    /// The type byte is neither 0x01 nor 0x04.
     #[error("the key of {name} has type 0x{found:02x}; only 0x01 (log) and 0x04 (cosignature/v1) are known here")]
     UnknownType {
-        /// The name before it.
+        /// The key's name.
         name: KeyName,
         /// The type byte.
         found: u8,
     },
-    /// The stated hash belongs to another name, type or key: something was altered or mistyped.
+    /// The stated hash does not match the name, type and key, so something was altered or mistyped.
     #[error("the key of {name} states hash {stated}, but its bytes hash to {computed}")]
     WrongHash {
-        /// The name before it.
+        /// The key's name.
         name: KeyName,
-        /// Hash in the text.
+        /// The hash given in the text.
         stated: KeyHash,
-        /// Hash of the rest.
+        /// The hash computed from the name, type and key.
         computed: KeyHash,
     },
-    /// Not a canonical Ed25519 point of large order, so nothing could verify strictly under it.
+    /// The key is not a canonical Ed25519 point of large order, so no signature could pass strict verification.
     #[error("the 32 bytes are not a canonical Ed25519 public key of large order")]
     BadPoint,
 }
 
-/// The name of a key: non-empty, at most 255 bytes, no white space, no `+`, no control character.
+/// A key name: 1 to 255 bytes, without whitespace, `+` or control characters.
 ///
-/// signed-note forbids *Unicode* spaces. The characters that have that property are listed here one by one, so that the
-/// rule does not move with a library's Unicode tables.
+/// C2SP signed-note forbids *Unicode* spaces. We list those characters explicitly, so that the rule cannot change with
+/// a library's Unicode tables.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyName(String);
 
 impl KeyName {
-    /// Checks the rules.
+    /// Validates a key name.
     ///
     /// # Errors
-    /// [`VerifierKeyError::BadName`].
+    /// [`VerifierKeyError::BadName`] if the name is empty, too long or contains a forbidden character.
     pub fn new(name: &str) -> Result<Self, VerifierKeyError> {
         let forbidden = |c: char| c == '+' || c.is_ascii_control() || is_unicode_space(c);
         if name.is_empty() || name.len() > KEY_NAME_BYTES_MAX || name.contains(forbidden) {
@@ -83,7 +83,7 @@ impl KeyName {
     }
 }
 
-/// The 25 characters with the Unicode property White_Space, which has not changed since Unicode 6.3.
+/// Matches the 25 characters with the `White_Space` property, a set that has not changed since Unicode 6.3.
 const fn is_unicode_space(c: char) -> bool {
     matches!(c, '\u{09}'..='\u{0d}' | ' ' | '\u{85}' | '\u{a0}' | '\u{1680}' | '\u{2000}'..='\u{200a}'
         | '\u{2028}' | '\u{2029}' | '\u{202f}' | '\u{205f}' | '\u{3000}')
@@ -95,12 +95,13 @@ impl fmt::Display for KeyName {
     }
 }
 
-/// The first four bytes of SHA-256(name ‖ 0x0A ‖ type ‖ key). An identifier, not a safeguard: 32 bits are easily collided.
+/// The first four bytes of SHA-256(name ‖ 0x0A ‖ type ‖ key). It identifies a key but provides no security, because
+/// 32-bit collisions are easy to find.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyHash([u8; 4]);
 
 impl KeyHash {
-    /// Takes the bytes as they are.
+    /// Wraps four raw bytes.
     #[must_use]
     pub const fn new(bytes: [u8; 4]) -> Self {
         Self(bytes)
@@ -132,17 +133,17 @@ impl fmt::Debug for KeyHash {
     }
 }
 
-/// What a key signs. The signature type byte of signed-note.
+/// A key's purpose, which corresponds to the signature type byte in signed-note.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum KeyRole {
-    /// 0x01: Ed25519 over the note text. Here: a node's log key, under the log's origin as its name.
+    /// 0x01: Ed25519 over the note text. Used for a node's log key, whose name is the log's origin.
     Log,
     /// 0x04: timestamped Ed25519 cosignature (`cosignature/v1`).
     Cosigner,
 }
 
 impl KeyRole {
-    /// The byte that stands for it.
+    /// Returns the signature type byte for this role.
     #[must_use]
     pub const fn type_byte(self) -> u8 {
         match self {
@@ -151,7 +152,7 @@ impl KeyRole {
         }
     }
 
-    /// The role of a type byte, if it is known here.
+    /// Returns the role for a type byte, or `None` if it is unsupported.
     #[must_use]
     pub const fn from_type_byte(byte: u8) -> Option<Self> {
         match byte {
@@ -162,9 +163,9 @@ impl KeyRole {
     }
 }
 
-/// A public key with its name and role. Written and read as a C2SP *vkey*.
+/// A public key with its name and role, formatted and parsed as a C2SP *vkey*.
 ///
-/// Invariant: the key is a canonical encoding and of large order.
+/// Invariant: the key is canonically encoded and has large order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VerifierKey {
     name: KeyName,
@@ -174,13 +175,13 @@ pub struct VerifierKey {
 }
 
 impl VerifierKey {
-    /// Checks the key's 32 bytes.
+    /// Validates a 32-byte public key and gives it a name and role.
     ///
     /// # Errors
-    /// [`VerifierKeyError::BadPoint`].
+    /// [`VerifierKeyError::BadPoint`] if the bytes are not a canonical point of large order.
     pub fn new(name: KeyName, role: KeyRole, key: &[u8; 32]) -> Result<Self, VerifierKeyError> {
         let point = VerifyingKey::from_bytes(key).map_err(|_| VerifierKeyError::BadPoint)?;
-        // from_bytes takes non-canonical field elements; one key must have one encoding.
+        // `from_bytes` accepts non-canonical field elements, but each key must have exactly one encoding.
         if point.is_weak() || point.to_edwards().compress().as_bytes() != key {
             return Err(VerifierKeyError::BadPoint);
         }
@@ -188,19 +189,19 @@ impl VerifierKey {
         Ok(Self { name, role, key: point, hash })
     }
 
-    /// The name.
+    /// Returns the key's name.
     #[must_use]
     pub const fn name(&self) -> &KeyName {
         &self.name
     }
 
-    /// What it signs.
+    /// Returns the key's role.
     #[must_use]
     pub const fn role(&self) -> KeyRole {
         self.role
     }
 
-    /// The key hash that stands in signature lines.
+    /// Returns the key hash that appears in signature lines.
     #[must_use]
     pub const fn hash(&self) -> KeyHash {
         self.hash
@@ -244,7 +245,7 @@ impl FromStr for VerifierKey {
     }
 }
 
-/// Name, stated hash and base64 of a verifier key.
+/// Splits a verifier key into its name, stated hash and base64 part.
 fn parts(text: &str) -> Result<(KeyName, KeyHash, &str), VerifierKeyError> {
     let (name, rest) = text.split_once('+').ok_or(VerifierKeyError::Shape)?;
     let (hash, key) = rest.split_once('+').ok_or(VerifierKeyError::Shape)?;
@@ -253,16 +254,16 @@ fn parts(text: &str) -> Result<(KeyName, KeyHash, &str), VerifierKeyError> {
     Ok((name, stated, key))
 }
 
-/// Bytes of an ML-DSA-44 public key (FIPS 204).
+/// Size of an ML-DSA-44 public key (FIPS 204).
 const ML_DSA_44_BYTES: usize = 1_312;
 /// The signature type of ML-DSA-44 cosignatures (C2SP tlog-cosignature).
 const ML_DSA_44_TYPE: u8 = 0x06;
 
-/// The public key in a verifier key of type ML-DSA-44; none if the text is of another type or shape. Nothing is verified under such keys
-/// here: their signatures do not cover a checkpoint's BLAKE3 root.
+/// Extracts the public key from an ML-DSA-44 verifier key, or returns `None` for any other text. This crate never
+/// verifies signatures by such keys, because they do not cover a checkpoint's BLAKE3 root.
 ///
 /// # Errors
-/// [`VerifierKeyError::WrongHash`].
+/// [`VerifierKeyError::WrongHash`] if the stated hash does not match the key.
 pub(crate) fn ml_dsa_44(text: &str) -> Result<Option<Vec<u8>>, VerifierKeyError> {
     let Ok((name, stated, key)) = parts(text) else { return Ok(None) };
     let Ok(bytes) = BASE64.decode(key) else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! Signed notes, their keys and cosignatures, exactly as C2SP writes them.
+//! Signed notes, their keys and cosignatures, exactly as specified by C2SP.
 //!
 //! | file | specification |
 //! |---|---|
@@ -6,7 +6,7 @@
 //! | `key` | [signed-note] verifier keys: `name+hash+base64(type ‖ key)` |
 //! | `signer` | [signed-note] Ed25519 (0x01) and [tlog-cosignature] v1 (0x04) signatures |
 //!
-//! Knows nothing of what a note says: [`crate::checkpoint`] does.
+//! This module does not interpret a note's text; [`crate::checkpoint`] does that.
 //!
 //! [signed-note]: https://c2sp.org/signed-note
 //! [tlog-cosignature]: https://c2sp.org/tlog-cosignature

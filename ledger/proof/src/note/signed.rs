@@ -1,4 +1,4 @@
-//! Signed notes (C2SP signed-note): a text that ends in a newline, a blank line, signature lines.
+//! Signed notes (C2SP signed-note): a newline-terminated text, followed by a blank line and the signature lines.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,54 +9,54 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::key::{KeyHash, KeyName, VerifierKey};
 
-/// The largest note read or written.
+/// Maximum size of a note, for both reading and writing.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
-/// The most signature lines read or kept. The specification asks for at least 16.
+/// Maximum number of signature lines in a note. The specification requires support for at least 16.
 pub const NOTE_SIGNATURES_MAX: usize = 64;
-/// The longest signature of a line, key hash not counted. Post-quantum ones have nearly 5 kB.
+/// Maximum size of one signature, excluding the key hash. Post-quantum signatures can be nearly 5 kB.
 pub const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
 
-/// Why bytes are not a signed note, or one cannot be made.
+/// An error from parsing or building a signed note.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoteError {
-    /// Larger than [`NOTE_BYTES_MAX`].
+    /// The note is larger than [`NOTE_BYTES_MAX`].
     #[error("the note has {0} bytes; at most 65536 are read")]
     TooLarge(usize),
-    /// Not UTF-8.
+    /// The note is not valid UTF-8.
     #[error("the note is not valid UTF-8 from byte {0} on")]
     NotUtf8(usize),
-    /// A control character.
+    /// The note contains a control character other than a newline.
     #[error("the note has control character 0x{character:02x} at byte {at}; only newline is allowed")]
     ControlCharacter {
-        /// Where.
+        /// The byte offset.
         at: usize,
-        /// Which.
+        /// The offending character.
         character: u8,
     },
-    /// No text before a blank line.
+    /// The note has no text followed by a blank line.
     #[error("the note has no text followed by a blank line")]
     NoText,
     /// The text does not end in a newline.
     #[error("the text of a note must be non-empty and end in a newline")]
     TextWithoutNewline,
-    /// Nothing after the blank line.
+    /// No signature line follows the blank line.
     #[error("the note has no signature line")]
     NoSignatures,
-    /// More than [`NOTE_SIGNATURES_MAX`].
+    /// The note has more than [`NOTE_SIGNATURES_MAX`] signatures.
     #[error("the note has more than 64 signatures")]
     TooManySignatures,
     /// A line after the blank line is not `— name base64`.
     #[error("signature line {line} is not \"— <key name> <base64 of key hash and signature>\"")]
     BadSignatureLine {
-        /// Counted from 1, after the blank line.
+        /// The line number, starting at 1 after the blank line.
         line: usize,
     },
-    /// Signatures were to be merged from a note with another text.
+    /// The notes to be merged have different texts.
     #[error("the notes sign different texts; their signatures cannot be joined")]
     DifferentTexts,
 }
 
-/// One signature line. Neither the key nor the signature is known to be good.
+/// An unverified signature line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NoteSignature {
     name: KeyName,
@@ -81,13 +81,13 @@ impl NoteSignature {
         self.key_hash
     }
 
-    /// The bytes after the key hash.
+    /// Returns the signature bytes that follow the key hash.
     #[must_use]
     pub fn signature(&self) -> &[u8] {
         &self.signature
     }
 
-    /// Whether name and key hash are those of the key. Says nothing of the signature.
+    /// Returns whether the line's name and key hash match `key`. This does not verify the signature.
     #[must_use]
     pub fn claims(&self, key: &VerifierKey) -> bool {
         self.key_hash == key.hash() && self.name == *key.name()
@@ -121,29 +121,29 @@ fn parse_signature_line(line: &str) -> Option<NoteSignature> {
     }
     let bytes = BASE64.decode(encoded).ok()?;
     let (key_hash, signature) = bytes.split_first_chunk::<4>()?;
-    // The engine refuses non-zero trailing bits and wrong padding, so the text has one reading and one writing.
+    // The base64 engine rejects non-zero trailing bits and wrong padding, so each signature has only one encoding.
     if signature.is_empty() {
         return None;
     }
     Some(NoteSignature { name, key_hash: KeyHash::new(*key_hash), signature: signature.to_vec() })
 }
 
-/// A text and the signatures under it, unknown ones included. Nothing is verified.
+/// A text with its unverified signatures, including those by unknown keys.
 ///
-/// Invariants: the text ends in a newline and has no control character but newlines; at most 64 signatures; the whole is
-/// at most 64 KiB.
+/// Invariants: the text ends with a newline and contains no other control characters, there are at most 64 signatures,
+/// and the whole note is at most 64 KiB.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedNote {
-    // Shared between copies: each of a device's hundreds of receipts has the same note.
+    // Shared between clones, because a device may hold hundreds of receipts with the same note.
     text: Arc<str>,
     signatures: Arc<Vec<NoteSignature>>,
 }
 
 impl SignedNote {
-    /// A text without signatures.
+    /// Creates a note with no signatures.
     ///
     /// # Errors
-    /// [`NoteError`] when the text could not stand in a note.
+    /// A [`NoteError`] if the text is too long, contains a control character or lacks a final newline.
     pub fn unsigned(text: String) -> Result<Self, NoteError> {
         check_characters(&text)?;
         if !text.ends_with('\n') {
@@ -152,10 +152,10 @@ impl SignedNote {
         Ok(Self { text: text.into(), signatures: Arc::default() })
     }
 
-    /// Reads a note (with at least one signature).
+    /// Parses a note, which must have at least one signature.
     ///
     /// # Errors
-    /// [`NoteError`] naming the broken rule.
+    /// A [`NoteError`] if the note is malformed or exceeds a limit.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, NoteError> {
         if bytes.len() > NOTE_BYTES_MAX {
             return Err(NoteError::TooLarge(bytes.len()));
@@ -176,7 +176,7 @@ impl SignedNote {
         Ok(Self { text: text.into(), signatures: Arc::new(signatures) })
     }
 
-    /// The signed text, final newline included, blank line not.
+    /// Returns the signed text, including its final newline but not the blank line.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text
@@ -188,10 +188,11 @@ impl SignedNote {
         &self.signatures
     }
 
-    /// Adds a signature; false if one by that name and key hash was there already, which then stays.
+    /// Adds a signature. Returns `false` and keeps the existing one if the note already has a signature with the same
+    /// name and key hash.
     ///
     /// # Errors
-    /// [`NoteError::TooManySignatures`], [`NoteError::TooLarge`].
+    /// [`NoteError::TooManySignatures`] or [`NoteError::TooLarge`] if the note would exceed a limit.
     pub fn add(&mut self, signature: NoteSignature) -> Result<bool, NoteError> {
         if self.signatures.iter().any(|present| present.same_key(&signature)) {
             return Ok(false);
@@ -207,12 +208,16 @@ impl SignedNote {
         Ok(true)
     }
 
-    /// Takes over the signatures of another note with the same text: how late and surplus cosignatures join an archived
-    /// checkpoint. One signature per name and key hash; those here stay. Drop bad ones first
-    /// ([`crate::checkpoint::UnverifiedCheckpoint::drop_bad_signatures`]), or a bad one here would keep out a good one there.
+    /// Copies the signatures from another note with the same text. This is how late and surplus cosignatures are added
+    /// to an archived checkpoint.
+    ///
+    /// Only one signature is kept per name and key hash, and existing ones win. Call
+    /// [`crate::checkpoint::UnverifiedCheckpoint::drop_bad_signatures`] first, or an invalid signature in this note
+    /// would block a valid one from `other`.
     ///
     /// # Errors
-    /// [`NoteError::DifferentTexts`]; the limits of [`SignedNote::add`], signatures before that one stay added.
+    /// [`NoteError::DifferentTexts`] if the texts differ, or an error from [`SignedNote::add`] if a limit is reached.
+    /// Signatures added before the error are kept.
     pub fn merge(&mut self, other: &Self) -> Result<(), NoteError> {
         if self.text != other.text {
             return Err(NoteError::DifferentTexts);
@@ -220,7 +225,7 @@ impl SignedNote {
         other.signatures.iter().try_for_each(|signature| self.add(signature.clone()).map(drop))
     }
 
-    /// Keeps the signatures for which `keep` holds.
+    /// Keeps only the signatures for which `keep` returns `true`.
     pub fn retain(&mut self, keep: impl FnMut(&NoteSignature) -> bool) {
         Arc::make_mut(&mut self.signatures).retain(keep);
     }

@@ -1,4 +1,5 @@
-//! Signing and checking: Ed25519 over the text (type 0x01), and `cosignature/v1` (type 0x04, C2SP tlog-cosignature).
+//! Signing and verification of notes: Ed25519 over the text (type 0x01) and `cosignature/v1` (type 0x04, C2SP
+//! tlog-cosignature).
 
 use std::fmt;
 
@@ -8,54 +9,54 @@ use super::key::{KeyName, KeyRole, VerifierKey, VerifierKeyError};
 use super::signed::{NoteSignature, SignedNote};
 use crate::sign::{Signer, SignerError};
 
-/// The largest time a cosignature may state (C2SP tlog-cosignature).
+/// Maximum timestamp in a cosignature (C2SP tlog-cosignature).
 const TIME_MAX_S: u64 = i64::MAX as u64;
 
 /// Why a signature does not verify under a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SignatureError {
-    /// Name or key hash are not the key's.
+    /// The line's name or key hash does not match the key.
     #[error("the signature line names another key")]
     OtherKey,
-    /// 64 bytes for a log signature, 72 for a cosignature.
+    /// The length is wrong: a log signature has 64 bytes and a cosignature has 72.
     #[error("the signature has {actual} bytes, not {expected}")]
     WrongLength {
-        /// For this kind of key.
+        /// The length required for this kind of key.
         expected: usize,
-        /// In the line.
+        /// The length found in the line.
         actual: usize,
     },
-    /// Later than the specification allows.
+    /// The timestamp is later than the specification allows.
     #[error("the cosignature states time {0} s, above 2^63 - 1")]
     TimeTooLarge(u64),
-    /// The equation does not hold, or an encoding is not canonical.
+    /// The verification equation does not hold, or an encoding is not canonical.
     #[error("the signature does not verify under the key")]
     DoesNotVerify,
 }
 
-/// Why a cosignature was not made.
+/// An error from cosigning a note.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CosignError {
-    /// Later than the specification allows.
+    /// The timestamp is later than the specification allows.
     #[error("time {0} s is above 2^63 - 1, the latest a cosignature may state")]
     TimeTooLarge(u64),
-    /// The key is in a device, which did not sign.
+    /// The device that holds the key failed to sign.
     #[error(transparent)]
     Signer(#[from] SignerError),
 }
 
-/// What a cosigner signs: `cosignature/v1\ntime <s>\n` and the note text.
+/// Returns the message that a cosigner signs: `cosignature/v1\ntime <s>\n` followed by the note text.
 #[must_use]
 pub fn cosigned_message(text: &str, time_s: u64) -> String {
     format!("cosignature/v1\ntime {time_s}\n{text}")
 }
 
 impl VerifierKey {
-    /// Checks a signature line over a text, strictly (`verify_strict`: canonical encodings, no small order, cofactorless).
-    /// For a cosigner's key the time stated is returned, in seconds since 1970.
+    /// Verifies a signature line over `text`, using `verify_strict` (canonical encodings, no small-order points,
+    /// cofactorless). For a cosigner key, returns the stated time in Unix seconds.
     ///
     /// # Errors
-    /// [`SignatureError`].
+    /// A [`SignatureError`] if the line names another key, is malformed or does not verify.
     pub fn verify(&self, text: &str, line: &NoteSignature) -> Result<Option<u64>, SignatureError> {
         if !line.claims(self) {
             return Err(SignatureError::OtherKey);
@@ -85,29 +86,29 @@ impl VerifierKey {
     }
 }
 
-/// A node's key for signing published checkpoints as the log. `S` holds the secret.
+/// A node's key for signing published checkpoints on behalf of the log. `S` holds the secret key.
 pub struct LogKey<S = SigningKey> {
     secret: S,
     public: VerifierKey,
 }
 
 impl<S: Signer> LogKey<S> {
-    /// Binds a secret key to the log's origin as its name.
+    /// Creates a log key named after the log's origin.
     ///
     /// # Errors
-    /// [`VerifierKeyError::BadPoint`], which an honestly made key never gives.
+    /// [`VerifierKeyError::BadPoint`] if the public key is invalid. This never happens for a properly generated key.
     pub fn new(origin: KeyName, secret: S) -> Result<Self, VerifierKeyError> {
         let public = VerifierKey::new(origin, KeyRole::Log, &secret.public_key().0)?;
         Ok(Self { secret, public })
     }
 
-    /// The public half.
+    /// Returns the public key.
     #[must_use]
     pub const fn verifier_key(&self) -> &VerifierKey {
         &self.public
     }
 
-    /// Memory or a device that holds the secret.
+    /// Returns the signer that holds the secret key, either in memory or in a device.
     #[must_use]
     pub const fn signer(&self) -> &S {
         &self.secret
@@ -116,7 +117,7 @@ impl<S: Signer> LogKey<S> {
     /// Signs the note's text.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// A [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn try_sign(&self, note: &SignedNote) -> Result<NoteSignature, SignerError> {
         let signature = self.secret.sign_bytes(note.text().as_bytes())?;
         Ok(NoteSignature::new(&self.public, signature.0.to_vec()))
@@ -132,38 +133,39 @@ impl LogKey {
     }
 }
 
-/// A cosigner's key: states at what time it found the tree head consistent with all it had seen. `S` holds the secret.
+/// A cosigner's key. A cosignature states that, at a given time, the cosigner found the tree head consistent with every
+/// one it had seen before. `S` holds the secret key.
 pub struct CosignerKey<S = SigningKey> {
     secret: S,
     public: VerifierKey,
 }
 
 impl<S: Signer> CosignerKey<S> {
-    /// Binds a secret key to the cosigner's name.
+    /// Creates a cosigner key with the given name.
     ///
     /// # Errors
-    /// [`VerifierKeyError::BadPoint`], which an honestly made key never gives.
+    /// [`VerifierKeyError::BadPoint`] if the public key is invalid. This never happens for a properly generated key.
     pub fn new(name: KeyName, secret: S) -> Result<Self, VerifierKeyError> {
         let public = VerifierKey::new(name, KeyRole::Cosigner, &secret.public_key().0)?;
         Ok(Self { secret, public })
     }
 
-    /// The public half.
+    /// Returns the public key.
     #[must_use]
     pub const fn verifier_key(&self) -> &VerifierKey {
         &self.public
     }
 
-    /// Memory or a device that holds the secret.
+    /// Returns the signer that holds the secret key, either in memory or in a device.
     #[must_use]
     pub const fn signer(&self) -> &S {
         &self.secret
     }
 
-    /// Cosigns the note's text at a time in seconds since 1970.
+    /// Cosigns the note's text with a timestamp in Unix seconds.
     ///
     /// # Errors
-    /// [`CosignError`]; with a key in memory only for times above 2⁶³ − 1.
+    /// A [`CosignError`] if the time exceeds 2⁶³ − 1 or the device that holds the key fails.
     pub fn cosign(&self, note: &SignedNote, time_s: u64) -> Result<NoteSignature, CosignError> {
         if time_s > TIME_MAX_S {
             return Err(CosignError::TimeTooLarge(time_s));

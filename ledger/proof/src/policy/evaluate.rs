@@ -1,9 +1,9 @@
-//! Whether cosignatures, or organisations, are enough.
+//! Decides whether a set of cosignatures or organisations reaches a policy's quorum.
 
 use super::model::{Member, Name, Policy, Quorum};
 use crate::note::VerifierKey;
 
-/// What a set of verified cosigner keys amounts to under a policy.
+/// The result of evaluating a set of verified cosigner keys against a policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evaluation {
     /// Whether the quorum is reached.
@@ -13,8 +13,8 @@ pub struct Evaluation {
 }
 
 impl Policy {
-    /// Evaluates keys whose cosignatures *have been verified* over one text. Keys the policy does not know are ignored;
-    /// a key counts once.
+    /// Evaluates a set of keys whose cosignatures over the same text *have already been verified*. Unknown keys are
+    /// ignored, and each key counts once.
     #[must_use]
     pub fn evaluate<'a>(&self, verified: impl IntoIterator<Item = &'a VerifierKey>) -> Evaluation {
         let mut cosigned = vec![false; self.witnesses.len()];
@@ -38,8 +38,8 @@ impl Policy {
         }
     }
 
-    /// Whether exactly these organisations, by name, satisfy the quorum: what a decision that they sign needs. Names that the
-    /// quorum does not count are ignored; a policy without quorum cannot be satisfied.
+    /// Returns whether the named organisations reach the quorum, as the signers of a governance decision must. Names
+    /// that the quorum does not count are ignored. Always returns `false` for a policy with `quorum none`.
     #[must_use]
     pub fn satisfied_by_organisations<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> bool {
         let place = |name: &str| self.organisations.iter().position(|organisation| organisation.name.as_str() == name);
@@ -47,8 +47,8 @@ impl Policy {
         self.quorum != Quorum::None && self.satisfied_by(bits.fold(0, |set, bit| set | bit))
     }
 
-    /// Whether the quorum is reached when exactly the organisations in the set (bit i: the i-th of
-    /// [`Policy::organisations`]) have cosigned.
+    /// Returns whether the quorum is reached if exactly these organisations cosign. Bit `i` represents element `i` of
+    /// [`Policy::organisations`].
     pub(super) fn satisfied_by(&self, organisations: u32) -> bool {
         let given = |member: Member| {
             let place = self.organisations.iter().position(|organisation| organisation.member == member);
@@ -63,8 +63,8 @@ impl Policy {
         }
     }
 
-    /// Evaluates all groups in the order of their definition, so that members come before the groups they are in. `given`
-    /// decides members by itself where it has an answer; witnesses without one have not cosigned.
+    /// Evaluates all groups in definition order, so that members are evaluated before the groups that contain them. If
+    /// `given` returns a value for a member, that value is used. Witnesses without one count as not having cosigned.
     fn witnessed(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
         let mut groups = Groups(Vec::with_capacity(self.groups.len()));
         for (place, group) in self.groups.iter().enumerate() {
@@ -77,7 +77,7 @@ impl Policy {
     }
 }
 
-/// Which groups have witnessed, in the order of their definition.
+/// Whether each group has reached its threshold, in definition order.
 struct Groups(Vec<bool>);
 
 impl Groups {

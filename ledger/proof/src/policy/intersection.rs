@@ -1,19 +1,19 @@
-//! Whether a quorum can be split: two sets of organisations, each satisfying the policy, that share too few.
+//! Quorum intersection: checks that any two sets of organisations that satisfy a policy have enough in common.
 //!
-//! Two contradicting checkpoints need two satisfying sets, and every organisation in both sets has signed both. If any
-//! two sets share at least f + 1 organisations and at most f lie, at least one honest organisation would have had to sign
-//! both, which it does not.
+//! Two conflicting checkpoints need two satisfying sets, and every organisation that is in both sets has signed both
+//! checkpoints. If any two sets share at least f + 1 organisations and at most f are dishonest, then an honest
+//! organisation would have to sign both, which it never does.
 
 use super::model::{Name, Policy, Quorum};
 
-/// The most organisations the check takes on; it goes through all 2^n sets.
+/// Maximum number of organisations that the check supports, since it enumerates all 2^n subsets.
 pub const ORGANISATIONS_MAX: usize = 16;
 
-/// How many lying organisations a k-of-n quorum is sized for: f = max(1, ⌊(n − 1) / 3⌋), but never all of them.
+/// Returns how many dishonest organisations a k-of-n quorum must tolerate: f = max(1, ⌊(n − 1) / 3⌋), or 0 if n ≤ 1.
 ///
-/// The usual ⌊(n − 1) / 3⌋ is 0 for n = 3: it would accept 2 of 3, where the one organisation in both sets can sign two
-/// histories alone. With few organisations we would rather stop than trust one, so one liar is always allowed for: 2 of
-/// 2, 3 of 3, 3 of 4, 4 of 5, 4 of 6, 5 of 7.
+/// The usual ⌊(n − 1) / 3⌋ is 0 for n = 3. That would allow 2 of 3, where the single organisation in both sets could
+/// fork the history on its own. With few organisations we would rather halt than trust a single one, so we always allow
+/// for one dishonest organisation. The resulting quorums are 2 of 2, 3 of 3, 3 of 4, 4 of 5, 4 of 6 and 5 of 7.
 #[must_use]
 pub const fn tolerated_liars(organisations: usize) -> usize {
     match organisations {
@@ -23,59 +23,60 @@ pub const fn tolerated_liars(organisations: usize) -> usize {
     }
 }
 
-/// The smallest k such that any two sets of k out of n organisations share at least f + 1, f being
-/// [`tolerated_liars`]: k > (n + f) / 2. 0 for no organisations.
+/// Returns the smallest k such that any two sets of k out of n organisations share at least f + 1, where f is
+/// [`tolerated_liars`]. That is the smallest k > (n + f) / 2, or 0 if there are no organisations.
 #[must_use]
 pub const fn smallest_intersecting_k(organisations: usize) -> usize {
     if organisations == 0 {
         return 0;
     }
-    // Without overflow for any input: n/2 + f/2 and what the two roundings lost.
+    // Halve n and f separately and add back the remainders, so that no input can overflow.
     let liars = tolerated_liars(organisations);
     organisations / 2 + liars / 2 + (organisations % 2 + liars % 2) / 2 + 1
 }
 
-/// Two sets of organisations that both satisfy the policy and share too few.
+/// Two sets of organisations that both satisfy the policy but have too few in common.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CounterExample {
     /// One satisfying set.
     pub set_a: Vec<Name>,
-    /// Another.
+    /// The other satisfying set.
     pub set_b: Vec<Name>,
-    /// Who is in both; at most f.
+    /// The organisations in both sets. There are at most f.
     pub shared: Vec<Name>,
 }
 
-/// Why a policy is not accepted.
+/// The reason why a policy fails the intersection check.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum IntersectionError {
-    /// It can be split.
+    /// Two satisfying sets have too few organisations in common.
     #[error(
         "{} and {} both satisfy the policy and share only {}: with {liars} lying organisation(s) two histories could be \
          signed; raise the quorum", shown(&.example.set_a), shown(&.example.set_b), shown(&.example.shared)
     )]
     Splits {
-        /// f.
+        /// The number of dishonest organisations to tolerate, f.
         liars: usize,
-        /// How.
+        /// The two sets.
         example: CounterExample,
     },
-    /// A quorum of the next policy and one of the policy before it share too few.
+    /// A quorum of the new policy and a quorum of the old policy have too few organisations in common.
     #[error(
         "{} satisfies the new policy, {} the one before it, and they share only {}: with {liars} lying organisation(s) two \
          histories could be signed; change the policy in smaller steps", shown(&.example.set_a), shown(&.example.set_b),
         shown(&.example.shared)
     )]
     SplitsFromOld {
-        /// f of the policy before.
+        /// The number of dishonest organisations that the old policy tolerates, f.
         liars: usize,
         /// `set_a` satisfies the new policy, `set_b` the old one.
         example: CounterExample,
     },
-    /// Too large to be checked.
+    /// The policy has too many organisations to check.
     #[error("the policy has {0} organisations; at most 16 can be checked")]
     TooManyOrganisations(usize),
-    /// No set of organisations can satisfy it. (Cannot happen with parsed thresholds; kept so that a check never passes vacuously.)
+    /// No set of organisations satisfies the policy. Parsed thresholds are always satisfiable; this variant ensures
+    /// that a check never passes vacuously.
     #[error("all organisations together do not satisfy the policy")]
     Unsatisfiable,
 }
@@ -85,12 +86,12 @@ fn shown(set: &[Name]) -> String {
 }
 
 impl Policy {
-    /// Checks that any two satisfying sets of organisations share at least `liars + 1`.
+    /// Checks that any two satisfying sets share at least `liars + 1` organisations.
     ///
-    /// Only minimal satisfying sets are compared: adding organisations to a set adds to what it shares.
+    /// Only minimal sets are compared, because adding organisations to a set can only enlarge an intersection.
     ///
     /// # Errors
-    /// [`IntersectionError::Splits`] with a counter-example that shares as few as possible.
+    /// [`IntersectionError::Splits`] if the check fails, with the two sets that have the smallest intersection.
     pub fn check_intersection(&self, liars: usize) -> Result<(), IntersectionError> {
         let count = self.organisations.len();
         if count > ORGANISATIONS_MAX {
@@ -117,20 +118,19 @@ impl Policy {
         Err(IntersectionError::Splits { liars, example })
     }
 
-    /// [`Policy::check_intersection`] for as many liars as the number of organisations is sized for
-    /// ([`tolerated_liars`]).
+    /// Runs [`Policy::check_intersection`] with the [`tolerated_liars`] for this number of organisations.
     ///
     /// # Errors
-    /// As [`Policy::check_intersection`].
+    /// The same as [`Policy::check_intersection`].
     pub fn check_quorum(&self) -> Result<(), IntersectionError> {
         self.check_intersection(tolerated_liars(self.organisations.len()))
     }
 
-    /// Checks that any set of organisations that satisfies this policy and any that satisfies `old`, the policy before it,
-    /// share more than as many liars as `old` is sized for. Organisations are the same if their names are.
+    /// Checks that every quorum of this policy and every quorum of the previous policy, `old`, share more organisations
+    /// than the number of dishonest ones that `old` tolerates. Organisations are matched by name.
     ///
     /// # Errors
-    /// [`IntersectionError::SplitsFromOld`] with a counter-example that shares as few as possible.
+    /// [`IntersectionError::SplitsFromOld`] if the check fails, with the two sets that have the smallest intersection.
     pub fn check_transition(&self, old: &Self) -> Result<(), IntersectionError> {
         let sets = |policy: &Self| -> Result<Vec<u32>, IntersectionError> {
             let count = policy.organisations.len();
@@ -161,15 +161,15 @@ impl Policy {
         Err(IntersectionError::SplitsFromOld { liars, example: CounterExample { set_a, set_b, shared } })
     }
 
-    /// A set of this policy's organisations as far as `other` has them, in its bits.
+    /// Converts a bit set of this policy's organisations to the bit positions of `other`, dropping any that it lacks.
     fn translated(&self, set: u32, other: &Self) -> u32 {
         let place = |name: &Name| other.organisations.iter().position(|one| one.name == *name);
         let members = self.organisations.iter().enumerate().filter(|(at, _)| set >> at & 1 == 1);
         members.filter_map(|(_, one)| place(&one.name)).fold(0, |bits, place| bits | 1 << place)
     }
 
-    /// Satisfying sets that no longer satisfy when any one organisation leaves. Thresholds are monotone, so these
-    /// describe all.
+    /// Returns the satisfying sets from which no organisation can be removed. Thresholds are monotone, so the
+    /// satisfying sets are exactly the supersets of these.
     fn minimal_sets(&self, count: u32) -> Vec<u32> {
         let satisfying: Vec<bool> = (0..1_u32 << count).map(|set| self.satisfied_by(set)).collect();
         let satisfies = |set: u32| satisfying.get(set as usize) == Some(&true);

@@ -1,7 +1,7 @@
-//! Trust policies: whose cosignatures make a checkpoint believable, in C2SP [tlog-policy] text.
+//! Trust policies, which define whose cosignatures make a checkpoint trustworthy. The format is C2SP [tlog-policy].
 //!
-//! The format's `witness` is one cosigner key, its `group` a threshold over witnesses and groups. We use it so: every
-//! organisation is a group over its nodes' keys, and the quorum a threshold over organisations:
+//! In that format a `witness` is one cosigner key, and a `group` is a threshold over witnesses and other groups. In
+//! Tamga, each organisation is a group of its nodes' keys, and the quorum is a threshold over the organisations:
 //!
 //! ```text
 //! log <vkey>
@@ -13,9 +13,11 @@
 //! quorum organisations
 //! ```
 //!
-//! A quorum that lets two satisfying sets share too few organisations lets liars sign two histories, so
-//! [`Policy::check_intersection`] is part of accepting any policy. Stricter than the specification: the text must be UTF-8,
-//! numbers have no leading zeros, one public key may not stand in two lines of any kind (keys have one purpose).
+//! If two satisfying sets have too few organisations in common, dishonest ones can sign two histories. A policy must
+//! therefore pass [`Policy::check_intersection`] before it is accepted.
+//!
+//! The parser is stricter than the specification: the text must be UTF-8, numbers must not have leading zeros, and a
+//! public key must not appear on more than one line, since each key has a single purpose.
 //!
 //! [tlog-policy]: https://c2sp.org/tlog-policy
 

@@ -1,4 +1,4 @@
-//! What a policy says, and how it is written.
+//! The data model of a trust policy, and its formatting as text.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,15 +6,15 @@ use std::fmt;
 use super::parse::{NAME_BYTES_MAX, PolicyError, PolicyProblem};
 use crate::note::VerifierKey;
 
-/// The name of a witness, group or organisation inside one policy. Opaque: compared byte for byte.
+/// The name of a witness, group or organisation within a policy. Names are opaque and compared byte for byte.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name(String);
 
 impl Name {
-    /// Checks the rules: 1 to 255 bytes, no space, tab or other ASCII control character, not `none`.
+    /// Validates a name: 1 to 255 bytes, without spaces or ASCII control characters, and not `none`.
     ///
     /// # Errors
-    /// [`PolicyProblem::BadName`].
+    /// [`PolicyProblem::BadName`] if the name is invalid.
     pub fn new(name: &str) -> Result<Self, PolicyProblem> {
         let forbidden = |byte: u8| byte == b' ' || byte.is_ascii_control();
         if name.is_empty() || name.len() > NAME_BYTES_MAX || name == "none" || name.bytes().any(forbidden) {
@@ -41,34 +41,34 @@ impl fmt::Display for Name {
 pub struct Log {
     /// The key; its role is [`crate::note::KeyRole::Log`].
     pub key: VerifierKey,
-    /// Where the log is, if stated.
+    /// The log's URL, if given.
     pub url: Option<String>,
 }
 
-/// A cosigner key, one of an organisation's.
+/// One of an organisation's cosigner keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Witness {
-    /// Its name in this policy.
+    /// The witness's name in this policy.
     pub name: Name,
     /// The key; its role is [`crate::note::KeyRole::Cosigner`].
     pub key: VerifierKey,
-    /// Where the witness is, if stated.
+    /// The witness's URL, if given.
     pub url: Option<String>,
 }
 
-/// How many members must have witnessed for their group to have.
+/// The number of members that must cosign to satisfy a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Threshold {
-    /// One.
+    /// At least one member.
     Any,
-    /// Each.
+    /// Every member.
     All,
-    /// That many; at least 1, at most the number of members.
+    /// At least this many members. The value is between 1 and the size of the group.
     AtLeast(usize),
 }
 
 impl Threshold {
-    /// The number, in a group of so many members.
+    /// Returns the required number of cosigners for a group of size `members`.
     #[must_use]
     pub const fn count(self, members: usize) -> usize {
         match self {
@@ -89,7 +89,7 @@ impl fmt::Display for Threshold {
     }
 }
 
-/// A member of a group: a place in [`Policy::witnesses`] or [`Policy::groups`].
+/// A member of a group, as an index into [`Policy::witnesses`] or [`Policy::groups`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Member {
     /// A witness.
@@ -101,16 +101,16 @@ pub enum Member {
 /// A threshold over witnesses and earlier groups.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Group {
-    /// Its name in this policy.
+    /// The group's name in this policy.
     pub name: Name,
-    /// How many members it takes.
+    /// How many members must cosign.
     pub threshold: Threshold,
-    /// Its members, in the order written. Empty only for a witness whose key is of a kind that is not verified here: such a group is
-    /// never satisfied.
+    /// The members, in the order written. The list is empty only if this group is a placeholder for a witness with an
+    /// unsupported key type. Such a group is never satisfied.
     pub members: Vec<Member>,
 }
 
-/// The key of a line that is kept and never satisfied, because its signatures are not verified here: ML-DSA-44.
+/// A policy line with an unsupported key type (ML-DSA-44). The line is preserved, but its signatures never count.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Unread {
     pub(super) key: String,
@@ -124,31 +124,33 @@ impl fmt::Display for Unread {
     }
 }
 
-/// What a checkpoint needs.
+/// The cosignatures that a checkpoint requires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Quorum {
-    /// No cosignature at all. Never acceptable for an election; [`Policy::check_intersection`] refuses it.
+    /// No cosignatures are required. This is never acceptable for an election, and [`Policy::check_intersection`]
+    /// rejects it.
     None,
-    /// That witness or group.
+    /// This witness or group must be satisfied.
     Of(Member),
 }
 
-/// One organisation: the lowest group under the quorum (a group of witnesses only), or a witness standing beside such
-/// groups or directly under the quorum. The quorum's own group is never an organisation.
+/// An organisation in a policy. This is either a group below the quorum that contains only witnesses, or a single
+/// witness that is a sibling of such groups or directly below the quorum. The quorum's own group is never an
+/// organisation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Organisation {
     /// The group's or witness's name.
     pub name: Name,
-    /// The group or witness it is.
+    /// The group or witness that represents the organisation.
     pub member: Member,
-    /// Its cosigner keys: places in [`Policy::witnesses`].
+    /// The organisation's cosigner keys, as indices into [`Policy::witnesses`].
     pub witnesses: Vec<usize>,
 }
 
-/// A trust policy. Made by parsing text; shown as canonical text, which parses to an equal policy.
+/// A trust policy. It is parsed from text, and displays as canonical text that parses to an equal policy.
 ///
-/// Invariants: members point to witnesses, or to groups before their own; no member has two groups; no public key occurs
-/// twice.
+/// Invariants: a group's members are witnesses or earlier groups, no member belongs to two groups, and no public key
+/// occurs twice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Policy {
     pub(super) logs: Vec<Log>,
@@ -157,21 +159,23 @@ pub struct Policy {
     pub(super) quorum: Quorum,
     pub(super) organisations: Vec<Organisation>,
     pub(super) unread_logs: Vec<Unread>,
-    /// By the place of the empty group that stands for the witness.
+    /// Witnesses with unsupported keys, indexed by the position of their empty placeholder group.
     pub(super) unread_witnesses: BTreeMap<usize, Unread>,
 }
 
 impl Policy {
-    /// The policy this project uses: each organisation signs by any of its keys, `k` organisations make the quorum.
+    /// Builds Tamga's standard policy: an organisation cosigns with any one of its keys, and `k` organisations form a
+    /// quorum.
     ///
     /// # Errors
-    /// [`PolicyError`], its line that of the text the policy would have had.
+    /// A [`PolicyError`] if the result would be invalid. Its line number refers to the generated text.
     pub fn of_organisations(
         logs: &[Log],
         organisations: &[(Name, Vec<Witness>)],
         k: usize,
     ) -> Result<Self, PolicyError> {
-        // Other people's readers take no keyword for a name; C2SP forbids `none` only, and what is in a ledger is read as ever.
+        // Third-party parsers reject keywords as names, so we never generate them. C2SP forbids only `none`, and our
+        // parser must keep accepting policies that are already in ledgers.
         let keyword = |name: &Name| ["log", "witness", "group", "quorum", "any", "all"].contains(&name.as_str());
         if let Some((at, (name, _))) = organisations.iter().enumerate().find(|(_, (name, _))| keyword(name)) {
             return Err(PolicyError { line: at + 1, problem: PolicyProblem::Keyword(name.to_string()) });
@@ -187,25 +191,25 @@ impl Policy {
         text.parse()
     }
 
-    /// The log keys accepted. Empty: the log is known from elsewhere.
+    /// Returns the accepted log keys. If there are none, the log is identified by other means.
     #[must_use]
     pub fn logs(&self) -> &[Log] {
         &self.logs
     }
 
-    /// All cosigner keys, counted by the quorum or not.
+    /// Returns all cosigner keys, whether or not the quorum counts them.
     #[must_use]
     pub fn witnesses(&self) -> &[Witness] {
         &self.witnesses
     }
 
-    /// All groups, members before the groups they are in.
+    /// Returns all groups. Each one comes before any group that contains it.
     #[must_use]
     pub fn groups(&self) -> &[Group] {
         &self.groups
     }
 
-    /// What a checkpoint needs.
+    /// Returns the quorum that a checkpoint must reach.
     #[must_use]
     pub const fn quorum(&self) -> Quorum {
         self.quorum
@@ -217,7 +221,7 @@ impl Policy {
         &self.organisations
     }
 
-    /// The organisation a witness counts for, if the quorum counts it.
+    /// Returns the organisation that a witness counts towards, if the quorum counts that witness.
     #[must_use]
     pub fn organisation_of(&self, witness: &Name) -> Option<&Name> {
         let place = self.witnesses.iter().position(|one| one.name == *witness)?;
@@ -225,14 +229,15 @@ impl Policy {
         Some(&organisation.name)
     }
 
-    /// Whether a checkpoint needs a log's signature. Not the same as having [`logs`](Self::logs): a log's only key may be of a kind that
-    /// is not verified here, and then no checkpoint satisfies the policy.
+    /// Returns whether a checkpoint needs a log signature. This can be true even if [`logs`](Self::logs) is empty: the
+    /// only log key may be of an unsupported type, in which case no checkpoint satisfies the policy.
     #[must_use]
     pub const fn names_logs(&self) -> bool {
         !self.logs.is_empty() || !self.unread_logs.is_empty()
     }
 
-    /// Keys of a kind that is not verified here (ML-DSA-44): their lines are kept, and their signatures never count.
+    /// Returns the names of keys of an unsupported type (ML-DSA-44). Their lines are preserved, but their signatures
+    /// never count.
     pub fn unread_keys(&self) -> impl Iterator<Item = &str> {
         let keys = self.unread_logs.iter().chain(self.unread_witnesses.values());
         keys.map(|unread| unread.key.split('+').next().unwrap_or_default())
@@ -260,7 +265,7 @@ impl Policy {
         found
     }
 
-    /// Descends from the quorum. As deep as groups are nested, at most [`super::GROUPS_MAX`].
+    /// Collects organisations by descending from the quorum. The recursion depth is at most [`super::GROUPS_MAX`].
     fn add_organisations(&self, member: Member, is_quorum: bool, found: &mut Vec<Organisation>) {
         let mut organisation = |name: &Name, witnesses| {
             found.push(Organisation { name: name.clone(), member, witnesses });
@@ -281,7 +286,7 @@ impl Policy {
         }
     }
 
-    /// The members that can cosign, if all are witnesses.
+    /// Returns the members that can cosign, or `None` if the group contains anything other than witnesses.
     fn only_witnesses(&self, group: &Group) -> Option<Vec<usize>> {
         let is_unread =
             |member: &&Member| matches!(member, Member::Group(place) if self.unread_witnesses.contains_key(place));

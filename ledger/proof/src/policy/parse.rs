@@ -1,4 +1,4 @@
-//! Reading policy text (C2SP tlog-policy, "Policy file syntax and structure").
+//! The policy parser (C2SP tlog-policy, "Policy file syntax and structure").
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -6,91 +6,91 @@ use std::str::FromStr;
 use super::model::{Group, Log, Member, Name, Policy, Quorum, Threshold, Unread, Witness};
 use crate::note::{KeyRole, VerifierKey, VerifierKeyError, ml_dsa_44};
 
-/// The longest policy text read.
+/// Maximum size of a policy text.
 pub const POLICY_BYTES_MAX: usize = 256 * 1024;
-/// The most `log` lines. The specification asks for at least 32.
+/// Maximum number of `log` lines. The specification requires support for at least 32.
 pub const LOGS_MAX: usize = 256;
-/// The most `witness` lines. The specification asks for at least 32.
+/// Maximum number of `witness` lines. The specification requires support for at least 32.
 pub const WITNESSES_MAX: usize = 256;
-/// The most `group` lines. The specification asks for at least 32.
+/// Maximum number of `group` lines. The specification requires support for at least 32.
 pub const GROUPS_MAX: usize = 128;
-/// The longest name.
+/// Maximum length of a name.
 pub const NAME_BYTES_MAX: usize = 255;
-/// The longest URL.
+/// Maximum length of a URL.
 pub const URL_BYTES_MAX: usize = 2048;
 
-/// A broken rule and the line that breaks it.
+/// A policy parse error, with its line number.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("trust policy, line {line}: {problem}")]
 pub struct PolicyError {
-    /// Counted from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong there.
+    /// The problem on that line.
     pub problem: PolicyProblem,
 }
 
-/// What can be wrong with a line of a policy.
+/// A problem with one line of a policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyProblem {
-    /// The whole is too long.
+    /// The whole text is too long.
     #[error("the text has {0} bytes; at most 262144 are read")]
     TooLarge(usize),
-    /// Not UTF-8.
+    /// The text is not valid UTF-8.
     #[error("the text is not valid UTF-8")]
     NotUtf8,
-    /// A control character.
+    /// The line contains a control character other than a tab.
     #[error("control character 0x{0:02x}; only tab and newline are allowed")]
     ControlCharacter(u8),
-    /// The last line does not end.
+    /// The last line has no terminating newline.
     #[error("the last line does not end in a newline")]
     NoNewline,
-    /// Not a known keyword.
+    /// The line does not start with a known keyword.
     #[error("expected log, witness, group or quorum")]
     UnknownLine,
-    /// Too few or too many words.
+    /// The line has too few or too many words.
     #[error("expected: {0}")]
     Shape(&'static str),
-    /// A name against the rules.
+    /// A name is invalid.
     #[error("a name is 1 to 255 bytes without spaces and control characters, and not \"none\"")]
     BadName,
-    /// An organisation's name that other people's readers take for a keyword.
+    /// An organisation's name would be read as a keyword by third-party parsers.
     #[error(
         "no organisation may be called {0:?}: readers of trust policies take log, witness, group, quorum, any and all for keywords"
     )]
     Keyword(String),
-    /// A URL against the limit.
+    /// A URL is too long.
     #[error("the URL has {0} bytes; at most 2048 are allowed")]
     UrlTooLong(usize),
-    /// Not a verifier key.
+    /// A verifier key is malformed.
     #[error("{0}")]
     BadKey(#[from] VerifierKeyError),
-    /// A cosigner key as a log, or a log key as a witness.
+    /// A `log` line has a cosigner key, or a `witness` line has a log key.
     #[error("this line needs a key of type 0x{expected:02x}, but the key has type 0x{actual:02x}")]
     WrongKeyType {
-        /// For this kind of line.
+        /// The type byte that this kind of line requires.
         expected: u8,
-        /// The key's.
+        /// The key's actual type byte.
         actual: u8,
     },
-    /// One public key in two lines.
+    /// The same public key appears on two lines.
     #[error("this public key stands in an earlier line too; a key has one purpose and one name")]
     DuplicateKey,
-    /// One name twice.
+    /// The same name is defined twice.
     #[error("the name {0} is defined in an earlier line too")]
     DuplicateName(Name),
-    /// A name that is not defined above.
+    /// A name is used before it is defined.
     #[error("the name {0} is not defined in an earlier line")]
     UnknownName(String),
-    /// A member of two groups, or twice of one.
+    /// A member is listed in two groups, or twice in one group.
     #[error("{0} is a member of a group already; it may count in one way only")]
     MemberTwice(Name),
-    /// Not `any`, `all` or a number from 1 to the number of members.
+    /// The threshold is not `any`, `all` or a number from 1 to the number of members.
     #[error("the threshold must be any, all or a decimal number from 1 to the number of members, {members}")]
     BadThreshold {
-        /// Members listed.
+        /// The number of members listed.
         members: usize,
     },
-    /// More lines of a kind than are read.
+    /// There are too many lines of one kind.
     #[error("more than {0} lines of this kind")]
     TooMany(usize),
     /// A second `quorum` line.
@@ -107,10 +107,10 @@ const GROUP_SHAPE: PolicyProblem = PolicyProblem::Shape("group <name> <any|all|k
 const QUORUM_SHAPE: PolicyProblem = PolicyProblem::Shape("quorum <name|none>");
 
 impl Policy {
-    /// Reads policy text.
+    /// Parses policy text.
     ///
     /// # Errors
-    /// [`PolicyError`] with the line and the rule it breaks.
+    /// A [`PolicyError`] with the first invalid line and its problem.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, PolicyError> {
         if bytes.len() > POLICY_BYTES_MAX {
             return Err(PolicyError { line: 1, problem: PolicyProblem::TooLarge(bytes.len()) });
@@ -125,10 +125,10 @@ impl Policy {
         }
     }
 
-    /// Reads the policy of a record: each key in it has to be one that is verified here. Verdicts depend on this.
+    /// Parses the policy in a record, rejecting unsupported key types. Verdicts depend on this behaviour.
     ///
     /// # Errors
-    /// As [`Policy::from_bytes`].
+    /// The same as [`Policy::from_bytes`].
     pub fn of_record(text: &str) -> Result<Self, PolicyError> {
         Self::read(text, false)
     }
@@ -155,7 +155,7 @@ impl FromStr for Policy {
     }
 }
 
-/// What the lines so far define.
+/// Parser state: everything defined by the lines read so far.
 #[derive(Default)]
 struct Reading {
     logs: Vec<Log>,
@@ -165,7 +165,7 @@ struct Reading {
     names: BTreeMap<Name, Member>,
     keys: BTreeSet<Vec<u8>>,
     taken: BTreeSet<Member>,
-    /// Whether keys may stand there that are not verified here.
+    /// Whether keys of an unsupported type are allowed.
     unread_allowed: bool,
     unread_logs: Vec<Unread>,
     unread_witnesses: BTreeMap<usize, Unread>,
@@ -240,7 +240,7 @@ impl Reading {
         }
         let threshold = parse_threshold(threshold, members.len())?;
         let members = members.iter().map(|name| self.take_member(name)).collect::<Result<Vec<_>, _>>()?;
-        // Named after its members were looked up: a group cannot be its own member.
+        // Define the name after resolving the members, so that a group cannot contain itself.
         let name = self.define(name, Member::Group(self.groups.len()))?;
         self.groups.push(Group { name, threshold, members });
         Ok(())
@@ -272,7 +272,7 @@ impl Reading {
         if self.keys.insert(key.key_bytes().to_vec()) { Ok(key) } else { Err(PolicyProblem::DuplicateKey) }
     }
 
-    /// The line's key, if it is an ML-DSA-44 one and such may stand there.
+    /// Returns the line's key if it is an ML-DSA-44 key and such keys are allowed.
     fn unread(&mut self, key: &str, url: Option<&str>) -> Result<Option<Unread>, PolicyProblem> {
         let Some(bytes) = ml_dsa_44(key)?.filter(|_| self.unread_allowed) else { return Ok(None) };
         if !self.keys.insert(bytes) {

@@ -1,47 +1,47 @@
-//! Kinds of records: their numbers, and what every body can do.
+//! Record kinds, their numbers, and the trait that all record bodies implement.
 //!
-//! The bodies that a verifier has to understand are [`crate::genesis::Election`] and [`crate::governance::Governance`].
-//! All others are in the crate `tamga-ledger`, beside the rules that judge them.
+//! A verifier only needs to understand two bodies: [`crate::genesis::Election`] and [`crate::governance::Governance`].
+//! The others are defined in the `tamga-ledger` crate, next to the rules that judge them.
 
 use crate::codec::{self, CodecError};
 use minicbor::{Decode, Encode};
 
 crate::numbered! {
-    /// Kinds of records. The numbers are part of the format; gaps are kinds of later versions.
+    /// The kind of a record. The numbers are part of the format, and the gaps are reserved for future kinds.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Kind: u16 {
-        /// Leaf 0.
+        /// The genesis record, at leaf 0.
         Election = 1,
-        /// Constituencies, stations, forms, the seat rule.
+        /// A part of the election definition: constituencies, stations, forms or the seat allocation rule.
         DefinitionPart = 2,
         /// Registration of keys.
         Key = 3,
-        /// Keys are taken back.
+        /// Revocation of keys.
         KeyRevocation = 4,
         /// A part of one station's roll.
         RollChunk = 5,
-        /// Voters are struck off a station's roll and added to it.
+        /// Removes voters from a station's roll or adds voters to it.
         RollAmendment = 6,
-        /// A unit opens, closes, or something between.
+        /// A unit's phase change, such as opening or closing.
         StationPhase = 7,
         /// A voter was identified.
         Identification = 8,
-        /// An identified voter got no ballot.
+        /// An identified voter did not receive a ballot.
         IdentificationVoid = 9,
-        /// Ballots counted by a scanner since its last batch, committed.
+        /// Commitments to the ballots that a scanner has counted since its last batch.
         BallotBatch = 10,
-        /// A sum of cells, opened.
+        /// The opening of a sum of committed cells.
         TotalOpening = 11,
-        /// A polling station's protocol.
+        /// A polling station's protocol (its results form).
         Protocol = 12,
-        /// What an observer, an organisation or a member says of a protocol.
+        /// A statement about a protocol by an observer, an organisation or a commission member.
         Countersign = 13,
         /// A table that sums protocols.
         SummaryTable = 15,
         /// A decision of a commission or a court.
         LegalAct = 16,
-        /// A step of a complaint, an incident, a disputed identification.
+        /// A step in the handling of a complaint, an incident or a disputed identification.
         Case = 17,
         /// An event in the custody of a piece of equipment.
         Custody = 18,
@@ -49,23 +49,24 @@ crate::numbered! {
         Governance = 20,
         /// The end of a stage.
         Seal = 21,
-        /// What a node refused at admission, counted.
+        /// Counts of the submissions that a node refused at admission.
         RefusalSummary = 22,
-        /// The commission closes a unit. Version 2 of the rules.
+        /// The commission closes a unit. Requires rules version 2.
         UnitClosure = 23,
-        /// What the holder of a key states about itself. Version 2 of the rules.
+        /// A key holder's statement about itself. Requires rules version 2.
         Statement = 24,
     }
 }
 
 impl Kind {
-    /// The body version of this kind's type of the same name; [`Body::VERSION`] has that of any body.
+    /// Returns the body version of the type that is named after this kind. For any other body type, use
+    /// [`Body::VERSION`].
     #[must_use]
     pub const fn version(self) -> u16 {
         1
     }
 
-    /// The version of the rules that brought this body version of this kind; none if no version has it.
+    /// Returns the rules version that introduced this body version of this kind, or `None` if none did.
     #[must_use]
     pub const fn rules_of(self, version: u16) -> Option<u32> {
         match (self, version) {
@@ -89,37 +90,37 @@ impl Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum ConfidentialClass {
-    /// V: the nodes now, the public after the Voting seal.
+    /// Class V: visible to nodes immediately, and to the public after the Voting seal.
     UntilVotingSeal = 1,
-    /// C: the commission and a court.
+    /// Class C: visible to the commission and to courts.
     CommissionAndCourt = 2,
 }
 
-/// Most bytes of a confidential body.
+/// Maximum size of a confidential body.
 pub const CONFIDENTIAL_BYTES_MAX: usize = 16 * 1024;
 
-/// A body of one kind.
+/// The body of a record of a particular kind.
 pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
-    /// Which kind it belongs to.
+    /// The record kind that this body belongs to.
     const KIND: Kind;
-    /// Which version of that kind's body it is.
+    /// The version of this body within its kind.
     const VERSION: u16 = 1;
 
-    /// Reads canonical bytes.
+    /// Decodes the body from canonical bytes.
     ///
     /// # Errors
-    /// As [`codec::decode`].
+    /// The same as [`codec::decode`].
     fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
         codec::decode(bytes, super::RECORD_BYTES_MAX)
     }
 
-    /// Canonical bytes.
+    /// Encodes the body canonically.
     fn to_bytes(&self) -> Vec<u8> {
         codec::encode(self)
     }
 }
 
-/// Text in the three languages a citizen reads.
+/// A text in Kyrgyz, Russian and English.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Title {

@@ -1,20 +1,20 @@
-//! One signature in less time, by the same rule: all factors but one are half as long.
+//! Faster verification of a single signature under the same rule, using half-length scalars for all terms but one.
 //!
-//! The rule asks whether the error E = S·B − k·A − R is zero, where k is the hash of R, A and the message. Here c·E is
-//! computed, for an odd c below the prime order ℓ of B. The order of every point of the curve divides 8ℓ, and c has no
-//! divisor in common with it: c·E is zero exactly if E is.
+//! A signature is valid if the error E = S·B − k·A − R is zero, where k is the hash of R, A and the message. We compute
+//! c·E instead, for an odd c less than ℓ, the prime order of B. The order of every curve point divides 8ℓ, and c is
+//! coprime to 8ℓ, so c·E is zero if and only if E is.
 //!
-//! Among these c is nearly always one for which d = c·k modulo ℓ is short too, or −d is. If A has order ℓ, then c·k·A is
-//! d·A, and c·E = (c·S)·B − d·A − c·R. The library computes such a sum with half the doublings.
+//! There is almost always a short c for which d = c·k modulo ℓ, or −d, is short too. If A has order ℓ, then c·k·A =
+//! d·A, so c·E = (c·S)·B − d·A − c·R. The library computes such a sum with half as many doublings.
 //!
-//! How c and d are found need not be trusted: that they belong together is checked.
+//! The search for c and d does not have to be trusted, because the relation between them is checked afterwards.
 
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::{HalfWidthScalar, Scalar};
 use curve25519_dalek::traits::IsIdentity as _;
 
-/// Whether S·B = R + k·A, for a point A of prime order. `r` must not encode a point of small order. Nothing, if there is no
-/// short c for this k.
+/// Checks S·B = R + k·A for a point A of prime order. `r` must not encode a point of small order. Returns `None` if no
+/// short c is found for this k.
 pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Option<bool> {
     let Some(r) = CompressedEdwardsY(r).decompress_rfc8032() else { return Some(false) };
     let Short { c, d, is_negative } = Short::of(k)?;
@@ -36,8 +36,9 @@ struct Short {
 }
 
 impl Short {
-    /// Euclid's algorithm for ℓ and k, half way: each remainder is ±(factor · k) modulo ℓ, with signs that alternate. The
-    /// product of a remainder and the factor after it is at most ℓ, so that both are short in the middle.
+    /// Runs Euclid's algorithm on ℓ and k, stopping halfway. Each remainder equals ±(factor · k) modulo ℓ, with
+    /// alternating signs. The product of a remainder and the next factor is at most ℓ, so both are short at the
+    /// midpoint.
     fn of(k: &Scalar) -> Option<Self> {
         let mut order = Wide::from(&-Scalar::ONE);
         order.0[0] += 1;
@@ -54,7 +55,7 @@ impl Short {
         if smaller.1 % 2 == 1 {
             return Some(Self { c: smaller.1, d: smaller.0.low(), is_negative });
         }
-        // Of two factors that follow each other at least one is odd.
+        // At least one of any two consecutive factors is odd.
         while larger.0.bits() > 128 {
             let times = larger.0.take(&smaller.0)?;
             larger.1 = larger.1.checked_add(smaller.1.checked_mul(u128::from(times))?)?;
@@ -63,7 +64,7 @@ impl Short {
     }
 }
 
-/// A number of 256 bits, the lowest 64 first.
+/// A 256-bit integer, as little-endian 64-bit limbs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Wide([u64; 4]);
 
@@ -90,15 +91,15 @@ impl Wide {
         u128::from(self.0[0]) | u128::from(self.0[1]) << 64
     }
 
-    /// The 64 bits from this one on.
+    /// Returns the 64 bits starting at position `bit`.
     fn window(&self, bit: u32) -> u64 {
         let (at, bit) = ((bit / 64) as usize, bit % 64);
         let next = self.0.get(at + 1).copied().unwrap_or(0);
         ((u128::from(next) << 64 | u128::from(self.0[at])) >> bit) as u64
     }
 
-    /// Subtracts a smaller number some times, at least once and never too often. Says how often; nothing if it is so much
-    /// smaller that this would take long, as no hash ever gives it.
+    /// Subtracts a multiple of `smaller`, at least 1 and never too large, and returns the multiplier. Returns `None` if
+    /// `smaller` is so small that this would be slow, which does not happen for hash outputs in practice.
     fn take(&mut self, smaller: &Self) -> Option<u64> {
         let top = self.bits().saturating_sub(64);
         let of_smaller = smaller.window(top);

@@ -1,41 +1,42 @@
-//! Entry bundles (C2SP tlog-tiles, "Log entries"): up to 256 entries, each behind its length as a big-endian u16.
+//! Entry bundles (C2SP tlog-tiles, "Log entries"): up to 256 entries, each prefixed with its length as a big-endian
+//! `u16`.
 
 /// Entries in a full bundle.
 pub const ENTRIES_PER_BUNDLE: usize = 256;
-/// The longest entry a u16 length can announce.
+/// Maximum size of an entry, set by the `u16` length prefix.
 pub const ENTRY_BYTES_MAX: usize = u16::MAX as usize;
 
-/// Why bytes are not a bundle, or entries cannot become one.
+/// An error from encoding or decoding an entry bundle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BundleError {
     /// More than 256 entries.
     #[error("an entry bundle holds at most 256 entries; there are more, from byte {at} on")]
     TooManyEntries {
-        /// Where the 257th would start.
+        /// The offset at which the 257th entry would start.
         at: usize,
     },
-    /// Longer than [`ENTRY_BYTES_MAX`].
+    /// An entry is longer than [`ENTRY_BYTES_MAX`].
     #[error("entry {place} of the bundle has {length} bytes; a bundle carries at most 65535 an entry")]
     EntryTooLong {
-        /// Which entry of the bundle, from 0.
+        /// The entry's zero-based index in the bundle.
         place: usize,
-        /// Its length.
+        /// The entry's length.
         length: usize,
     },
-    /// The bytes end inside an entry.
+    /// The bundle ends in the middle of an entry.
     #[error("the bundle ends inside entry {place}, which starts at byte {at}")]
     Truncated {
-        /// Which entry of the bundle, from 0.
+        /// The entry's zero-based index in the bundle.
         place: usize,
-        /// Where it starts.
+        /// The offset at which the entry starts.
         at: usize,
     },
 }
 
-/// Writes entries as one bundle.
+/// Encodes entries as one bundle.
 ///
 /// # Errors
-/// [`BundleError::TooManyEntries`], [`BundleError::EntryTooLong`].
+/// [`BundleError::TooManyEntries`] or [`BundleError::EntryTooLong`] if a limit is exceeded.
 pub fn encode_bundle<E: AsRef<[u8]>>(entries: &[E]) -> Result<Vec<u8>, BundleError> {
     let mut bundle = Vec::with_capacity(entries.iter().map(|entry| entry.as_ref().len() + 2).sum());
     for (place, entry) in entries.iter().map(AsRef::as_ref).enumerate() {
@@ -50,10 +51,10 @@ pub fn encode_bundle<E: AsRef<[u8]>>(entries: &[E]) -> Result<Vec<u8>, BundleErr
     Ok(bundle)
 }
 
-/// Cuts a bundle into its entries, borrowed. How many there should be is the caller's to know (from the tile's width).
+/// Splits a bundle into borrowed entries. The caller must check their number against the tile's width.
 ///
 /// # Errors
-/// [`BundleError::TooManyEntries`], [`BundleError::Truncated`].
+/// [`BundleError::TooManyEntries`] if there are more than 256, or [`BundleError::Truncated`] if the last is cut off.
 pub fn decode_bundle(bundle: &[u8]) -> Result<Vec<&[u8]>, BundleError> {
     let mut entries = Vec::new();
     let mut rest = bundle;

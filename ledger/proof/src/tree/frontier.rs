@@ -1,4 +1,4 @@
-//! The right edge of a growing tree: all that is needed to append and to know the root.
+//! The right edge of a growing tree, which is enough to append leaves and compute the root.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -19,7 +19,7 @@ pub struct Roots {
 }
 
 impl Roots {
-    /// The roots of the log without entries.
+    /// Returns the roots of the empty log.
     #[must_use]
     pub fn empty() -> Self {
         Self { sha256: Sha256Tree::empty(), blake3: Blake3Tree::empty() }
@@ -32,27 +32,27 @@ impl Roots {
 pub struct TreeHead {
     /// Number of entries covered.
     pub size: TreeSize,
-    /// What they hash to.
+    /// The roots over those entries.
     pub roots: Roots,
 }
 
-/// Stored frontier bytes that cannot be one.
+/// An error from restoring a stored frontier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum FrontierError {
-    /// The number of subtree hashes does not fit the size: a tree of size n has one complete subtree per 1-bit of n.
+    /// The number of hashes does not match the size. A tree of size n has one complete subtree per set bit of n.
     #[error("a frontier of size {size} has {expected} subtree hashes, but {actual} were given")]
     WrongHashCount {
         /// The tree size that was stated.
         size: TreeSize,
-        /// 1-bits in the size.
+        /// The number of set bits in the size.
         expected: u32,
-        /// Hashes given.
+        /// The number of hashes supplied.
         actual: usize,
     },
-    /// Not an 8-byte size followed by whole hashes.
+    /// The bytes are not an 8-byte size followed by whole hashes.
     #[error("{0} bytes are not a stored frontier: 8 bytes of size and 32 bytes a hash were expected")]
     WrongLength(usize),
-    /// The stated size is impossible.
+    /// The stated size is too large.
     #[error(transparent)]
     Position(#[from] PositionError),
 }
@@ -73,10 +73,11 @@ impl<H: TreeHash> Frontier<H> {
         Self { size: TreeSize::ZERO, edge: Vec::new(), hashed_with: PhantomData }
     }
 
-    /// Restores a frontier from its size and subtree hashes. The hashes are believed; compare [`Frontier::root`].
+    /// Restores a frontier from its size and subtree hashes. The hashes are not verified, so compare [`Frontier::root`]
+    /// with a trusted root.
     ///
     /// # Errors
-    /// [`FrontierError::WrongHashCount`] unless there is one hash per 1-bit of the size.
+    /// [`FrontierError::WrongHashCount`] unless there is one hash per set bit of the size.
     pub fn from_parts(size: TreeSize, edge: Vec<Hash>) -> Result<Self, FrontierError> {
         let expected = size.get().count_ones();
         if edge.len() != expected as usize {
@@ -97,14 +98,14 @@ impl<H: TreeHash> Frontier<H> {
         &self.edge
     }
 
-    /// Appends one leaf hash and says which index it got.
+    /// Appends a leaf hash and returns its index.
     ///
     /// # Errors
-    /// [`PositionError::IndexTooLarge`] when the log is full; nothing is changed then.
+    /// [`PositionError::IndexTooLarge`] if the log is full. The frontier is then unchanged.
     pub fn push(&mut self, leaf: Hash) -> Result<LeafIndex, PositionError> {
         let index = self.size.next_index()?;
         let mut node = leaf;
-        // Each trailing 1-bit of the old size is a complete subtree that the new leaf completes into a larger one.
+        // Each trailing set bit of the old size is a complete subtree that now merges with the new leaf's subtree.
         for _ in 0..index.get().trailing_ones() {
             if let Some(left) = self.edge.pop() {
                 node = H::node(&left, &node);
@@ -115,21 +116,21 @@ impl<H: TreeHash> Frontier<H> {
         Ok(index)
     }
 
-    /// Appends many leaf hashes.
+    /// Appends several leaf hashes.
     ///
     /// # Errors
-    /// [`PositionError::IndexTooLarge`] when the log is full; leaves before that one stay appended.
+    /// [`PositionError::IndexTooLarge`] if the log is full. Leaves appended before the error are kept.
     pub fn extend(&mut self, leaves: impl IntoIterator<Item = Hash>) -> Result<(), PositionError> {
         leaves.into_iter().try_for_each(|leaf| self.push(leaf).map(drop))
     }
 
-    /// The root of the tree (RFC 9162 §2.1.1): the complete subtrees joined from the right.
+    /// Computes the root (RFC 9162 §2.1.1) by combining the complete subtrees from right to left.
     #[must_use]
     pub fn root(&self) -> Hash {
         join_right_to_left::<H>(&self.edge)
     }
 
-    /// Size as 8 big-endian bytes, then the subtree hashes; at most 8 + 53 × 32 bytes.
+    /// Encodes the size as 8 big-endian bytes, followed by the subtree hashes. The result is at most 8 + 53 × 32 bytes.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.size.get().to_be_bytes().to_vec();
@@ -137,10 +138,10 @@ impl<H: TreeHash> Frontier<H> {
         bytes
     }
 
-    /// Reads what [`Frontier::to_bytes`] writes.
+    /// Decodes the output of [`Frontier::to_bytes`].
     ///
     /// # Errors
-    /// [`FrontierError`] for any other length or an impossible size.
+    /// A [`FrontierError`] if the length is wrong or the size is too large.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, FrontierError> {
         let wrong = FrontierError::WrongLength(bytes.len());
         let (size, rest) = bytes.split_first_chunk::<8>().ok_or(wrong)?;
@@ -153,7 +154,7 @@ impl<H: TreeHash> Frontier<H> {
     }
 }
 
-/// Joins complete subtrees, largest first, into one root; none is the empty tree.
+/// Combines complete subtrees, given largest first, into one root. An empty slice gives the root of the empty tree.
 pub(super) fn join_right_to_left<H: TreeHash>(edge: &[Hash]) -> Hash {
     let mut from_the_right = edge.iter().rev();
     let Some(last) = from_the_right.next() else { return H::empty() };
@@ -166,7 +167,7 @@ impl<H: TreeHash> Default for Frontier<H> {
     }
 }
 
-// Derived implementations would ask the same of H, which is never instantiated.
+// Implemented by hand because deriving would put the same bounds on `H`, which is only a marker type.
 impl<H> Clone for Frontier<H> {
     fn clone(&self) -> Self {
         Self { size: self.size, edge: self.edge.clone(), hashed_with: PhantomData }
@@ -188,7 +189,7 @@ impl<H: TreeHash> fmt::Debug for Frontier<H> {
     }
 }
 
-/// The frontiers of both trees, growing in step.
+/// The frontiers of both trees, which always have the same size.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TwinFrontier {
     sha256: Frontier<Sha256Tree>,
@@ -196,16 +197,16 @@ pub struct TwinFrontier {
 }
 
 impl TwinFrontier {
-    /// The log without entries.
+    /// Creates the frontiers of the empty log.
     #[must_use]
     pub const fn new() -> Self {
         Self { sha256: Frontier::new(), blake3: Frontier::new() }
     }
 
-    /// Joins two frontiers of one size.
+    /// Combines two frontiers of the same size.
     ///
     /// # Errors
-    /// [`FrontierError::WrongHashCount`] when the sizes differ.
+    /// [`FrontierError::WrongHashCount`] if the sizes differ.
     pub fn from_parts(sha256: Frontier<Sha256Tree>, blake3: Frontier<Blake3Tree>) -> Result<Self, FrontierError> {
         if sha256.size() != blake3.size() {
             return Err(FrontierError::WrongHashCount {
@@ -223,13 +224,13 @@ impl TwinFrontier {
         self.sha256.size()
     }
 
-    /// The SHA-256 side.
+    /// Returns the frontier of the SHA-256 tree.
     #[must_use]
     pub const fn sha256(&self) -> &Frontier<Sha256Tree> {
         &self.sha256
     }
 
-    /// The BLAKE3 side.
+    /// Returns the frontier of the BLAKE3 tree.
     #[must_use]
     pub const fn blake3(&self) -> &Frontier<Blake3Tree> {
         &self.blake3
@@ -238,7 +239,7 @@ impl TwinFrontier {
     /// Appends one entry's leaf hashes to both trees.
     ///
     /// # Errors
-    /// [`PositionError::IndexTooLarge`] when the log is full; nothing is changed then.
+    /// [`PositionError::IndexTooLarge`] if the log is full. The frontiers are then unchanged.
     pub fn push(&mut self, leaf: LeafHashes) -> Result<LeafIndex, PositionError> {
         self.sha256.push(leaf.sha256)?;
         self.blake3.push(leaf.blake3)
@@ -247,32 +248,32 @@ impl TwinFrontier {
     /// Hashes an entry's bytes and appends it to both trees.
     ///
     /// # Errors
-    /// As [`TwinFrontier::push`].
+    /// The same as [`TwinFrontier::push`].
     pub fn push_entry(&mut self, entry: &[u8]) -> Result<LeafIndex, PositionError> {
         self.push(LeafHashes::of(entry))
     }
 
-    /// Appends many.
+    /// Appends the leaf hashes of several entries.
     ///
     /// # Errors
-    /// As [`TwinFrontier::push`]; leaves before that one stay appended.
+    /// The same as [`TwinFrontier::push`]. Leaves appended before the error are kept.
     pub fn extend(&mut self, leaves: impl IntoIterator<Item = LeafHashes>) -> Result<(), PositionError> {
         leaves.into_iter().try_for_each(|leaf| self.push(leaf).map(drop))
     }
 
-    /// The roots of both trees now.
+    /// Returns the current roots of both trees.
     #[must_use]
     pub fn roots(&self) -> Roots {
         Roots { sha256: self.sha256.root(), blake3: self.blake3.root() }
     }
 
-    /// Size and roots now.
+    /// Returns the current size and roots.
     #[must_use]
     pub fn head(&self) -> TreeHead {
         TreeHead { size: self.size(), roots: self.roots() }
     }
 
-    /// Size as 8 big-endian bytes, then the SHA-256 edge, then the BLAKE3 edge.
+    /// Encodes the size as 8 big-endian bytes, followed by the SHA-256 edge and then the BLAKE3 edge.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.sha256.to_bytes();
@@ -280,10 +281,10 @@ impl TwinFrontier {
         bytes
     }
 
-    /// Reads what [`TwinFrontier::to_bytes`] writes.
+    /// Decodes the output of [`TwinFrontier::to_bytes`].
     ///
     /// # Errors
-    /// [`FrontierError`] for any other length or an impossible size.
+    /// A [`FrontierError`] if the length is wrong or the size is too large.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, FrontierError> {
         let wrong = FrontierError::WrongLength(bytes.len());
         let (size, edges) = bytes.split_first_chunk::<8>().ok_or(wrong)?;

@@ -1,4 +1,4 @@
-//! The two hash functions of the log and the 32 bytes they give.
+//! The log's two hash functions and their 32-byte output type.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,29 +9,30 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
-/// A node of a hash tree: 32 bytes. Written as 64 lower-case hexadecimal digits, in checkpoints as base64.
+/// The 32-byte hash of a Merkle tree node. It is written as 64 lower-case hexadecimal digits, or as base64 in
+/// checkpoints.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Hash([u8; 32]);
 
-/// Why a text is not a [`Hash`](struct@Hash).
+/// An error from parsing a [`Hash`](struct@Hash).
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HashParseError {
     /// Not 64 lower-case hexadecimal digits.
     #[error("a hash is written as 64 lower-case hexadecimal digits; these {length} bytes are not that")]
     NotHex {
-        /// Bytes of the text that was given.
+        /// The length of the input, in bytes.
         length: usize,
     },
     /// Not the canonical base64 of 32 bytes.
     #[error("a hash in a checkpoint is the padded base64 (RFC 4648 §4) of 32 bytes; these {length} bytes are not that")]
     NotBase64 {
-        /// Bytes of the text that was given.
+        /// The length of the input, in bytes.
         length: usize,
     },
 }
 
 impl Hash {
-    /// Takes the bytes as they are.
+    /// Wraps 32 raw bytes.
     #[must_use]
     pub const fn new(bytes: [u8; 32]) -> Self {
         Self(bytes)
@@ -55,7 +56,7 @@ impl Hash {
         BASE64.encode(self.0)
     }
 
-    /// Reads what [`Hash::to_base64`] writes; anything that would not be written the same way is refused.
+    /// Parses the output of [`Hash::to_base64`], rejecting any other encoding of the same bytes.
     ///
     /// # Errors
     /// [`HashParseError::NotBase64`] for any other text.
@@ -71,10 +72,11 @@ impl Hash {
 }
 
 impl Hash {
-    /// The hexadecimal text without a string of its own: an answer with a proof has some fifty.
+    /// Passes the hexadecimal form to `use_text` without allocating. A response with a proof contains about fifty
+    /// hashes.
     fn with_hex<T>(&self, use_text: impl FnOnce(&str) -> T) -> T {
         let mut text = [b'0'; 64];
-        // The length fits, and digits are UTF-8: neither can fail.
+        // Neither call can fail: the buffer has the right length, and hexadecimal digits are valid UTF-8.
         let _ = hex::encode_to_slice(self.0, &mut text);
         use_text(std::str::from_utf8(&text).unwrap_or_default())
     }
@@ -133,9 +135,9 @@ impl<'de> Deserialize<'de> for Hash {
     }
 }
 
-/// How one tree hashes leaves, inner nodes and the empty tree (the three cases of MTH in RFC 9162 §2.1.1).
+/// Defines how a tree hashes leaves, inner nodes and the empty tree (the three cases of MTH in RFC 9162 §2.1.1).
 ///
-/// Leaf and node hashes must live in different domains, or a node could be passed off as a leaf.
+/// Leaf and node hashes must be domain-separated, or an inner node could be passed off as a leaf.
 pub trait TreeHash: 'static {
     /// The name used in paths, texts and messages.
     const NAME: &'static str;
@@ -146,12 +148,12 @@ pub trait TreeHash: 'static {
     /// The hash of an inner node over its two children.
     fn node(left: &Hash, right: &Hash) -> Hash;
 
-    /// The root of the tree without leaves.
+    /// The root of the empty tree.
     fn empty() -> Hash;
 }
 
-/// SHA-256 exactly as in RFC 6962 §2.1: a leaf is prefixed with 0x00, a node with 0x01, the empty tree is the hash of
-/// nothing.
+/// SHA-256 exactly as in RFC 6962 §2.1: a leaf is prefixed with 0x00, a node is prefixed with 0x01, and the empty tree
+/// is the hash of the empty string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sha256Tree {}
 
@@ -174,9 +176,9 @@ impl TreeHash for Sha256Tree {
     }
 }
 
-/// Keyed BLAKE3. Leaf and node domains are two keys (instead of RFC 6962's prefix bytes), so a node is exactly one
-/// 64-byte compression. The empty tree is the keyed hash of nothing under the *node* key: no node has an empty input,
-/// and no leaf uses that key.
+/// Keyed BLAKE3. Leaves and nodes use different keys instead of RFC 6962's prefix bytes, so hashing a node takes
+/// exactly one 64-byte compression. The empty tree is the hash of the empty string under the *node* key. That is
+/// unambiguous, because no node has an empty input and no leaf uses that key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Blake3Tree {}
 

@@ -1,22 +1,22 @@
-//! One log, two hash trees over the same entry bytes.
+//! The log's two Merkle trees, which are built over the same entry bytes.
 //!
-//! Every entry is a leaf of two Merkle trees of one shape (RFC 6962 §2.1, kept by RFC 9162 §2.1): one hashed with
-//! SHA-256 exactly as the RFC says, so that browsers, stock transparency-log tools and outside witnesses verify without
-//! our code, and one hashed with keyed BLAKE3, so that history stays sealed should either function fall.
+//! Both trees have the shape defined in RFC 6962 §2.1 and RFC 9162 §2.1. One uses SHA-256 exactly as the RFC specifies,
+//! so that browsers, standard transparency-log tools and external witnesses can verify it without our code. The other
+//! uses keyed BLAKE3, so that the history stays tamper-evident if either hash function is broken.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
 //! | `hash` | [`Hash`](struct@Hash), the two hash functions ([`Sha256Tree`], [`Blake3Tree`]), [`LeafHashes`] |
-//! | `position` | [`LeafIndex`] and [`TreeSize`]: an index is not a size |
-//! | `frontier` | [`Frontier`]: the right edge of a tree, from which it grows and its root is known |
-//! | `proof` | inclusion and consistency proofs and their verification, written from RFC 9162 |
+//! | `position` | [`LeafIndex`] and [`TreeSize`], kept as distinct types |
+//! | `frontier` | [`Frontier`]: the right edge of a tree, used to append and to compute the root |
+//! | `proof` | inclusion and consistency proofs and their verification, following RFC 9162 |
 //! | `multi` | one proof for several leaves |
-//! | `prove` | making those proofs from stored subtree hashes |
+//! | `prove` | building those proofs from stored subtree hashes |
 //! | `tile`, `bundle` | C2SP tlog-tiles: paths, tiles, entry bundles |
-//! | `tile_builder`, `tile_reader` | tiles out of a growing tree; proofs out of tiles |
+//! | `tile_builder`, `tile_reader` | building tiles from a growing tree, and proofs from tiles |
 //!
-//! Invariants: nothing here reads a file, a clock or a socket; no function panics on any input; every size read from
-//! outside is bounded before memory is spent on it.
+//! Invariants: this module uses no files, clocks or sockets. No function panics on any input. Every untrusted size is
+//! checked against a limit before memory is allocated.
 
 mod bundle;
 mod frontier;
@@ -34,7 +34,7 @@ pub use bundle::{BundleError, ENTRIES_PER_BUNDLE, ENTRY_BYTES_MAX, decode_bundle
 pub use frontier::{Frontier, FrontierError, Roots, TreeHead, TwinFrontier};
 pub use hash::{Blake3Tree, Hash, HashParseError, LeafHashes, Sha256Tree, TreeHash};
 pub use multi::{MultiProof, MultiProofError};
-/// Former names.
+/// Aliases for the former names.
 pub use multi::{MultiProof as SeveralProof, MultiProofError as SeveralError};
 pub use position::{LeafIndex, POSITION_MAX, PositionError, TreeSize};
 pub use proof::{ConsistencyProof, InclusionProof, PROOF_HASHES_MAX, ProofError};

@@ -1,14 +1,14 @@
-//! One proof for several leaves of one tree: what their inclusion proofs share stands once.
+//! A single inclusion proof for several leaves of one tree, in which shared hashes appear only once.
 //!
-//! The proof has the hash of each largest subtree of RFC 9162's tree that holds none of the leaves, from left to right. Whoever has the
-//! leaves computes the root from both:
+//! The proof lists, from left to right, the hash of each maximal subtree of the RFC 9162 tree that contains none of the
+//! leaves. The verifier computes the root from the leaves and the proof:
 //! ```text
 //! root(range) = next hash of the proof, if no leaf is in the range
 //!             = the leaf's hash,        if the range is one leaf
 //!             = node(root(left), root(right)), split at the largest power of two below the range's length, otherwise
 //! ```
-//! Each hash is used exactly once; one too few or too many, and the proof is none. For one leaf these are the hashes of its inclusion
-//! proof in another order.
+//! Each hash is used exactly once, and a proof with too few or too many is invalid. For a single leaf, the proof has
+//! the same hashes as an ordinary inclusion proof, in a different order.
 
 use super::hash::{Hash, TreeHash};
 use super::position::{LeafIndex, TreeSize};
@@ -16,20 +16,20 @@ use super::proof::ProofError;
 use super::prove::{HashReader, range_hash, split};
 use std::marker::PhantomData;
 
-/// A proof for several leaves. Not verified.
+/// An unverified inclusion proof for several leaves.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MultiProof<H> {
     hashes: Vec<Hash>,
     hashed_with: PhantomData<fn() -> H>,
 }
 
-/// Why several leaves are not where they are said to be.
+/// An error from verifying a proof for several leaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MultiProofError {
-    /// No leaves, or not ascending.
+    /// The list of leaves is empty or not in ascending order.
     #[error("the leaves are not one or more in ascending order")]
     NotAscending,
-    /// A leaf beyond the tree, or another root.
+    /// A leaf is outside the tree, or the computed root is wrong.
     #[error(transparent)]
     Proof(#[from] ProofError),
     /// Too many or too few hashes.
@@ -38,7 +38,8 @@ pub enum MultiProofError {
 }
 
 impl<H: TreeHash> MultiProof<H> {
-    /// Takes hashes from left to right. A caller that reads them from outside bounds their number by the bytes read.
+    /// Creates a proof from hashes in left-to-right order. There is no limit here, so a caller that decodes untrusted
+    /// input must bound their number by the input's size.
     #[must_use]
     pub const fn new(hashes: Vec<Hash>) -> Self {
         Self { hashes, hashed_with: PhantomData }
@@ -50,21 +51,22 @@ impl<H: TreeHash> MultiProof<H> {
         &self.hashes
     }
 
-    /// Makes the proof for `leaves`, ascending, in the tree of that size. `reader` is believed: a wrong hash gives a proof that does
-    /// not verify.
+    /// Builds the proof for `leaves`, which must be in ascending order, in the tree of the given size. Hashes from
+    /// `reader` are not checked: a wrong one produces a proof that does not verify.
     ///
     /// # Errors
-    /// The reader's.
+    /// Any error from `reader`.
     pub fn prove<R: HashReader>(reader: &mut R, leaves: &[LeafIndex], size: TreeSize) -> Result<Self, R::Error> {
         let mut hashes = Vec::new();
         gather::<H, R>(reader, leaves, 0, size.get(), &mut hashes)?;
         Ok(Self::new(hashes))
     }
 
-    /// Verifies that these leaves, ascending, with these hashes are in the tree of that size and root.
+    /// Verifies that `leaves`, in ascending order, are in the tree with the given size and root. For any input, this
+    /// takes at most 53 steps per leaf.
     ///
     /// # Errors
-    /// [`MultiProofError`]. Work is bounded by leaves × 53, whatever the bytes.
+    /// A [`MultiProofError`] if the leaves are out of order or the proof is invalid.
     pub fn verify(&self, leaves: &[(LeafIndex, Hash)], size: TreeSize, root: &Hash) -> Result<(), MultiProofError> {
         let Some((last, _)) = leaves.last() else { return Err(MultiProofError::NotAscending) };
         if !leaves.is_sorted_by(|(a, _), (b, _)| a < b) {
@@ -85,7 +87,7 @@ impl<H: TreeHash> MultiProof<H> {
     }
 }
 
-/// Depth is at most 53: each step halves the range.
+/// Collects the proof's hashes for the range `low..high`. Each step halves the range, so the depth is at most 53.
 fn gather<H: TreeHash, R: HashReader>(
     reader: &mut R,
     leaves: &[LeafIndex],

@@ -1,14 +1,14 @@
-//! Where a leaf stands and how large a tree is. The two are different types, because off-by-one errors between "the
-//! entry 41" and "the first 41 entries" are how proofs get attached to the wrong tree.
+//! Leaf indices and tree sizes. They are separate types because confusing "entry 41" with "the first 41 entries" is an
+//! easy way to check a proof against the wrong tree.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The largest tree size, 2⁵³ − 1: what every format we write, JSON in browsers included, carries without loss.
+/// The maximum tree size, 2⁵³ − 1. Every format that we write can represent it exactly, including JSON in browsers.
 pub const POSITION_MAX: u64 = (1 << 53) - 1;
 
-/// A position that does not exist.
+/// An invalid leaf index or tree size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PositionError {
     /// A tree size above [`POSITION_MAX`].
@@ -22,7 +22,7 @@ pub enum PositionError {
     OutsideTree {
         /// The index asked for.
         index: LeafIndex,
-        /// The tree it was looked for in.
+        /// The size of the tree.
         size: TreeSize,
     },
 }
@@ -41,24 +41,24 @@ impl LeafIndex {
     /// The first entry.
     pub const ZERO: Self = Self(0);
 
-    /// Checks the limit.
+    /// Creates a leaf index, checking the limit.
     ///
     /// # Errors
-    /// [`PositionError::IndexTooLarge`] above 2⁵³ − 2.
+    /// [`PositionError::IndexTooLarge`] if `index` exceeds 2⁵³ − 2.
     pub const fn new(index: u64) -> Result<Self, PositionError> {
         if index < POSITION_MAX { Ok(Self(index)) } else { Err(PositionError::IndexTooLarge(index)) }
     }
 
-    /// The number.
+    /// Returns the index as an integer.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
     }
 
-    /// The same index, known to be inside a tree of that size.
+    /// Checks that the index is inside a tree of the given size, and returns it.
     ///
     /// # Errors
-    /// [`PositionError::OutsideTree`] when the tree ends before it.
+    /// [`PositionError::OutsideTree`] if it is not.
     pub const fn within(self, size: TreeSize) -> Result<Self, PositionError> {
         if self.0 < size.0 { Ok(self) } else { Err(PositionError::OutsideTree { index: self, size }) }
     }
@@ -74,15 +74,15 @@ impl TreeSize {
     /// The empty tree.
     pub const ZERO: Self = Self(0);
 
-    /// Checks the limit.
+    /// Creates a tree size, checking the limit.
     ///
     /// # Errors
-    /// [`PositionError::SizeTooLarge`] above [`POSITION_MAX`].
+    /// [`PositionError::SizeTooLarge`] if `size` exceeds [`POSITION_MAX`].
     pub const fn new(size: u64) -> Result<Self, PositionError> {
         if size <= POSITION_MAX { Ok(Self(size)) } else { Err(PositionError::SizeTooLarge(size)) }
     }
 
-    /// The number.
+    /// Returns the size as an integer.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
@@ -102,7 +102,7 @@ impl TreeSize {
         LeafIndex::new(self.0)
     }
 
-    /// The last entry of the tree; none in the empty tree.
+    /// Returns the index of the last entry, or `None` if the tree is empty.
     #[must_use]
     pub const fn last_index(self) -> Option<LeafIndex> {
         match self.0.checked_sub(1) {

@@ -1,4 +1,4 @@
-//! Inclusion and consistency proofs, verified as RFC 9162 §2.1.3.2 and §2.1.4.2 write it, step by step.
+//! Inclusion and consistency proofs. Verification follows RFC 9162 §2.1.3.2 and §2.1.4.2 step by step.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -8,11 +8,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::hash::{Hash, TreeHash};
 use super::position::{LeafIndex, TreeSize};
 
-/// More hashes than any proof in a tree of 2⁵³ − 1 leaves has (53 for inclusion, 54 for consistency); longer is refused
-/// unread.
+/// Maximum number of hashes in a proof; longer proofs are rejected without being processed. A tree of 2⁵³ − 1 leaves
+/// needs at most 53 for inclusion and 54 for consistency.
 pub const PROOF_HASHES_MAX: usize = 64;
 
-/// What is wrong with a proof.
+/// An error from building or verifying a proof.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ProofError {
     /// More than [`PROOF_HASHES_MAX`] hashes.
@@ -21,9 +21,9 @@ pub enum ProofError {
     /// The leaf is not in a tree of that size.
     #[error("leaf index {index} is outside the tree of size {size}")]
     IndexOutsideTree {
-        /// Leaf asked for.
+        /// The requested leaf.
         index: LeafIndex,
-        /// Tree named.
+        /// The size of the tree.
         size: TreeSize,
     },
     /// The "old" tree is larger than the "new" one.
@@ -37,29 +37,29 @@ pub enum ProofError {
     /// Too many or too few hashes for the stated sizes.
     #[error("the proof has {actual} hashes; these sizes need {expected}")]
     WrongLength {
-        /// Hashes the sizes call for.
+        /// The number of hashes that the sizes require.
         expected: usize,
-        /// Hashes in the proof.
+        /// The number of hashes in the proof.
         actual: usize,
     },
-    /// The recomputed root is another one: wrong entry, index, size, proof or root.
+    /// The computed root differs from the stated one, so the entry, index, size, proof or root is wrong.
     #[error("the {tree} proof leads to root {computed}, not to the stated root {stated}")]
     RootMismatch {
-        /// Which tree: [`TreeHash::NAME`].
+        /// The tree's [`TreeHash::NAME`].
         tree: &'static str,
-        /// Root the proof leads to.
+        /// The root computed from the proof.
         computed: Hash,
-        /// Root that was to be proven.
+        /// The root that was expected.
         stated: Hash,
     },
     /// The proof does not start from the old root.
     #[error("the {tree} proof starts from root {computed}, not from the stated earlier root {stated}")]
     OldRootMismatch {
-        /// Which tree: [`TreeHash::NAME`].
+        /// The tree's [`TreeHash::NAME`].
         tree: &'static str,
-        /// Old root the proof leads to.
+        /// The old root computed from the proof.
         computed: Hash,
-        /// Old root that was stated.
+        /// The old root that was expected.
         stated: Hash,
     },
 }
@@ -73,10 +73,10 @@ macro_rules! hash_path {
         }
 
         impl<H> $name<H> {
-            /// Takes hashes in the order of the RFC.
+            /// Creates a proof from hashes in RFC order.
             ///
             /// # Errors
-            /// [`ProofError::TooLong`] above [`PROOF_HASHES_MAX`].
+            /// [`ProofError::TooLong`] if there are more than [`PROOF_HASHES_MAX`].
             pub fn new(path: Vec<Hash>) -> Result<Self, ProofError> {
                 if path.len() > PROOF_HASHES_MAX {
                     return Err(ProofError::TooLong(path.len()));
@@ -84,7 +84,7 @@ macro_rules! hash_path {
                 Ok(Self { path, hashed_with: PhantomData })
             }
 
-            /// The hashes, in the order of the RFC.
+            /// Returns the hashes in RFC order.
             #[must_use]
             pub fn path(&self) -> &[Hash] {
                 &self.path
@@ -137,10 +137,12 @@ hash_path! {
 }
 
 impl<H: TreeHash> InclusionProof<H> {
-    /// The root this proof leads to from a leaf hash (RFC 9162 §2.1.3.2, steps 1 to 4 and the length check of step 5).
+    /// Computes the root from a leaf hash and this proof (RFC 9162 §2.1.3.2, steps 1 to 4 and the length check in step
+    /// 5).
     ///
     /// # Errors
-    /// [`ProofError::IndexOutsideTree`], [`ProofError::WrongLength`].
+    /// [`ProofError::IndexOutsideTree`] if `index` is not in the tree, or [`ProofError::WrongLength`] if the proof has
+    /// the wrong number of hashes.
     pub fn root_from_inclusion_proof(&self, leaf: Hash, index: LeafIndex, size: TreeSize) -> Result<Hash, ProofError> {
         let outside = ProofError::IndexOutsideTree { index, size };
         let last = size.last_index().ok_or(outside)?; // step 1
@@ -166,10 +168,10 @@ impl<H: TreeHash> InclusionProof<H> {
         if sn == 0 { Ok(r) } else { Err(wrong_length) } // step 5
     }
 
-    /// Checks that the leaf stands at that index of the tree with that size and root (RFC 9162 §2.1.3.2).
+    /// Checks that `leaf` is at `index` in the tree with the given size and root (RFC 9162 §2.1.3.2).
     ///
     /// # Errors
-    /// [`ProofError`] saying what does not fit.
+    /// A [`ProofError`] if the index, the proof's length or the root is wrong.
     pub fn verify(&self, leaf: Hash, index: LeafIndex, size: TreeSize, root: &Hash) -> Result<(), ProofError> {
         let computed = self.root_from_inclusion_proof(leaf, index, size)?;
         expect_root::<H>(computed, root)
@@ -179,11 +181,11 @@ impl<H: TreeHash> InclusionProof<H> {
 impl<H: TreeHash> ConsistencyProof<H> {
     /// Checks that the tree (`old`, `old_root`) is a prefix of the tree (`new`, `new_root`) (RFC 9162 §2.1.4.2).
     ///
-    /// The RFC defines it for 0 < old < new. Beyond that: equal sizes need equal roots and an empty proof; the empty tree,
-    /// whose root is a constant, is a prefix of every tree, with an empty proof.
+    /// The RFC only covers 0 < old < new. We extend it to two more cases, both of which need an empty proof: trees of
+    /// equal size must have equal roots, and the empty tree, whose root is a constant, is a prefix of every tree.
     ///
     /// # Errors
-    /// [`ProofError`] saying what does not fit.
+    /// A [`ProofError`] if the sizes, the proof's length or either root is wrong.
     pub fn verify(&self, old: TreeSize, old_root: &Hash, new: TreeSize, new_root: &Hash) -> Result<(), ProofError> {
         if old > new {
             return Err(ProofError::Shrinks { old, new });
@@ -193,7 +195,7 @@ impl<H: TreeHash> ConsistencyProof<H> {
         }
         let wrong_length = ProofError::WrongLength { expected: consistency_length(old, new), actual: self.path.len() };
 
-        // Steps 1 and 2: an old tree that is one complete subtree is left out of the path, as the verifier has its root.
+        // Steps 1 and 2: if the old tree is one complete subtree, the path omits it because the verifier has its root.
         let mut path = self.path.iter();
         let first = if old.get().is_power_of_two() { Some(old_root) } else { path.next() };
         let Some(first) = first else { return Err(wrong_length) };
@@ -255,16 +257,16 @@ fn expect_old_root<H: TreeHash>(computed: Hash, stated: &Hash) -> Result<(), Pro
     Err(ProofError::OldRootMismatch { tree: H::NAME, computed, stated: *stated })
 }
 
-/// Hashes in an inclusion proof: below the level where the paths of the leaf and of the last leaf part, every level
-/// has a sibling; above it only where a complete subtree stands to the left.
+/// Returns the number of hashes in an inclusion proof. Below the level where the paths to `index` and `last` diverge,
+/// every level has a sibling. Above it, only levels with a complete subtree on the left have one.
 fn inclusion_length(index: LeafIndex, last: LeafIndex) -> usize {
     let parting = bits(index.get() ^ last.get());
     let above = index.get().checked_shr(parting).unwrap_or(0).count_ones();
     (parting + above) as usize
 }
 
-/// Hashes in a consistency proof, 0 < old < new: the largest subtree that ends at `old` is the start; it is written out
-/// unless it is the whole old tree.
+/// Returns the number of hashes in a consistency proof, for 0 < old < new. The proof starts from the largest subtree
+/// that ends at `old`, and includes its hash unless it is the whole old tree.
 fn consistency_length(old: TreeSize, new: TreeSize) -> usize {
     let level = old.get().trailing_zeros();
     let last_old = LeafIndex::new((old.get() - 1) >> level).unwrap_or(LeafIndex::ZERO);
@@ -276,7 +278,7 @@ const fn bits(number: u64) -> u32 {
     u64::BITS - number.leading_zeros()
 }
 
-/// Reads a sequence of hashes and stops at the limit, so that a long list costs no memory.
+/// Deserialises a list of hashes, stopping at the limit so that an oversized list cannot exhaust memory.
 mod bounded {
     use super::{Hash, PROOF_HASHES_MAX, fmt};
     use serde::de::{Deserializer, Error, SeqAccess, Visitor};

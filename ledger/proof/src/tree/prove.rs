@@ -1,23 +1,24 @@
-//! Making roots and proofs from stored subtree hashes.
+//! Builds roots and proofs from stored subtree hashes.
 //!
-//! A *complete subtree* (level, index) covers the 2^level leaves from `index << level` on; level 0 is a leaf hash. Complete
-//! subtrees never change, so a program that stores them can answer for every past size. The hashes read are believed here: a
-//! wrong one gives a proof that does not verify.
+//! The *complete subtree* (level, index) covers the 2^level leaves starting at `index << level`; level 0 is a leaf
+//! hash. Complete subtrees never change, so a program that stores them can build proofs for any past size. The stored
+//! hashes are not checked here: a wrong one produces a proof that does not verify.
 
 use super::frontier::join_right_to_left;
 use super::hash::{Hash, TreeHash};
 use super::position::{LeafIndex, TreeSize};
 use super::proof::{ConsistencyProof, InclusionProof, ProofError};
 
-/// Gives the hashes of complete subtrees of one tree. A closure `FnMut(level, index) -> Result<Hash, E>` is one.
+/// A source of complete subtree hashes for one tree. It is implemented for any `FnMut(level, index) -> Result<Hash,
+/// E>`.
 pub trait HashReader {
     /// Why a hash could not be read.
     type Error;
 
-    /// The hash of the complete subtree over the leaves `[index << level, (index + 1) << level)`.
+    /// Returns the hash of the complete subtree over the leaves `[index << level, (index + 1) << level)`.
     ///
     /// # Errors
-    /// Whatever the source fails with.
+    /// Any error from the underlying source.
     fn subtree(&mut self, level: u8, index: u64) -> Result<Hash, Self::Error>;
 }
 
@@ -32,7 +33,7 @@ where
     }
 }
 
-/// Why a proof could not be made.
+/// An error from building a proof.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProveError<E> {
     /// No such proof exists.
@@ -43,18 +44,18 @@ pub enum ProveError<E> {
     Read(E),
 }
 
-/// The root of the tree over the first `size` entries.
+/// Computes the root of the tree over the first `size` entries.
 ///
 /// # Errors
-/// The reader's.
+/// Any error from `reader`.
 pub fn root_at<H: TreeHash, R: HashReader>(reader: &mut R, size: TreeSize) -> Result<Hash, R::Error> {
     range_hash::<H, R>(reader, 0, size.get())
 }
 
-/// `PATH(index, D[size])` of RFC 9162 §2.1.3.1.
+/// Builds an inclusion proof: `PATH(index, D[size])` in RFC 9162 §2.1.3.1.
 ///
 /// # Errors
-/// [`ProofError::IndexOutsideTree`], or the reader's error.
+/// [`ProofError::IndexOutsideTree`] if `index` is not in the tree, or any error from `reader`.
 pub fn prove_inclusion<H: TreeHash, R: HashReader>(
     reader: &mut R,
     index: LeafIndex,
@@ -77,10 +78,11 @@ pub fn prove_inclusion<H: TreeHash, R: HashReader>(
     Ok(InclusionProof::new(path)?)
 }
 
-/// `PROOF(old, D[new])` of RFC 9162 §2.1.4.1; empty for equal sizes and for an empty old tree.
+/// Builds a consistency proof: `PROOF(old, D[new])` in RFC 9162 §2.1.4.1. The proof is empty if the sizes are equal or
+/// the old tree is empty.
 ///
 /// # Errors
-/// [`ProofError::Shrinks`] when `old > new`, or the reader's error.
+/// [`ProofError::Shrinks`] if `old > new`, or any error from `reader`.
 pub fn prove_consistency<H: TreeHash, R: HashReader>(
     reader: &mut R,
     old: TreeSize,
@@ -114,10 +116,11 @@ pub(super) const fn split(count: u64) -> u64 {
     1 << (count - 1).ilog2()
 }
 
-/// `MTH(D[low:high])`, `low` being a multiple of the power of two that covers the range, as in every split of the RFC.
+/// Computes `MTH(D[low:high])`. `low` must be a multiple of the smallest power of two that covers the range, which is
+/// true for every split in the RFC.
 pub(super) fn range_hash<H: TreeHash, R: HashReader>(reader: &mut R, low: u64, high: u64) -> Result<Hash, R::Error> {
     if (high - low).is_power_of_two() {
-        // All hashes of a proof but one: they need no list.
+        // Fast path without allocation, taken for all but one of a proof's hashes.
         let level = (high - low).ilog2();
         return reader.subtree(level as u8, low >> level);
     }

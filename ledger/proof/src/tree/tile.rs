@@ -16,58 +16,58 @@ pub const TILE_WIDTH: u64 = 1 << TILE_HEIGHT;
 pub const TILE_BYTES: usize = 256 * 32;
 /// The highest tile level a path may name (C2SP tlog-tiles).
 const LEVEL_MAX: u8 = 63;
-/// Longer than every path of a tile that can exist.
+/// An upper bound on the length of any valid tile path.
 const PATH_BYTES_MAX: usize = 64;
 
-/// Why something is not a tile or not the path of one.
+/// An invalid tile or tile path.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TileError {
-    /// Not the one way to write a tile's path.
+    /// The text is not a canonical tile path.
     #[error(
         "not a tile path; expected tile/<level 0-63>/<x001/x234/067>[.p/<width 1-255>] or tile/entries/…: {shown:?}"
     )]
     BadPath {
-        /// The first characters of what was given.
+        /// The first characters of the input.
         shown: String,
     },
-    /// The bytes do not fit the width.
+    /// The tile's length does not match its width.
     #[error("{path} has {expected} bytes, but {actual} were given")]
     WrongLength {
-        /// Which tile.
+        /// The tile's path.
         path: TilePath,
-        /// Width × 32.
+        /// The expected length: the width × 32.
         expected: usize,
-        /// Bytes given.
+        /// The actual length.
         actual: usize,
     },
-    /// An index beyond every possible tree.
+    /// The index is too large for any tree.
     #[error("tile index {0} is above the limit of 2^53 - 1")]
     IndexTooLarge(u64),
-    /// Levels stop at 63.
+    /// The level is above 63.
     #[error("tile level {0} is above 63")]
     LevelTooHigh(u8),
 }
 
-/// What a path names.
+/// The kind of data that a tile path refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TileKind {
-    /// Hashes of complete subtrees of 256^level leaves. 0 to 63.
+    /// Hashes of complete subtrees of 256^level leaves. The level is 0 to 63.
     Hashes(u8),
     /// The entries below a level-0 tile.
     Entries,
 }
 
-/// How many of its 256 places a tile fills.
+/// The number of a tile's 256 slots that are filled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TileWidth {
-    /// 1 to 255: the right edge of a tree of some size. Never hashed into the level above.
+    /// 1 to 255 slots: the tile is at the right edge of a tree. It is never hashed into the level above.
     Partial(NonZeroU8),
-    /// All 256: never changes again.
+    /// All 256 slots. A full tile never changes.
     Full,
 }
 
 impl TileWidth {
-    /// From a number of hashes: none for 0 and for more than 256.
+    /// Converts a number of hashes to a width. Returns `None` for 0 or more than 256.
     #[must_use]
     pub fn new(hashes: u64) -> Option<Self> {
         match u8::try_from(hashes) {
@@ -86,7 +86,7 @@ impl TileWidth {
     }
 }
 
-/// One tile or entry bundle: what, which and how wide. Shown as its path, relative to the prefix of its tree.
+/// Identifies a tile or entry bundle by kind, index and width. It displays as a path relative to its tree's prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TilePath {
     kind: TileKind,
@@ -95,10 +95,10 @@ pub struct TilePath {
 }
 
 impl TilePath {
-    /// Checks the limits.
+    /// Creates a tile path, checking the limits.
     ///
     /// # Errors
-    /// [`TileError::LevelTooHigh`], [`TileError::IndexTooLarge`].
+    /// [`TileError::LevelTooHigh`] or [`TileError::IndexTooLarge`] if the level or the index is out of range.
     pub const fn new(kind: TileKind, index: u64, width: TileWidth) -> Result<Self, TileError> {
         if index > POSITION_MAX {
             return Err(TileError::IndexTooLarge(index));
@@ -111,7 +111,8 @@ impl TilePath {
         Ok(Self { kind, index, width })
     }
 
-    /// The tile of that kind and index as a tree of that size has it: full, partial, or none.
+    /// Returns the tile with this kind and index in a tree of the given size, full or partial, or `None` if the tree
+    /// does not reach it.
     #[must_use]
     pub fn in_tree(kind: TileKind, index: u64, size: TreeSize) -> Option<Self> {
         let level = match kind {
@@ -124,7 +125,7 @@ impl TilePath {
         Self::new(kind, index, width).ok()
     }
 
-    /// Hash tile (with its level) or entry bundle.
+    /// Returns whether this is a hash tile (and at which level) or an entry bundle.
     #[must_use]
     pub const fn kind(&self) -> TileKind {
         self.kind
@@ -136,13 +137,13 @@ impl TilePath {
         self.index
     }
 
-    /// Full or partial.
+    /// Returns the tile's width.
     #[must_use]
     pub const fn width(&self) -> TileWidth {
         self.width
     }
 
-    /// The same tile, full.
+    /// Returns the path of the full version of this tile.
     #[must_use]
     pub const fn to_full(self) -> Self {
         Self { width: TileWidth::Full, ..self }
@@ -180,12 +181,12 @@ impl FromStr for TilePath {
             return Err(bad());
         }
         let path = parse(text).ok_or_else(bad)?;
-        // Leading zeros, superfluous x000 groups and signs all end here.
+        // This comparison rejects leading zeros, redundant x000 groups and signs.
         if path.to_string() == text { Ok(path) } else { Err(bad()) }
     }
 }
 
-/// A reading that may be too lenient; the caller compares with the canonical text.
+/// Parses a path leniently. The caller must compare the result with the canonical text.
 fn parse(text: &str) -> Option<TilePath> {
     let (kind, rest) = text.strip_prefix("tile/")?.split_once('/')?;
     let kind = if kind == "entries" { TileKind::Entries } else { TileKind::Hashes(kind.parse().ok()?) };
@@ -200,11 +201,11 @@ fn parse(text: &str) -> Option<TilePath> {
     TilePath::new(kind, index, width).ok()
 }
 
-/// Cuts the bytes of a hash tile into hashes. A full tile is also taken where a partial one was asked for, as servers may
-/// have deleted the partial one; its surplus is dropped.
+/// Splits a hash tile into its hashes. A full tile is accepted in place of a partial one, because servers may delete
+/// partial tiles; the extra hashes are dropped.
 ///
 /// # Errors
-/// [`TileError::WrongLength`] when the bytes do not fit the path's width.
+/// [`TileError::WrongLength`] if the length does not match the path's width.
 pub fn tile_hashes(path: &TilePath, bytes: &[u8]) -> Result<Vec<Hash>, TileError> {
     let expected = path.width.count() * 32;
     let wrong = TileError::WrongLength { path: *path, expected, actual: bytes.len() };
@@ -215,7 +216,8 @@ pub fn tile_hashes(path: &TilePath, bytes: &[u8]) -> Result<Vec<Hash>, TileError
     Ok(hashes.iter().take(path.width.count()).copied().map(Hash::new).collect())
 }
 
-/// The root over the hashes of one tile, as if they were leaves. Of a full tile this is its hash in the tile above.
+/// Computes the root over a tile's hashes, treating them as leaves. For a full tile, this is its hash in the tile
+/// above.
 #[must_use]
 pub fn tile_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     let mut edge = Vec::new();

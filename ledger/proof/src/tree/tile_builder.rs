@@ -1,4 +1,4 @@
-//! Tiles out of a growing tree: which tiles are final, and what stands at the right edge.
+//! Builds tiles as a tree grows: emits each tile once it is full, and keeps the partial tiles at the right edge.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -14,13 +14,14 @@ use super::tile_reader::TileReadError;
 /// A tile that has just been filled and will never change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompleteTile {
-    /// Which one; always full.
+    /// The tile's path, which always has full width.
     pub path: TilePath,
-    /// Its 8,192 bytes.
+    /// The tile's 8,192 bytes.
     pub bytes: Vec<u8>,
 }
 
-/// The partial tiles of the current size, one a level: at most 255 hashes each, so 8 KiB a level and 7 levels.
+/// The partial tiles at the current size, one per level. Each has at most 255 hashes (8 KiB), and there are at most 7
+/// levels.
 ///
 /// Invariant: `levels[l].len() == (size >> 8·l) mod 256`.
 pub struct TileBuilder<H> {
@@ -30,17 +31,17 @@ pub struct TileBuilder<H> {
 }
 
 impl<H: TreeHash> TileBuilder<H> {
-    /// The empty tree.
+    /// Creates a builder for the empty tree.
     #[must_use]
     pub const fn new() -> Self {
         Self { size: TreeSize::ZERO, levels: Vec::new(), hashed_with: PhantomData }
     }
 
-    /// Restores the right edge of a tree from its partial tiles ([`tiles_of_size`] says which). They are believed; compare
-    /// [`TileBuilder::root`].
+    /// Restores the right edge of a tree from its partial tiles, which [`tiles_of_size`] lists. The tiles are not
+    /// verified, so compare [`TileBuilder::root`] with a trusted root.
     ///
     /// # Errors
-    /// The reader's, or [`TileError::WrongLength`] for what it gave.
+    /// Any error from `read`, or [`TileError::WrongLength`] if it returns a tile of the wrong length.
     pub fn restore<E>(
         size: TreeSize,
         mut read: impl FnMut(&TilePath) -> Result<Vec<u8>, E>,
@@ -66,10 +67,10 @@ impl<H: TreeHash> TileBuilder<H> {
         self.size
     }
 
-    /// Appends a leaf hash; returns the tiles it completed, lowest level first (almost always none).
+    /// Appends a leaf hash and returns the tiles that it completes, lowest level first. Usually there are none.
     ///
     /// # Errors
-    /// [`PositionError::IndexTooLarge`] when the log is full; nothing is changed then.
+    /// [`PositionError::IndexTooLarge`] if the log is full. The builder is then unchanged.
     pub fn push(&mut self, leaf: Hash) -> Result<Vec<CompleteTile>, PositionError> {
         let index = self.size.next_index()?;
         self.size = index.size_after();
@@ -97,18 +98,18 @@ impl<H: TreeHash> TileBuilder<H> {
         Some(CompleteTile { path, bytes: to_bytes(edge) })
     }
 
-    /// The root now, from the partial tiles.
+    /// Computes the current root from the partial tiles.
     #[must_use]
     pub fn root(&self) -> Hash {
         let occupied = self.levels.iter().rev().filter(|edge| !edge.is_empty());
-        // A tile's hashes at one level stand for complete subtrees, smaller and further right with every level down. A
-        // tile of width w is itself a row of complete subtrees, one per 1-bit of w.
+        // Each hash in a tile covers a complete subtree, and lower levels cover smaller subtrees further to the right.
+        // A tile of width w is itself a row of complete subtrees, one per set bit of w.
         let edge: Vec<Hash> = occupied.flat_map(|hashes| complete_parts::<H>(hashes)).collect();
         join_right_to_left::<H>(&edge)
     }
 
-    /// The bytes of a tile at the right edge, for the current size or any earlier size at which that tile was narrower.
-    /// None for full tiles, which the builder has handed out.
+    /// Returns the bytes of a tile at the right edge, at its current width or any earlier one. Returns `None` for full
+    /// tiles, which the builder does not keep.
     #[must_use]
     pub fn partial(&self, path: &TilePath) -> Option<Vec<u8>> {
         let (TileKind::Hashes(level), TileWidth::Partial(width)) = (path.kind(), path.width()) else { return None };
@@ -119,7 +120,7 @@ impl<H: TreeHash> TileBuilder<H> {
     }
 }
 
-/// The roots of the complete subtrees a row of hashes falls into, largest first.
+/// Splits a row of hashes into complete subtrees and returns their roots, largest first.
 fn complete_parts<H: TreeHash>(hashes: &[Hash]) -> Vec<Hash> {
     let mut parts = Vec::new();
     let mut rest = hashes;
@@ -135,7 +136,7 @@ fn to_bytes(hashes: &[Hash]) -> Vec<u8> {
     hashes.iter().flat_map(|hash| hash.to_bytes()).collect()
 }
 
-/// Hashes at a tile level of a tree: complete subtrees of 256^level leaves.
+/// Returns the number of hashes at a tile level, that is, of complete subtrees with 256^level leaves.
 fn hashes_at(level: u8, size: TreeSize) -> u64 {
     size.get().checked_shr(u32::from(level) * u32::from(TILE_HEIGHT)).unwrap_or(0)
 }
@@ -149,8 +150,8 @@ pub fn full_tiles_between(old: TreeSize, new: TreeSize) -> impl Iterator<Item = 
     })
 }
 
-/// The partial tiles of a tree of that size, entry bundle first: what an export has to write beside the full ones, and
-/// what [`TileBuilder::restore`] reads.
+/// Lists the partial tiles of a tree of the given size, entry bundle first. An export must write these in addition to
+/// the full tiles, and [`TileBuilder::restore`] reads them.
 #[must_use]
 pub fn tiles_of_size(size: TreeSize) -> Vec<TilePath> {
     let bundle = TilePath::in_tree(TileKind::Entries, size.get() / TILE_WIDTH, size);

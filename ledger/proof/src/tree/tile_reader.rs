@@ -1,6 +1,6 @@
-//! Proofs out of tiles: how a client that sees only static files makes any proof it wants.
+//! Builds proofs from tiles, so that a client with access only to static files can construct any proof.
 //!
-//! Nothing is verified here. A proof made from wrong tiles does not verify against a cosigned root.
+//! Nothing is verified here. A proof built from wrong tiles will fail to verify against a cosigned root.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -12,16 +12,16 @@ use super::proof::ProofError;
 use super::prove::{HashReader, ProveError, prove_consistency, prove_inclusion, root_at};
 use super::tile::{TILE_HEIGHT, TILE_WIDTH, TileError, TileKind, TilePath, complete_root, tile_hashes};
 
-/// Tiles kept between reads; any one proof touches fewer than twenty.
+/// Maximum number of cached tiles. A single proof reads fewer than twenty.
 const TILES_KEPT_MAX: usize = 64;
 
-/// Why a hash could not be taken from tiles.
+/// An error from reading a hash out of tiles.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TileReadError<E> {
     /// The source failed.
     #[error("a tile could not be read: {0}")]
     Read(E),
-    /// The source gave something that is not the tile.
+    /// The source returned a malformed tile.
     #[error(transparent)]
     Malformed(TileError),
     /// The subtree is not complete in a tree of that size.
@@ -29,14 +29,14 @@ pub enum TileReadError<E> {
     Incomplete {
         /// Tree level of the subtree.
         level: u8,
-        /// Its index in the level.
+        /// The subtree's index within its level.
         index: u64,
-        /// The tree the reader was made for.
+        /// The tree size that the reader was created for.
         size: TreeSize,
     },
 }
 
-/// Gives subtree hashes of the tree of one size from a source of tiles, asking for the partial tiles of that size.
+/// Reads subtree hashes for one tree size from a source of tiles. It requests the partial tiles for that size.
 pub struct TileHashReader<H, F> {
     size: TreeSize,
     read: F,
@@ -48,7 +48,7 @@ impl<H: TreeHash, F, E> TileHashReader<H, F>
 where
     F: FnMut(&TilePath) -> Result<Vec<u8>, E>,
 {
-    /// A reader for the tree of that size; `read` gives a tile's bytes.
+    /// Creates a reader for the tree of the given size. `read` must return a tile's bytes.
     pub const fn new(size: TreeSize, read: F) -> Self {
         Self { size, read, kept: BTreeMap::new(), hashed_with: PhantomData }
     }
@@ -83,7 +83,7 @@ where
     }
 }
 
-/// Where the hashes below a complete subtree stand: `count` hashes of one tile.
+/// The location of the hashes below a complete subtree: `count` consecutive hashes in one tile.
 struct TileSpan {
     tile: TilePath,
     first: usize,
@@ -91,7 +91,7 @@ struct TileSpan {
 }
 
 impl TileSpan {
-    /// None when the subtree is not complete in a tree of that size.
+    /// Returns `None` if the subtree is not complete in a tree of the given size.
     fn of(level: u8, index: u64, size: TreeSize) -> Option<Self> {
         let complete = size.get().checked_shr(u32::from(level)).unwrap_or(0);
         if index >= complete {
@@ -104,30 +104,30 @@ impl TileSpan {
     }
 }
 
-/// The tiles an inclusion proof will read: for fetching them beforehand, in parallel.
+/// Lists the tiles that an inclusion proof will read, so that they can be prefetched in parallel.
 ///
 /// # Errors
-/// [`ProofError::IndexOutsideTree`].
+/// [`ProofError::IndexOutsideTree`] if `index` is not in the tree.
 pub fn tiles_for_inclusion(index: LeafIndex, size: TreeSize) -> Result<BTreeSet<TilePath>, ProofError> {
     planned(size, |plan| prove_inclusion::<super::Sha256Tree, _>(plan, index, size).map(drop))
 }
 
-/// The tiles a consistency proof will read, from the tree of size `new`.
+/// Lists the tiles that a consistency proof will read from the tree of size `new`.
 ///
 /// # Errors
-/// [`ProofError::Shrinks`].
+/// [`ProofError::Shrinks`] if `old > new`.
 pub fn tiles_for_consistency(old: TreeSize, new: TreeSize) -> Result<BTreeSet<TilePath>, ProofError> {
     planned(new, |plan| prove_consistency::<super::Sha256Tree, _>(plan, old, new).map(drop))
 }
 
-/// The tiles from which the root is recomputed.
+/// Lists the tiles needed to compute the root.
 #[must_use]
 pub fn tiles_for_root(size: TreeSize) -> BTreeSet<TilePath> {
     planned(size, |plan| root_at::<super::Sha256Tree, _>(plan, size).map(drop).map_err(ProveError::Read))
         .unwrap_or_default()
 }
 
-/// Runs a proof over made-up hashes and notes which tiles it asks for.
+/// A hash reader that returns dummy hashes and records which tiles a proof would read.
 struct Plan {
     size: TreeSize,
     tiles: BTreeSet<TilePath>,

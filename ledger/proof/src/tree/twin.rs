@@ -1,4 +1,4 @@
-//! Proofs in both trees at once: what a receipt carries and our verifier demands.
+//! Proofs in both trees at once. Receipts carry these, and Tamga's verifier requires them.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use super::hash::{Blake3Tree, LeafHashes, Sha256Tree};
 use super::position::{LeafIndex, TreeSize};
 use super::proof::{ConsistencyProof, InclusionProof, ProofError};
 
-/// A proof that fails, and in which tree.
+/// A proof error, tagged with the tree in which it occurred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TwinProofError {
     /// The SHA-256 tree.
@@ -18,7 +18,7 @@ pub enum TwinProofError {
     Blake3(ProofError),
 }
 
-/// One entry's inclusion in both trees.
+/// Inclusion proofs for one entry in both trees.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TwinInclusionProof {
@@ -29,18 +29,18 @@ pub struct TwinInclusionProof {
 }
 
 impl TwinInclusionProof {
-    /// Checks that these entry bytes stand at that index of both trees.
+    /// Checks that `entry` is at `index` in both trees.
     ///
     /// # Errors
-    /// [`TwinProofError`] naming the tree whose proof fails.
+    /// A [`TwinProofError`] naming the tree whose proof is invalid.
     pub fn verify(&self, entry: &[u8], index: LeafIndex, head: &TreeHead) -> Result<(), TwinProofError> {
         self.verify_leaf(LeafHashes::of(entry), index, head)
     }
 
-    /// The same, from leaf hashes.
+    /// Like `verify`, but takes the entry's leaf hashes.
     ///
     /// # Errors
-    /// [`TwinProofError`] naming the tree whose proof fails.
+    /// A [`TwinProofError`] naming the tree whose proof is invalid.
     pub fn verify_leaf(&self, leaf: LeafHashes, index: LeafIndex, head: &TreeHead) -> Result<(), TwinProofError> {
         let TreeHead { size, roots } = head;
         self.sha256.verify(leaf.sha256, index, *size, &roots.sha256).map_err(TwinProofError::Sha256)?;
@@ -48,7 +48,7 @@ impl TwinInclusionProof {
     }
 }
 
-/// One tree head's being a prefix of another, in both trees.
+/// Consistency proofs, for both trees, that one tree head is a prefix of another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TwinConsistencyProof {
