@@ -1,7 +1,7 @@
-//! The checkpoint archive: every published checkpoint for ever, in one log file with a small index in memory.
+//! The checkpoint archive: a log file that permanently stores every published checkpoint, with a small in-memory index.
 //!
-//! Notes wait in memory until `sync` has made the entries durable. So a checkpoint on disk proves that the entries it covers
-//! were durable, and recovery may call their absence damage instead of a torn tail.
+//! A note stays in memory until `sync` has made its entries durable. A checkpoint on disk therefore proves that the
+//! entries it covers were durable, so recovery can treat their absence as damage rather than as a torn tail.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -21,13 +21,13 @@ use super::types::{ArchivedCheckpoint, NOTE_BYTES_MAX};
 const MAGIC: &[u8; 4] = b"TCP1";
 const RECORD_HEADER_BYTES: u64 = 44;
 
-/// One record's place; the note's bytes follow the header.
+/// The header of an archive record. The note's bytes follow it in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Record {
     pub(super) size: u64,
     pub(super) time_ms: u64,
     pub(super) offset: u64,
-    /// Bytes of the archive that were durable when the record was written; see `FrameHeader::synced`.
+    /// The durable length of the archive when this record was written. See `FrameHeader::synced`.
     pub(super) synced: u64,
     pub(super) length: u32,
 }
@@ -50,7 +50,7 @@ impl Record {
         bytes
     }
 
-    /// Reads a record that starts at that offset; `None` when no whole one does.
+    /// Parses the record at `offset`. Returns `None` if no intact record starts there.
     pub(super) fn parse(bytes: &[u8], offset: u64) -> Option<(Self, &str)> {
         let mut fields = Fields(bytes);
         if fields.array()? != *MAGIC {
@@ -69,13 +69,13 @@ impl Record {
     }
 }
 
-/// What a scan of the archive found.
+/// The result of scanning the archive.
 #[derive(Debug, Default)]
 pub(super) struct ArchiveScan {
     pub(super) records: Vec<Record>,
-    /// End of the last whole record.
+    /// The end of the last intact record.
     pub(super) end: u64,
-    /// Bytes after it that were never durable.
+    /// The number of trailing bytes that were never durable.
     pub(super) torn: u64,
 }
 
@@ -84,13 +84,14 @@ pub(super) fn scan_archive(file: &dyn DiskFile, path: &Path) -> Result<ArchiveSc
     let length = file.len().map_err(StoreError::io("read", path))?;
     let mut header = [0; ARCHIVE_HEADER_BYTES as usize];
     if length < ARCHIVE_HEADER_BYTES {
-        // Crash while the archive was being created.
+        // The process crashed while creating the archive.
         return Ok(ArchiveScan { records: Vec::new(), end: 0, torn: length });
     }
     file.read_exact_at(&mut header, 0).map_err(StoreError::io("read", path))?;
     if header[..] != archive_header()[..] {
         if length == ARCHIVE_HEADER_BYTES {
-            // The same crash, power lost: the length arrived, the bytes did not. There is nothing behind them to lose.
+            // Power was lost while creating the archive: the length reached the disk but the bytes did not. There are
+            // no records to lose.
             return Ok(ArchiveScan { records: Vec::new(), end: 0, torn: length });
         }
         return Err(StoreError::damaged(path, 0, None, "the header of the checkpoint archive is not what was written"));
@@ -115,12 +116,13 @@ pub(super) fn scan_archive(file: &dyn DiskFile, path: &Path) -> Result<ArchiveSc
     Ok(scan)
 }
 
-/// Bytes of the note behind a record's header, if that is one.
+/// Reads the note length from a record header, without validating the header.
 fn note_length(header: &[u8]) -> usize {
     Fields(header).array::<8>().map_or(0, |start| u32::from_le_bytes([start[4], start[5], start[6], start[7]])) as usize
 }
 
-/// The whole record at that offset. There may be a million: none costs a system call of its own.
+/// Reads the record at `offset`, if it is intact. There may be a million records, so this reads through a buffer
+/// instead of making a system call for each.
 fn next_record(window: &mut Window<'_>, offset: u64) -> io::Result<Option<Record>> {
     let header = RECORD_HEADER_BYTES as usize;
     let length = note_length(window.get(offset, header)?);
@@ -145,7 +147,7 @@ fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(
     }
 }
 
-/// Whether a whole record after `bad` says that the bytes at `bad` had been durable.
+/// Returns whether an intact record after `bad` shows that the bytes at `bad` were durable.
 fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Result<bool, StoreError> {
     const STEP: u64 = 1 << 20;
     let mut at = bad + 1;
@@ -192,10 +194,10 @@ impl Index {
     }
 }
 
-/// More than the notes of one sync take.
+/// How much of the file's tail is rewritten on open. This is more than one sync writes.
 const AGAIN_BYTES: u64 = 1 << 20;
 
-/// The open archive. Records on disk stay for ever; of one size, the last one counts.
+/// The open archive. Records are never deleted; if several have the same size, the last one wins.
 #[derive(Debug)]
 pub(super) struct Archive {
     path: PathBuf,
@@ -204,7 +206,8 @@ pub(super) struct Archive {
 }
 
 impl Archive {
-    /// Opens or creates the archive and cuts a torn tail. `scan`: what is in it, or the default where there is none.
+    /// Opens or creates the archive and truncates any torn tail. `scan` is the result of scanning the file, or the
+    /// default value if there is no file.
     pub(super) fn open(disk: &Arc<dyn Disk>, folders: &Folders, scan: ArchiveScan) -> Result<Self, StoreError> {
         let (folder, path) = (folders.checkpoints(), folders.archive());
         disk.create_dir_all(&folder).map_err(StoreError::io("create", &folder))?;
@@ -215,7 +218,7 @@ impl Archive {
             file.write_all_at(&archive_header(), 0).map_err(StoreError::io("write", &path))?;
             end = ARCHIVE_HEADER_BYTES;
         }
-        // What an earlier process wrote and failed to sync: at most what one sync writes.
+        // Rewrite the tail in case an earlier process failed to sync it. That can affect at most one sync's worth.
         file.write_again(end.saturating_sub(AGAIN_BYTES), end).map_err(StoreError::io("write again", &path))?;
         file.sync_data().map_err(StoreError::io("sync", &path))?;
         disk.sync_dir(&folder).map_err(StoreError::io("sync", &folder))?;
@@ -230,12 +233,13 @@ impl Archive {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Keeps a note; durable after the next [`Archive::sync`].
+    /// Queues a note. It becomes durable with the next [`Archive::sync`].
     pub(super) fn put(&self, size: TreeSize, time_ms: u64, note: &str) {
         self.index().put(size.get(), time_ms, NotePlace::Pending(note.into()));
     }
 
-    /// Writes and syncs what is pending up to that size. The caller has synced so many entries before; one sync at a time.
+    /// Writes and syncs the pending notes for sizes up to `durable`. The caller must already have synced that many
+    /// entries, and must not run two syncs at once.
     pub(super) fn sync(&self, durable: TreeSize) -> Result<(), StoreError> {
         let (mut records, mut bytes, start) = (Vec::new(), Vec::new(), self.index().end);
         {
@@ -251,14 +255,14 @@ impl Archive {
         if records.is_empty() {
             return Ok(());
         }
-        // Crash before the sync returns: the records may be torn or gone; consensus or peers give them again.
+        // A crash before the sync returns may tear or lose these records. Consensus or peers will supply them again.
         self.file.write_all_at(&bytes, start).map_err(StoreError::io("write", &self.path))?;
         self.file.sync_data().map_err(StoreError::io("sync", &self.path))?;
         let mut index = self.index();
         index.end = start + bytes.len() as u64;
         index.synced = index.end;
         for (record, written) in records {
-            // A note put again meanwhile stays pending.
+            // If the note was replaced in the meantime, the new one stays pending.
             if let Some((_, place)) = index.by_size.get_mut(&record.size)
                 && matches!(place, NotePlace::Pending(note) if Arc::ptr_eq(note, &written))
             {
@@ -286,19 +290,19 @@ impl Archive {
         StoreError::damaged(&self.path, record.offset, None, what)
     }
 
-    /// The one of the largest size.
+    /// Returns the checkpoint with the largest size.
     pub(super) fn latest(&self) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = self.index().by_size.last_key_value().map(|(size, slot)| (*size, slot.clone()));
         self.read(found)
     }
 
-    /// The one of that size.
+    /// Returns the checkpoint with exactly this size.
     pub(super) fn at(&self, size: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = self.index().by_size.get(&size.get()).map(|slot| (size.get(), slot.clone()));
         self.read(found)
     }
 
-    /// The last one with a time not after `time_ms`.
+    /// Returns the last checkpoint at or before `time_ms`.
     pub(super) fn before(&self, time_ms: u64) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = {
             let index = self.index();
@@ -308,13 +312,13 @@ impl Archive {
         self.read(found)
     }
 
-    /// The one of the smallest size not below `size`.
+    /// Returns the smallest checkpoint whose size is at least `size`.
     pub(super) fn from(&self, size: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = self.index().by_size.range(size.get()..).next().map(|(size, slot)| (*size, slot.clone()));
         self.read(found)
     }
 
-    /// Up to `max` of them in a range of sizes.
+    /// Returns up to `max` checkpoints whose sizes are in the range.
     pub(super) fn range(&self, sizes: Range<TreeSize>, max: usize) -> Result<Vec<ArchivedCheckpoint>, StoreError> {
         if sizes.is_empty() {
             return Ok(Vec::new());

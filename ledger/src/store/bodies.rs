@@ -1,4 +1,4 @@
-//! Reading confidential bodies one after the other, as replay, catching up and copying do.
+//! Sequential reading of confidential bodies, as used by replay, catch-up and copying.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,19 +12,19 @@ use super::confidential::BodyWalk;
 use super::error::StoreError;
 use super::types::Confidential;
 
-/// Gives confidential bodies. Rising leaves are quick: the next body stands behind the last one, in a file that is open
-/// already. Any other order is right too.
+/// A reader of confidential bodies. Any order works, but ascending leaf order is fastest, because the next body follows
+/// the previous one in a file that is already open.
 #[derive(Debug)]
 pub struct Bodies<'a> {
     store: &'a Store,
-    /// The ledger's size when this began. Bodies behind it may be half written when a piece with them is read.
+    /// The ledger's size when this reader was created. Later bodies may be only half written in the read buffer.
     size: TreeSize,
-    /// The file read last, by class, and its segment.
+    /// For each class, the most recently read file and its segment number.
     files: BTreeMap<u8, (u32, BodyWalk)>,
 }
 
 impl Store {
-    /// The confidential bodies of the entries that the ledger has now.
+    /// Returns a reader for the confidential bodies of the entries that are currently in the ledger.
     #[must_use]
     pub fn bodies(&self) -> Bodies<'_> {
         Bodies { store: self, size: self.size(), files: BTreeMap::new() }
@@ -32,10 +32,11 @@ impl Store {
 }
 
 impl Bodies<'_> {
-    /// The confidential body of an entry, if it had one and its class has not been erased; checked against its checksum.
+    /// Reads an entry's confidential body, if it has one that has not been erased, and verifies its checksum.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchLeaf`], [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchLeaf`] if the leaf is out of range, or [`StoreError::Damaged`] or [`StoreError::Io`] if the
+    /// read fails.
     pub fn read(&mut self, leaf: LeafIndex) -> Result<Confidential, StoreError> {
         let (store, size) = (self.store, self.size);
         leaf.within(size).map_err(|_| StoreError::NoSuchLeaf { leaf: leaf.get(), size })?;
@@ -49,7 +50,7 @@ impl Bodies<'_> {
             let path = store.folders.bodies(class, segment);
             let file = match store.disk.open(&path, Open::Read) {
                 Ok(file) => file,
-                // Erased between the two looks.
+                // The class was erased after the check above.
                 Err(error) if error.kind() == io::ErrorKind::NotFound && segment < store.erased_below(class) => {
                     return Ok(Confidential::Erased { class });
                 }

@@ -1,5 +1,5 @@
-//! The indexes of closed segments that were read from last. The others are in their files only, so that memory does not
-//! grow with the ledger.
+//! An LRU cache of the indexes of closed segments. The other indexes stay on disk, so memory use does not grow with the
+//! ledger.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,15 +11,15 @@ use super::layout::Folders;
 use super::scan::{Tail, read_header, scan_segment};
 use super::segments::{Segment, SegmentIndex};
 
-/// An index has about a megabyte. These are those of some three million entries.
+/// The cache's capacity. An index is about a megabyte, and 16 of them cover about three million entries.
 const KEPT: usize = 16;
 
-/// See the module.
+/// A cache of the most recently used indexes of closed segments.
 #[derive(Debug)]
 pub(super) struct ClosedIndexes {
     disk: Arc<dyn Disk>,
     folders: Folders,
-    /// The one that was used last comes first. Never locked during I/O.
+    /// Most recently used first. The lock is never held during I/O.
     kept: Mutex<VecDeque<Arc<SegmentIndex>>>,
 }
 
@@ -47,7 +47,8 @@ impl ClosedIndexes {
         kept.front().cloned()
     }
 
-    /// Reads the index of a closed segment. If its file has gone bad since the ledger was opened, the frames give it.
+    /// Loads a closed segment's index. If the index file was damaged after the ledger was opened, the index is rebuilt
+    /// from the frames.
     pub(super) fn load(&self, segment: &Segment) -> Result<Arc<SegmentIndex>, StoreError> {
         let (number, file, path) = (segment.index.number, segment.file.as_ref(), &segment.path);
         let fits = |index: &SegmentIndex| index.outline() == segment.index;

@@ -1,5 +1,6 @@
-//! Confidential bodies: one folder a class, one file a segment, so that a class is erased by removing files. The trees hash
-//! only a digest of a body, so nothing else changes.
+//! Storage for confidential bodies, with one folder per class and one file per segment.
+//!
+//! A class can be erased by deleting its files. The trees contain only a digest of each body, so nothing else changes.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -16,7 +17,7 @@ use super::types::{CLASS_MAX, CONFIDENTIAL_BYTES_MAX, NewEntry};
 
 const BODY_MAGIC: &[u8; 4] = b"TBD1";
 
-/// Header of one body: magic, length, leaf, class, checksum over these and the body.
+/// The header of one body: magic, length, leaf, class, and a checksum over those fields and the body.
 struct BodyHeader {
     length: u32,
     leaf: u64,
@@ -41,14 +42,14 @@ impl BodyHeader {
         Some(Self { length: fields.u32()?, leaf: fields.u64()?, class: fields.u32()?, sum: fields.u32()? })
     }
 
-    /// Whether this is the header of that body, checksum included.
+    /// Returns whether this header, including its checksum, matches the given body.
     fn fits(&self, leaf: u64, class: u8, body: &[u8]) -> bool {
         let sum = crc32c::crc32c_append(crc32c::crc32c(&Self::start(leaf, class, body.len() as u32)), body);
         (self.leaf, self.class, self.length, self.sum) == (leaf, u32::from(class), body.len() as u32, sum)
     }
 }
 
-/// The body that starts these bytes, if it is the one of that leaf and class and its checksum holds.
+/// Returns the body at the start of `bytes` if its leaf, class and checksum are correct.
 pub(super) fn whole_body(bytes: &[u8], leaf: u64, class: u8) -> Option<&[u8]> {
     let (header, rest) = bytes.split_at_checked(BODY_HEADER_BYTES as usize)?;
     let header = BodyHeader::parse(header)?;
@@ -56,7 +57,7 @@ pub(super) fn whole_body(bytes: &[u8], leaf: u64, class: u8) -> Option<&[u8]> {
     header.fits(leaf, class, body).then_some(body)
 }
 
-/// Appends a body as it stands in its file.
+/// Appends a body, with its header, in the on-disk format.
 pub(super) fn put_body(bytes: &mut Vec<u8>, leaf: u64, class: u8, body: &[u8]) {
     let header = BodyHeader::start(leaf, class, body.len() as u32);
     let sum = crc32c::crc32c_append(crc32c::crc32c(&header), body);
@@ -65,7 +66,7 @@ pub(super) fn put_body(bytes: &mut Vec<u8>, leaf: u64, class: u8, body: &[u8]) {
     bytes.extend_from_slice(body);
 }
 
-/// The class files of the segment being written.
+/// Writes the class files of the current segment.
 #[derive(Debug)]
 pub(super) struct BodyWriter {
     disk: Arc<dyn Disk>,
@@ -73,7 +74,7 @@ pub(super) struct BodyWriter {
     segment: u32,
     first_leaf: u64,
     files: BTreeMap<u8, BodyFile>,
-    /// End of each class file: where its next body goes.
+    /// The end of each class file, where its next body will be written.
     pub(super) ends: BTreeMap<u8, u32>,
 }
 
@@ -123,7 +124,7 @@ impl BodyWriter {
             let header = bodies_header(class, self.segment, self.first_leaf);
             file.set_len(0).and_then(|()| file.write_all_at(&header, 0)).map_err(StoreError::io("write", &path))?;
             file.sync_data().map_err(StoreError::io("sync", &path))?;
-            // Crash here: a file without bodies that no frame refers to; the next open removes it.
+            // A crash here leaves a file with no bodies, which no frame refers to. The next open removes it.
             for folder in [self.folders.root(), &self.folders.confidential(), &folder] {
                 self.disk.sync_dir(folder).map_err(StoreError::io("sync", folder))?;
             }
@@ -131,7 +132,7 @@ impl BodyWriter {
         Ok(BodyFile { path, file: Arc::from(file), unsynced: false })
     }
 
-    /// The files with bodies that are not durable yet. The caller syncs them, or nothing is written any more.
+    /// Returns the files with unsynced bodies and marks them clean. The caller must sync them or else stop all writes.
     pub(super) fn take_unsynced(&mut self) -> Vec<(PathBuf, Arc<dyn DiskFile>)> {
         let take = |target: &mut BodyFile| {
             std::mem::take(&mut target.unsynced).then(|| (target.path.clone(), Arc::clone(&target.file)))
@@ -145,8 +146,8 @@ impl BodyWriter {
     }
 }
 
-/// Checks the bodies a frame refers to. `None` when all are whole, otherwise the file and offset of the first that is
-/// not there or not whole.
+/// Checks the bodies that a frame refers to. Returns the file and offset of the first one that is missing or corrupt,
+/// or `None` if all are intact.
 pub(super) fn first_bad_body(
     disk: &Arc<dyn Disk>,
     folders: &Folders,
@@ -180,19 +181,19 @@ pub(super) fn first_bad_body(
     Ok(None)
 }
 
-/// Bytes of a class file read at once: the first time, and at most. Readers of a range go on where they were.
+/// The initial and maximum read-ahead for a class file. Reading ahead helps because range reads are sequential.
 const PIECE_FIRST: usize = 4 << 10;
 const PIECE_MAX: usize = 64 << 10;
 
-/// Walks through one class file from body to body.
+/// A cursor that reads a class file body by body.
 #[derive(Debug)]
 pub(super) struct BodyWalk {
     file: Box<dyn DiskFile>,
     path: PathBuf,
     class: u8,
-    /// The leaf read last, and where the body behind it begins.
+    /// The last leaf read, and the offset of the body after it.
     last: Option<(u64, u64)>,
-    /// What was read of the file, from which offset, and how much is read next.
+    /// The read buffer. The next two fields are its file offset and the size of the next read.
     piece: Vec<u8>,
     piece_at: u64,
     piece_next: usize,
@@ -203,7 +204,7 @@ impl BodyWalk {
         Self { file, path, class, last: None, piece: Vec::new(), piece_at: 0, piece_next: PIECE_FIRST }
     }
 
-    /// The body of a leaf. `mark` is an offset at which a body of this leaf, or of an earlier one, begins.
+    /// Reads a leaf's body. `mark` must be the offset of this leaf's body or of an earlier one.
     pub(super) fn read(&mut self, mark: u32, leaf: u64) -> Result<Vec<u8>, StoreError> {
         let mut offset = match self.last {
             Some((last, behind)) if last < leaf => behind.max(u64::from(mark)),
@@ -251,7 +252,7 @@ impl BodyWalk {
 /// Per class, the segment number below which all bodies have been erased.
 pub(super) type Erased = BTreeMap<u8, u32>;
 
-/// Reads the marks of erased classes.
+/// Reads the erasure marks of all classes.
 pub(super) fn read_erased(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Erased, StoreError> {
     let mut erased = Erased::new();
     for class in 1..=CLASS_MAX {
@@ -260,7 +261,7 @@ pub(super) fn read_erased(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Era
     Ok(erased)
 }
 
-/// Reads the mark of one class; `None` where nothing was erased.
+/// Reads one class's erasure mark. Returns `None` if the class has never been erased.
 pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: u8) -> Result<Option<u32>, StoreError> {
     let path = folders.erased(class);
     let bytes = match disk.read(&path, 64) {
@@ -272,12 +273,12 @@ pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: 
     below.map(Some).ok_or_else(|| StoreError::damaged(&path, 0, None, "the mark of an erased class is unreadable"))
 }
 
-/// The bytes of a mark.
+/// Encodes an erasure mark.
 pub(super) fn erased_mark(below: u32) -> Vec<u8> {
     seal(below.to_le_bytes().to_vec())
 }
 
-/// Marks a class as erased below a segment, durably.
+/// Durably marks a class as erased in all segments before `below`.
 pub(super) fn write_erased(disk: &Arc<dyn Disk>, folders: &Folders, class: u8, below: u32) -> Result<(), StoreError> {
     let (folder, path) = (folders.confidential(), folders.erased(class));
     disk.create_dir_all(&folder).map_err(StoreError::io("create", &folder))?;
@@ -285,7 +286,7 @@ pub(super) fn write_erased(disk: &Arc<dyn Disk>, folders: &Folders, class: u8, b
     disk.replace(&path, &erased_mark(below)).map_err(StoreError::io("replace", &path))
 }
 
-/// Names of segment files of a class, as numbers.
+/// Lists the numbers of the segments that have a file for this class.
 pub(super) fn class_segments(disk: &Arc<dyn Disk>, folders: &Folders, class: u8) -> Result<Vec<u32>, StoreError> {
     let folder = folders.class(class);
     match disk.list(&folder) {
@@ -295,7 +296,7 @@ pub(super) fn class_segments(disk: &Arc<dyn Disk>, folders: &Folders, class: u8)
     }
 }
 
-/// Removes the class files whose segment satisfies `which`, durably.
+/// Durably removes the class files whose segment number satisfies `which`.
 pub(super) fn remove_bodies(
     disk: &Arc<dyn Disk>,
     folders: &Folders,

@@ -1,4 +1,4 @@
-//! Everything that can go wrong with the files, for the operator to act on.
+//! Store errors, worded so that an operator can act on them.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -7,25 +7,25 @@ use crate::tree::{LeafIndex, PositionError, ProofError, TreeSize};
 
 use super::types::Fault;
 
-/// Why the store could not do something.
+/// An error from a store operation.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The operating system refused.
+    /// A file system operation failed.
     #[error("cannot {action} {path}: {source}; check the disk and its free space, then start the node again")]
     Io {
-        /// What was tried: "read", "write", "sync", "open"…
+        /// The operation, such as "read", "write", "sync" or "open".
         action: &'static str,
-        /// On which file or folder.
+        /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Bytes that were durable are not what was written. Nothing was changed.
+    /// Durable data is corrupt. Nothing was modified.
     #[error(
         "damaged: {0}; the node must not serve from this ledger: `tamga-node repair --config FILE` repairs it from its peers"
     )]
     Damaged(Fault),
-    /// An earlier write or sync failed; what is on disk is unknown until the next open.
+    /// An earlier write or sync failed, so the state of the disk is unknown until the store is reopened.
     #[error("the ledger takes no more writes since an earlier one failed ({first}); restart the node")]
     Poisoned {
         /// The first failure.
@@ -34,89 +34,89 @@ pub enum StoreError {
     /// An entry too long for a bundle.
     #[error("entry {place} of the batch has {length} bytes; at most 65535 fit")]
     EntryTooLong {
-        /// Which entry of the batch, from 0.
+        /// The entry's zero-based index in the batch.
         place: usize,
-        /// Its bytes.
+        /// The entry's length in bytes.
         length: usize,
     },
-    /// A confidential body too long, or in a class that cannot be.
+    /// A confidential body is too long or has an invalid class.
     #[error(
         "the confidential body of entry {place} of the batch cannot be kept: class {class} (1 to 15), {length} bytes (at most 262144)"
     )]
     BadConfidential {
-        /// Which entry of the batch, from 0.
+        /// The entry's zero-based index in the batch.
         place: usize,
         /// The class given.
         class: u8,
-        /// Its bytes.
+        /// The body's length in bytes.
         length: usize,
     },
-    /// More than one append may hold.
+    /// The batch is too large for one append.
     #[error("a batch of {entries} entries and {bytes} bytes is too large for one append; split it")]
     BatchTooLarge {
-        /// Entries in it.
+        /// The number of entries in the batch.
         entries: usize,
-        /// Their bytes, confidential bodies included.
+        /// Their total size, including confidential bodies.
         bytes: usize,
     },
-    /// Asked for something the ledger has not reached.
+    /// The requested leaf is beyond the end of the ledger.
     #[error("leaf {leaf} is not in this ledger of size {size}")]
     NoSuchLeaf {
-        /// Asked for.
+        /// The requested leaf.
         leaf: u64,
-        /// What there is.
+        /// The ledger's size.
         size: TreeSize,
     },
-    /// Asked for a tree larger than the ledger.
+    /// The requested tree size is larger than the ledger.
     #[error("size {asked} is beyond this ledger of size {size}")]
     NoSuchSize {
-        /// Asked for.
+        /// The requested size.
         asked: TreeSize,
-        /// What there is.
+        /// The ledger's size.
         size: TreeSize,
     },
-    /// No such tile or bundle, or not that wide.
+    /// The tile or bundle does not exist, or is narrower than requested.
     #[error("tile {index} of level {level} is not {width} wide in this ledger of size {size}")]
     NoSuchTile {
         /// Tile level; 0 for entry bundles.
         level: u8,
         /// Tile index.
         index: u64,
-        /// Width asked for.
+        /// The requested width.
         width: usize,
-        /// What there is.
+        /// The ledger's size.
         size: TreeSize,
     },
-    /// A checkpoint of a size this ledger has not reached: applied entries come first.
+    /// The checkpoint is ahead of the ledger. Its entries must be applied before it is archived.
     #[error("a checkpoint of size {asked} cannot be archived in a ledger of size {size}; apply the entries first")]
     CheckpointAhead {
         /// The checkpoint's size.
         asked: TreeSize,
-        /// What there is.
+        /// The ledger's size.
         size: TreeSize,
     },
-    /// A note larger than the archive takes.
+    /// The note is too large for the archive.
     #[error("a checkpoint note of {0} bytes is too long to be archived; at most 65536")]
     NoteTooLong(usize),
-    /// The options make no sense.
+    /// The configured segment size is out of range.
     #[error("segments of {0} bytes cannot be: choose 4096 to 134217728")]
     BadSegmentBytes(u32),
     /// The ledger is full (2⁵³ − 1 entries).
     #[error(transparent)]
     Full(#[from] PositionError),
-    /// The proof asked for does not exist.
+    /// The requested proof does not exist.
     #[error(transparent)]
     NoProof(#[from] ProofError),
 }
 
 impl StoreError {
-    /// For `map_err` on a disk operation.
+    /// Returns a closure that wraps an I/O error, for use with `map_err`.
     pub(super) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self::Io { action, path: path.to_owned(), source }
     }
 
-    /// What is wrong with the files, if this is about them: bytes that are not what was written, or that the disk does
-    /// not give back. A file that this user may not read is not damaged.
+    /// Returns the fault if this error means that a file is corrupt or unreadable. A permission error does not count as
+    /// damage.
     #[must_use]
     pub fn damage(&self) -> Option<Fault> {
         match self {
@@ -129,7 +129,7 @@ impl StoreError {
         }
     }
 
-    /// Damage at a place.
+    /// Creates an error for damage at the given location.
     pub(super) fn damaged(path: &Path, offset: u64, leaf: Option<u64>, what: impl Into<String>) -> Self {
         let leaf = leaf.and_then(|leaf| LeafIndex::new(leaf).ok());
         Self::Damaged(Fault { path: path.to_owned(), offset, leaf, what: what.into() })

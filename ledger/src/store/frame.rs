@@ -1,4 +1,4 @@
-//! Frames: what one append writes to an entry segment.
+//! Frames. Each append writes one frame to an entry segment.
 
 use std::collections::BTreeMap;
 
@@ -10,9 +10,9 @@ use super::types::{CLASS_MAX, CONFIDENTIAL_BYTES_MAX, LogPosition, NewEntry};
 pub(super) const FRAME_MAGIC: &[u8; 4] = b"TFR1";
 pub(super) const FRAME_HEADER_BYTES: usize = 64;
 const TRAILER_BYTES: usize = 4;
-/// Header of one confidential body in its file.
+/// Size of a confidential body's header in its class file.
 pub(super) const BODY_HEADER_BYTES: u32 = 24;
-/// The largest frame: with a segment of at most 128 MiB it keeps every offset below 2²⁸.
+/// Maximum size of a frame. With segments of at most 128 MiB, this keeps every offset below 2²⁸.
 pub(super) const FRAME_BYTES_MAX: usize = 64 << 20;
 
 /// The fixed part of a frame.
@@ -22,13 +22,13 @@ pub(super) struct FrameHeader {
     pub(super) first_leaf: u64,
     pub(super) position: LogPosition,
     pub(super) count: u32,
-    /// Bytes of the confidential section; 0 when no entry has a body.
+    /// Size of the confidential section, or 0 if no entry has a body.
     pub(super) section_bytes: u32,
-    /// Bytes of this segment that were known durable when the frame was written. A bad frame below the mark of a later
-    /// one is damage; a bad frame above all later marks was never acknowledged.
+    /// The known durable length of this segment when the frame was written. A bad frame below a later frame's `synced`
+    /// is damage. A bad frame above all such values was never acknowledged.
     pub(super) synced: u32,
     pub(super) segment: u32,
-    /// Where in the segment the frame starts: catches writes and reads that went astray.
+    /// The frame's own offset in the segment, which detects misdirected reads and writes.
     pub(super) offset: u32,
 }
 
@@ -46,7 +46,7 @@ impl FrameHeader {
         seal(bytes)
     }
 
-    /// `None` unless magic and checksum are right and the sizes are possible.
+    /// Parses a header. Returns `None` if the magic or checksum is wrong or the frame would be too large.
     pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
         let mut fields = Fields(unseal(bytes.get(..FRAME_HEADER_BYTES)?)?);
         if fields.array()? != *FRAME_MAGIC {
@@ -65,13 +65,13 @@ impl FrameHeader {
         (header.total_bytes() <= FRAME_BYTES_MAX).then_some(header)
     }
 
-    /// Header, payload, section and checksum.
+    /// Returns the size of the whole frame: header, payload, confidential section and checksum.
     pub(super) const fn total_bytes(&self) -> usize {
         FRAME_HEADER_BYTES + self.payload_bytes as usize + self.section_bytes as usize + TRAILER_BYTES
     }
 }
 
-/// A frame whose checksum holds.
+/// A frame with a valid checksum.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Frame<'a> {
     pub(super) header: FrameHeader,
@@ -79,15 +79,15 @@ pub(super) struct Frame<'a> {
     section: &'a [u8],
 }
 
-/// Where the confidential body of an entry is.
+/// The location of an entry's confidential body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct BodyPlace {
-    /// Place of the entry in the frame.
+    /// The entry's index in the frame.
     pub(super) entry: u32,
     pub(super) class: u8,
-    /// Of the body's header in the class file of the same segment.
+    /// The offset of the body's header in the same segment's class file.
     pub(super) offset: u32,
-    /// Of the body alone.
+    /// The body's length, excluding its header.
     pub(super) length: u32,
 }
 
@@ -98,7 +98,7 @@ impl BodyPlace {
 }
 
 impl<'a> Frame<'a> {
-    /// `None` unless `bytes` are exactly one frame with the right checksum.
+    /// Parses a frame. Returns `None` unless `bytes` is exactly one frame with a valid checksum.
     pub(super) fn parse(bytes: &'a [u8]) -> Option<Self> {
         let header = FrameHeader::parse(bytes)?;
         if bytes.len() != header.total_bytes() {
@@ -109,21 +109,21 @@ impl<'a> Frame<'a> {
         Some(Self { header, payload, section })
     }
 
-    /// A frame whose header holds, whatever its checksum says: for finding what in it is damaged.
+    /// Views a frame with a valid header without verifying the frame's checksum. Used to locate damage within it.
     pub(super) fn unchecked(header: FrameHeader, bytes: &'a [u8]) -> Option<Self> {
         let payload = bytes.get(FRAME_HEADER_BYTES..)?.get(..header.payload_bytes as usize)?;
         Some(Self { header, payload, section: &[] })
     }
 
-    /// The entries, each with the offset of its length prefix from the start of the segment. `None` when the payload is
-    /// not `count` entries.
+    /// Returns the entries, each with the segment offset of its length prefix. Returns `None` unless the payload
+    /// consists of exactly `count` entries.
     pub(super) fn entries(&self) -> Option<Vec<(u32, &'a [u8])>> {
         let entries: Vec<_> = self.walk().collect();
         let bytes: usize = entries.iter().map(|(_, entry)| 2 + entry.len()).sum();
         (entries.len() == self.header.count as usize && bytes == self.payload.len()).then_some(entries)
     }
 
-    /// The entries up to where the payload stops being entries, each with the offset of its length prefix.
+    /// Iterates over the entries for as long as the payload parses, yielding each with the offset of its length prefix.
     pub(super) fn walk(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
         let (payload, start) = (self.payload, self.header.offset.saturating_add(FRAME_HEADER_BYTES as u32));
         let mut at = 0;
@@ -136,7 +136,7 @@ impl<'a> Frame<'a> {
         })
     }
 
-    /// The confidential bodies the frame refers to, in the order of their entries. `None` when the section is malformed.
+    /// Returns the locations of the frame's confidential bodies in entry order, or `None` if the section is malformed.
     pub(super) fn bodies(&self) -> Option<Vec<BodyPlace>> {
         if self.section.is_empty() {
             return Some(Vec::new());
@@ -162,8 +162,8 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// Lays out one frame. `body_ends` says where the next body of each class goes; classes without a file yet are absent
-/// and start after `fresh` bytes of header.
+/// Encodes a frame. `body_ends` gives the offset of the next body for each class. A class that has no file yet is
+/// absent from it, and starts at offset `fresh`, after the file header.
 pub(super) fn build_frame(
     mut header: FrameHeader,
     entries: &[NewEntry<'_>],
@@ -205,7 +205,7 @@ fn build_section(entries: &[NewEntry<'_>], body_ends: &BTreeMap<u8, u32>, fresh:
     section
 }
 
-/// 0 without a body.
+/// Returns the class of the entry's confidential body, or 0 if it has none.
 pub(super) const fn class_of(new: &NewEntry<'_>) -> u8 {
     if new.confidential.is_empty() { 0 } else { new.class }
 }

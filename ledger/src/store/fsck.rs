@@ -1,4 +1,4 @@
-//! Verifying a whole ledger. Reads only: what it says does not depend on what opening would do.
+//! Verification of a whole ledger. It only reads, and its findings do not depend on what recovery would do.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -24,15 +24,15 @@ use super::segments::SegmentIndex;
 use super::tiles::{TileFiles, full_tiles};
 use super::types::{CLASS_MAX, FAULTS_MAX, Fault, LogPosition, Report};
 
-/// Verifies all files of a ledger without writing anything: every frame and body, both trees recomputed from the entries
-/// and compared with tiles and segment headers, index files, the checkpoint archive.
+/// Verifies all of a ledger's files without writing anything. This checks every frame and body, the index files and the
+/// checkpoint archive. It also recomputes both trees from the entries and compares them with the tiles and segment
+/// headers.
 ///
-/// After a fault in the entries the trees cannot be recomputed further; later frames, bodies and tile checksums still are
-/// checked.
+/// After a fault in the entries the trees cannot be recomputed any further, but later frames, bodies and tile checksums
+/// are still checked.
 ///
 /// # Errors
-/// [`StoreError::Io`] when a file or folder cannot be opened. Faults found are in the report, with the parts of files that
-/// the disk does not give back.
+/// [`StoreError::Io`] if a file or folder cannot be opened. Corrupt or unreadable data is listed in the report instead.
 pub fn fsck(disk: &Arc<dyn Disk>, folder: &Path) -> Result<Report, StoreError> {
     let folders = Folders::new(folder);
     let mut check = Check {
@@ -68,12 +68,12 @@ struct Check {
     frontier: TwinFrontier,
     sha256: TileBuilder<Sha256Tree>,
     blake3: TileBuilder<Blake3Tree>,
-    /// No fault in the entries so far: the trees can still be recomputed.
+    /// Whether the entries have been intact so far, so that the trees can still be recomputed.
     unbroken: bool,
     next_leaf: u64,
-    /// Where the entries end: file and byte.
+    /// The file and offset at which the entries end.
     end: (PathBuf, u64),
-    /// Tiles that become full in the last segment need not be durable yet.
+    /// Whether this is the last segment. Tiles completed in it need not be durable yet.
     in_last: bool,
     position: Option<LogPosition>,
     torn_bytes: u64,
@@ -94,7 +94,7 @@ impl Check {
         self.noted(finished)?;
         for class in 1..=CLASS_MAX {
             let read = read_erased_class(&disk, &self.folders, class);
-            // Behind a damaged mark nothing says which bodies have to be there.
+            // If the erasure mark is damaged, we cannot know which bodies should exist, so require none.
             let below = self.noted(read)?.unwrap_or(Some(u32::MAX));
             self.erased.extend(below.map(|below| (class, below)));
         }
@@ -124,7 +124,7 @@ impl Check {
         }
     }
 
-    /// Turns damage, and what cannot be read, into a fault of the report; other errors end the check.
+    /// Records corrupt or unreadable data as a fault in the report. Any other error aborts the check.
     fn noted<T>(&mut self, result: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
         match result {
             Ok(value) => Ok(Some(value)),
@@ -148,7 +148,7 @@ impl Check {
         let durable = last.then(|| self.mark.durable_of(number));
         self.end = (path.clone(), 0);
         let Some(header) = read_header(file.as_ref(), &path, number)? else {
-            // A crash while the last segment was created: nothing in it was ever durable.
+            // The process crashed while creating the last segment, so nothing in it was ever durable.
             if durable == Some(0) && length <= u64::from(SEGMENT_HEADER_BYTES) {
                 self.torn_bytes += length;
             } else {
@@ -199,7 +199,7 @@ impl Check {
                     "the segment was durable beyond this byte",
                 );
             }
-            // The entries are whole where one of these cannot be read.
+            // The entries are intact even if one of the following files is unreadable.
             let checked = self.body_headers(&read, header.first_leaf);
             self.noted(checked)?;
             if whole && !last {
@@ -210,7 +210,8 @@ impl Check {
         }
     }
 
-    /// Names the very entry of a damaged frame, where its header is whole and the leaf hashes are in a full tile.
+    /// Narrows a fault down to one entry of the frame, if the frame's header is intact and its leaf hashes are in a
+    /// full tile.
     fn pinpoint(&self, file: &dyn DiskFile, fault: Fault) -> Fault {
         let mut bytes = vec![0; FRAME_HEADER_BYTES];
         if file.read_exact_at(&mut bytes, fault.offset).is_err() {
@@ -246,8 +247,8 @@ impl Check {
         }
     }
 
-    /// Checks the bodies of a frame and grows the trees by its entries. False for an append that was never durable and whose
-    /// bodies did not reach the disk: opening cuts it.
+    /// Checks a frame's bodies and adds its entries to the trees. Returns `false` for an append that was never durable
+    /// and whose bodies did not reach the disk; recovery will truncate it.
     fn frame(
         &mut self,
         number: u32,
@@ -256,7 +257,7 @@ impl Check {
     ) -> Result<bool, StoreError> {
         let kept = |place: &&BodyPlace| self.erased.get(&place.class).is_none_or(|below| number >= *below);
         let places: Vec<BodyPlace> = frame.bodies.iter().filter(kept).copied().collect();
-        // With a bad body the entries are whole all the same.
+        // A bad body does not affect the entries themselves.
         match first_bad_body(&self.disk, &self.folders, number, frame.first_leaf, &places) {
             Ok(None) => {}
             Ok(Some((path, offset))) => {
@@ -282,14 +283,14 @@ impl Check {
         Ok(true)
     }
 
-    /// Headers of the class files that the frames read refer to. `first_leaf` is the segment's own: behind a damaged frame
-    /// reading begins again at a later one.
+    /// Checks the headers of the class files that the scanned frames refer to. `first_leaf` is the segment's first
+    /// leaf, which differs from that of `index` if the scan resumed after a damaged frame.
     fn body_headers(&mut self, index: &SegmentIndex, first_leaf: u64) -> Result<(), StoreError> {
         let kept = |class: &&u8| self.erased.get(*class).is_none_or(|below| index.number >= *below);
         for class in index.bodies.keys().filter(kept).copied().collect::<Vec<_>>() {
             let path = self.folders.bodies(class, index.number);
             let mut found = [0; BODIES_HEADER_BYTES as usize];
-            // A file that is not there is a fault of its bodies.
+            // A missing file has already been reported for its bodies.
             let Ok(file) = self.disk.open(&path, Open::Read) else { continue };
             let read = file.read_at(&mut found, 0).map_err(StoreError::io("read", &path))?;
             if read < found.len() || found[..] != bodies_header(class, index.number, first_leaf)[..] {
@@ -312,7 +313,7 @@ impl Check {
         Ok(())
     }
 
-    /// Tiles of leaves after a fault: only their checksums can be checked.
+    /// Checks the tiles that follow a fault in the entries. Only their checksums can be verified.
     fn tile_checksums(&mut self) -> Result<(), StoreError> {
         let size = self.frontier.size();
         let mut faults = Vec::new();
@@ -340,7 +341,7 @@ impl Check {
         self.torn_bytes += scan.torn;
         let largest = scan.records.iter().map(|record| record.size).max().unwrap_or(0);
         if largest > self.next_leaf {
-            // The checkpoint is sound, and says what is missing.
+            // The checkpoint is intact, so report the fault where the entries end.
             let what = format!("a checkpoint of size {largest} is archived, but the entries end here");
             let (path, offset) = self.end.clone();
             self.damaged(&path, offset, Some(self.next_leaf), &what);
@@ -348,8 +349,8 @@ impl Check {
         Ok(())
     }
 
-    /// Compares computed tiles with those on disk. A tile of the last segment may be missing: the next open
-    /// computes those anyway.
+    /// Compares computed tiles with those on disk. Tiles of the last segment may be missing, because the next open
+    /// recomputes them anyway.
     fn compare(&self, files: &TileFiles, tiles: &[CompleteTile]) -> Result<Vec<Fault>, StoreError> {
         let mut faults = Vec::new();
         for tile in tiles {

@@ -1,4 +1,4 @@
-//! File names, magic numbers and file headers. The byte tables are in the module's documentation.
+//! File names, magic numbers and file headers. The byte layouts are documented in the parent module.
 
 use std::path::{Path, PathBuf};
 
@@ -6,7 +6,7 @@ use crate::tree::{Hash, Roots};
 
 use super::types::LogPosition;
 
-/// Version in every file header; a file of another version is refused, never guessed at.
+/// The format version in every file header. Files with any other version are rejected.
 const VERSION: u32 = 1;
 
 pub(super) const SEGMENT_HEADER_BYTES: u32 = 128;
@@ -17,7 +17,7 @@ pub(super) const INDEX_MAGIC: &[u8; 8] = b"TAMGA/IX";
 pub(super) const ARCHIVE_HEADER_BYTES: u64 = 16;
 const ARCHIVE_MAGIC: &[u8; 8] = b"TAMGA/CP";
 
-/// Reads fixed little-endian fields one after the other; `None` once the bytes end.
+/// A cursor over little-endian fields. Each method returns `None` if the input is too short.
 pub(super) struct Fields<'a>(pub(super) &'a [u8]);
 
 impl<'a> Fields<'a> {
@@ -41,7 +41,8 @@ impl<'a> Fields<'a> {
         Some(field)
     }
 
-    /// A flag word and a position; the position's bytes are there whether or not it is.
+    /// Reads an optional log position: a presence flag, then the position's bytes, which are stored even if it is
+    /// absent.
     pub(super) fn position(&mut self) -> Option<Option<LogPosition>> {
         let present = self.u32()?;
         let position = LogPosition { term: self.u64()?, leader: self.u64()?, index: self.u64()? };
@@ -68,13 +69,13 @@ pub(super) fn seal(mut bytes: Vec<u8>) -> Vec<u8> {
     bytes
 }
 
-/// Undoes [`seal`]; `None` when the checksum is another.
+/// Verifies and strips the checksum added by [`seal`]. Returns `None` if it does not match.
 pub(super) fn unseal(bytes: &[u8]) -> Option<&[u8]> {
     let (content, sum) = bytes.split_last_chunk::<4>()?;
     (crc32c::crc32c(content) == u32::from_le_bytes(*sum)).then_some(content)
 }
 
-/// What an entry segment says of itself: the state of the ledger before its first frame.
+/// An entry segment's header, which describes the ledger before the segment's first frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct SegmentHeader {
     pub(super) number: u32,
@@ -124,19 +125,19 @@ pub(super) fn archive_header() -> Vec<u8> {
     seal(bytes)
 }
 
-/// Starts an index file: magic, version.
+/// Returns the start of an index file: the magic and version.
 pub(super) fn index_start() -> Vec<u8> {
     let mut bytes = INDEX_MAGIC.to_vec();
     bytes.extend_from_slice(&VERSION.to_le_bytes());
     bytes
 }
 
-/// Whether an index file starts as [`index_start`] does.
+/// Consumes the start of an index file and returns whether it matches [`index_start`].
 pub(super) fn is_index(fields: &mut Fields<'_>) -> bool {
     fields.array::<8>() == Some(*INDEX_MAGIC) && fields.u32() == Some(VERSION)
 }
 
-/// Where the files of a ledger are.
+/// The paths of a ledger's files.
 #[derive(Debug, Clone)]
 pub(super) struct Folders(PathBuf);
 
@@ -194,7 +195,7 @@ impl Folders {
     }
 }
 
-/// The number in `NNNNNNNN.seg`; `None` for any other name.
+/// Parses the number from a name of the form `NNNNNNNN.seg`. Returns `None` for any other name.
 pub(super) fn segment_number(name: &str) -> Option<u32> {
     let digits = name.strip_suffix(".seg")?;
     let number = digits.parse().ok()?;

@@ -1,7 +1,8 @@
-//! The sync mark: how much of the last entry segment is durable, remembered beside it.
+//! The sync mark: a small file that records how much of the last entry segment is durable.
 //!
-//! Written after each sync and not synced itself. It can only lag behind, never lead: when it reaches the disk, what it
-//! speaks of has long been there. With it, rot in frames that no later frame vouches for is damage and not a torn tail.
+//! The mark is written after each sync but is not synced itself. It can lag but never lead, because the data that it
+//! describes was durable before it was written. It lets recovery recognise corruption as damage, rather than as a torn
+//! tail, in frames that no later frame vouches for.
 
 use std::io;
 use std::path::Path;
@@ -12,13 +13,13 @@ use tamga_platform::disk::{Disk, DiskFile, Open};
 use super::error::StoreError;
 use super::layout::{Fields, Folders, seal, unseal};
 
-/// Two slots, written in turn and a sector apart, so that a torn write leaves the other.
+/// The file has two slots, a sector apart and written alternately, so that a torn write leaves one intact.
 const SLOTS: u64 = 2;
 const SLOT_STRIDE: u64 = 4096;
 const SLOT_BYTES: usize = 16;
 const MAGIC: &[u8; 4] = b"TSM1";
 
-/// So many bytes of that segment are durable.
+/// Records that the first `offset` bytes of `segment` are durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) struct Mark {
     pub(super) segment: u32,
@@ -41,19 +42,19 @@ impl Mark {
         Some(Self { segment: fields.u32()?, offset: fields.u32()? })
     }
 
-    /// Bytes of a segment this mark vouches for.
+    /// Returns how many bytes of `segment` this mark shows to be durable.
     pub(super) const fn durable_of(self, segment: u32) -> u32 {
         if self.segment == segment { self.offset } else { 0 }
     }
 }
 
-/// The furthest mark that is whole; none vouches for nothing.
+/// Reads the furthest valid mark. If there is none, returns the default, which vouches for nothing.
 pub(super) fn read_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Mark, StoreError> {
     let (mark, unreadable) = readable_mark(disk, folders)?;
     unreadable.map_or(Ok(mark), Err)
 }
 
-/// The furthest mark that is left; and why a slot cannot be read, if one cannot.
+/// Returns the furthest mark that can be read, and the read error if a slot is unreadable.
 pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(Mark, Option<StoreError>), StoreError> {
     let path = folders.mark();
     let (mut furthest, mut unreadable) = (Mark::default(), None);
@@ -72,7 +73,8 @@ pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(
     Ok((furthest, unreadable))
 }
 
-/// A file whose both slots hold this mark, for a repair that has made everything up to it durable.
+/// Returns the contents of a file with `mark` in both slots. Repair uses this once everything up to the mark is
+/// durable.
 pub(super) fn mark_file(mark: Mark) -> Vec<u8> {
     let mut bytes = mark.to_bytes();
     bytes.resize(SLOT_STRIDE as usize, 0);
@@ -80,7 +82,7 @@ pub(super) fn mark_file(mark: Mark) -> Vec<u8> {
     bytes
 }
 
-/// Writes marks.
+/// Writes the sync mark file.
 #[derive(Debug)]
 pub(super) struct MarkWriter {
     file: Box<dyn DiskFile>,
@@ -88,7 +90,7 @@ pub(super) struct MarkWriter {
 }
 
 impl MarkWriter {
-    /// Opens or creates the file and writes a first mark, durably.
+    /// Opens or creates the file and durably writes the initial mark.
     pub(super) fn open(disk: &Arc<dyn Disk>, folders: &Folders, mark: Mark) -> Result<Self, StoreError> {
         let path = folders.mark();
         let file = disk.open(&path, Open::ReadWrite).map_err(StoreError::io("open", &path))?;
@@ -101,7 +103,7 @@ impl MarkWriter {
         Ok(writer)
     }
 
-    /// Notes what a sync that has returned made durable.
+    /// Records what a completed sync has made durable.
     pub(super) fn write(&mut self, path: &Path, mark: Mark) -> Result<(), StoreError> {
         self.slot = (self.slot + 1) % SLOTS;
         self.file.write_all_at(&mark.to_bytes(), self.slot * SLOT_STRIDE).map_err(StoreError::io("write", path))

@@ -1,100 +1,110 @@
-//! The append-only files of one node's ledger (FORMAT.md §12).
+//! The append-only files that hold one node's ledger (FORMAT.md §12).
 //!
-//! One writer, many readers: [`Store`] is shared as an `Arc`; [`Store::append`] takes an internal writer lock, reads take only
-//! a memory lock that is never held during disk I/O. What readers see is what `append` has returned for: written, not
-//! necessarily durable. Durable is what was appended before a [`Store::sync`] that has returned. Appends go on meanwhile.
+//! There is one writer and many readers, which share the [`Store`] through an `Arc`. [`Store::append`] takes an
+//! internal writer lock. Reads take only an in-memory lock that is never held during disk I/O.
 //!
-//! | file | what |
+//! Readers see an append as soon as it returns, when it is written but not necessarily durable. It is durable once a
+//! [`Store::sync`] that started after it has returned. Appends can continue during a sync.
+//!
+//! | file | contents |
 //! |---|---|
-//! | `writer` | append, sync, roll, erase: the write path in order |
-//! | `recovery` | opening: torn or damaged, cut or refuse, compute again |
-//! | `reader`, `bodies` | everything that reads; where in the log a size stands |
-//! | `fsck` | verifying everything, writing nothing |
-//! | [`repair`] | damaged files made again from what can be proven |
-//! | `frame`, `scan`, `segments`, `closed`, `mark` | entry segments, and which leaf is where |
-//! | `tiles` | both trees: their full tiles, and the right edges that readers see |
-//! | `confidential`, `archive` | the other files |
-//! | `layout`, `types`, `error` | headers and names; arguments and answers; failures |
+//! | `writer` | the write path: append, sync, segment rollover, erase |
+//! | `recovery` | opening: truncating torn writes, rejecting damage, rebuilding derived files |
+//! | `reader`, `bodies` | all reads, and finding the log position for a size |
+//! | `fsck` | read-only verification of all files |
+//! | [`repair`] | rebuilding damaged files from verified data |
+//! | `frame`, `scan`, `segments`, `closed`, `mark` | entry segments and the location of each leaf |
+//! | `tiles` | the full tiles of both trees, and the right edges that readers see |
+//! | `confidential`, `archive` | confidential bodies and archived checkpoints |
+//! | `layout`, `types`, `error` | file headers and names; public types; errors |
 //!
-//! # Promises
+//! # Guarantees
 //!
-//! 1. After any crash the ledger is a whole number of appends: at least all that were synced, at most all that were begun.
-//! 2. Durable bytes are never cut. A bad frame is a torn tail only if nothing vouches for it: no later frame, no sync mark
-//!    and no archived checkpoint says that it was durable. Anything else is [`StoreError::Damaged`], with file, offset, leaf.
-//! 3. What is read back is what was written, or an error: entries are compared with their leaf hash; tiles, bodies and
-//!    checkpoints with a checksum that also binds their place.
-//! 4. After a failed write or sync nothing is written any more ([`StoreError::Poisoned`]).
+//! 1. After any crash, the ledger contains a whole number of appends: at least those that were synced, and at most
+//!    those that were started.
+//! 2. Durable bytes are never truncated. A bad frame counts as a torn tail only if no later frame, sync mark or
+//!    archived checkpoint shows that it was durable. Anything else is [`StoreError::Damaged`], with the file, offset
+//!    and leaf.
+//! 3. A read returns either the bytes that were written or an error. Entries are checked against their leaf hashes.
+//!    Tiles, bodies and checkpoints are checked against a checksum that also covers their location.
+//! 4. After a failed write or sync, all further writes are rejected ([`StoreError::Poisoned`]).
 //!
-//! Write order: confidential bodies, frame, tiles; sync order: bodies, entries, (mark), tiles, checkpoints. Rolling a
-//! segment syncs everything before it, tiles included: recovery reads the last segment only.
+//! The write order is confidential bodies, frame, tiles. The sync order is bodies, entries, sync mark (written but not
+//! synced), tiles, checkpoints. Rolling over to a new segment syncs everything before it, including tiles, so recovery
+//! only has to read the last segment.
 //!
-//! Out of scope: what entries mean, whether a note is a valid checkpoint, several processes on one folder.
+//! The store does not interpret entries, validate checkpoint notes, or protect a folder from use by several processes.
 //!
 //! # Files
 //!
-//! All integers little-endian, but the length prefix of an entry, which is big-endian as in a tlog-tiles bundle. Checksums are
-//! CRC-32C (u32); "sum" below covers everything before it in the header or record, and what is said. Unused bytes are 0.
+//! All integers are little-endian, except for an entry's length prefix, which is big-endian as in a tlog-tiles bundle.
+//! Checksums are CRC-32C (u32). Unless stated otherwise, "sum" below is a checksum over everything before it in the
+//! header or record. Unused bytes are 0.
 //!
 //! ```text
-//! entries/NNNNNNNN.seg      segment: header, then frames without gaps; numbers from 00000000 without gaps
+//! entries/NNNNNNNN.seg      segment: header, then contiguous frames; numbered consecutively from 00000000
 //! entries/NNNNNNNN.idx      index of a closed segment; derived
 //! entries/synced            sync marks
-//! confidential/C/NNNNNNNN.seg   bodies of class C (1 to 15) of the entries in segment N
-//! confidential/C.erased     bodies of class C below a segment have been erased: segment u32, sum
+//! confidential/C/NNNNNNNN.seg   bodies of class C (1 to 15) for the entries in segment N
+//! confidential/C.erased     erasure mark: class C is erased below this segment: segment u32, sum
 //! tiles/TREE/L              full tiles of level L of TREE (sha256, blake3), tile i at i × 8192; derived
-//! tiles/TREE/L.sum          one sum a tile, at i × 4: over TREE, L (1 byte), i (u64), tile; derived
-//! checkpoints/archive.log   header, then records without gaps
-//! repair                    journal of an unfinished repair; a ledger that has one is not opened
+//! tiles/TREE/L.sum          one sum per tile, at i × 4: over TREE, L (1 byte), i (u64), tile; derived
+//! checkpoints/archive.log   header, then contiguous records
+//! repair                    journal of an unfinished repair; the ledger cannot be opened while it exists
 //! ```
 //!
-//! Segment header, 128 bytes: the state of the ledger before the first frame.
+//! A segment header is 128 bytes and describes the ledger before the segment's first frame.
 //!
-//! | at | size | |
+//! | offset | size | field |
 //! |---|---|---|
 //! | 0 | 8 | `TAMGA/EN` |
 //! | 8 | 4 | version, 1 |
 //! | 12 | 4 | segment number |
 //! | 16 | 8 | first leaf |
-//! | 24 | 32 + 32 | SHA-256 root, BLAKE3 root of the entries before |
-//! | 88 | 4 + 3 × 8 | 1 and the position (term, leader, index) before; 0 and zeros in a new ledger |
+//! | 24 | 32 + 32 | SHA-256 root, BLAKE3 root of all earlier entries |
+//! | 88 | 4 + 3 × 8 | 1 and the previous log position (term, leader, index); all zeros in a new ledger |
 //! | 116 | 8 | unused |
 //! | 124 | 4 | sum |
 //!
-//! Frame: one append.
+//! A frame holds one append.
 //!
-//! | at | size | |
+//! | offset | size | field |
 //! |---|---|---|
 //! | 0 | 4 | `TFR1` |
 //! | 4 | 4 | payload bytes, p |
 //! | 8 | 8 | first leaf |
-//! | 16 | 3 × 8 | position: term, leader, index |
-//! | 40 | 4 | entries, n; may be 0 |
+//! | 16 | 3 × 8 | log position: term, leader, index |
+//! | 40 | 4 | number of entries, n; may be 0 |
 //! | 44 | 4 | section bytes, s; 0 when no entry has a body |
 //! | 48 | 4 | bytes of this segment that were durable when the frame was written |
 //! | 52 | 4 | segment number |
 //! | 56 | 4 | offset of this frame in the segment |
 //! | 60 | 4 | sum |
 //! | 64 | p | n times: length u16 **big-endian**, entry |
-//! | 64 + p | s | n × class (1 byte, 0 = no body); number of classes u32; for each (class u32, offset of its first body u32); for each entry with a body its length u32 |
+//! | 64 + p | s | the confidential section, described below |
 //! | 64 + p + s | 4 | sum over the whole frame |
 //!
-//! Index of a closed segment: `TAMGA/IX`, version u32, segment u32, first leaf u64, end of the last frame u32, position as in
-//! the header (28 bytes), bytes of entries alone u64, leaves u32, classes u32; a word u32 a leaf (class << 28 | offset of the
-//! length prefix); for each class: class u32, end of its last body u32, marks u32, and every 16th body as (leaf − first leaf
-//! u32, offset u32); sum. Four bytes a leaf.
+//! The confidential section contains: one class byte per entry (0 means no body); the number of classes u32; for each
+//! class, (class u32, offset of its first body u32); and for each entry that has a body, its length u32.
 //!
-//! Sync marks: two slots of 16 bytes at 0 and 4096, written in turn: `TSM1`, segment u32, offset u32, sum. The furthest whole
-//! one counts.
+//! The index of a closed segment contains: `TAMGA/IX`, version u32, segment u32, first leaf u64, end of the last frame
+//! u32, log position as in the header (28 bytes), total entry bytes without framing u64, number of leaves u32 and
+//! number of classes u32. Then comes one u32 word per leaf (`class << 28 | offset of the length prefix`). Then, for
+//! each class: class u32, end of its last body u32, number of marks u32, and a mark for every 16th body (leaf − first
+//! leaf u32, offset u32). It ends with a sum. An index takes about four bytes per leaf.
 //!
-//! Body file: header of 32 bytes (`TAMGA/CF`, version u32, class u32, segment u32, first leaf u64, sum), then bodies without
-//! gaps: `TBD1`, length u32, leaf u64, class u32, sum over these 20 bytes and the body, body.
+//! The sync mark file has two 16-byte slots, at offsets 0 and 4096, which are written alternately: `TSM1`, segment u32,
+//! offset u32, sum. The furthest valid mark wins.
 //!
-//! Archive: header of 16 bytes (`TAMGA/CP`, version u32, sum), then records: `TCP1`, note bytes u32, tree size u64, time in
-//! ms u64, offset of this record u64, durable bytes of the archive when it was written u64, sum over these 40 bytes and the
-//! note, note (UTF-8). Of one size the last record counts.
+//! A body file has a 32-byte header (`TAMGA/CF`, version u32, class u32, segment u32, first leaf u64, sum), followed by
+//! contiguous bodies: `TBD1`, length u32, leaf u64, class u32, sum over these 20 bytes and the body, body.
 //!
-//! Limits: entry 65,535 bytes; body 256 KiB; frame 64 MiB; segment 128 MiB and one frame; note 64 KiB. Open files: one a
-//! segment and four a tree level.
+//! The archive has a 16-byte header (`TAMGA/CP`, version u32, sum), followed by records: `TCP1`, note length u32, tree
+//! size u64, time in ms u64, offset of this record u64, durable length of the archive when the record was written u64,
+//! sum over these 40 bytes and the note, note (UTF-8). If several records have the same tree size, the last one wins.
+//!
+//! Limits: 65,535 bytes per entry, 256 KiB per body, 64 MiB per frame, 128 MiB plus one frame per segment, and 64 KiB
+//! per note. The store keeps one file open per segment and four per tile level.
 
 mod archive;
 mod bodies;
@@ -138,7 +148,7 @@ pub use types::{
     NOTE_BYTES_MAX, NewEntry, Options, Recovery, Report, SEGMENT_BYTES, SEGMENT_BYTES_MAX, Usage,
 };
 
-/// The open ledger of one node. See the module.
+/// One node's open ledger. The module documentation describes its guarantees and file formats.
 #[derive(Debug)]
 pub struct Store {
     disk: Arc<dyn Disk>,
@@ -147,37 +157,39 @@ pub struct Store {
     sha256: TileFiles,
     blake3: TileFiles,
     archive: Archive,
-    /// What readers see. Replaced as a whole after each append, so a reader works on one consistent size.
+    /// The snapshot that readers see. It is replaced whole after each append, so a reader always sees one consistent
+    /// size.
     edges: RwLock<Arc<Edges>>,
     erased: RwLock<Erased>,
-    /// Held by a sync from its beginning to its end. Taken before the writer's lock, never behind it.
+    /// Held for the whole of a sync. Lock order: take this before the writer lock, never after it.
     syncing: Mutex<()>,
     writer: Mutex<Writer>,
-    /// The first failure of a write; set once, never cleared.
+    /// The first write failure. It is set once and never cleared.
     failed: OnceLock<String>,
-    /// The first damage that a read has found; set once, never cleared.
+    /// The first damage found by a read. It is set once and never cleared.
     damage: OnceLock<Fault>,
 }
 
 impl Store {
-    /// Opens a ledger, or creates it in a folder that has none, and recovers from whatever crash came before.
+    /// Opens a ledger, or creates one if the folder has none, and recovers from any earlier crash.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] when durable bytes are not what was written, or the disk does not give them back (nothing has
-    /// been cut then), [`StoreError::BadSegmentBytes`], [`StoreError::Io`].
+    /// [`StoreError::Damaged`] if durable data is corrupt or unreadable, in which case nothing has been truncated.
+    /// [`StoreError::BadSegmentBytes`] for an invalid segment size, or [`StoreError::Io`] if a disk operation fails.
     pub fn open(disk: Arc<dyn Disk>, folder: &Path, options: Options) -> Result<(Self, Recovery), StoreError> {
         recovery::open(disk, folder, options).map_err(|error| error.damage().map_or(error, StoreError::Damaged))
     }
 
-    /// Appends the entries that come from one position of the replicated log, as one frame: after a crash all of them are
-    /// there or none. No entries at all is fine: only the position advances. Returns the new size and roots.
+    /// Appends the entries from one position of the replicated log as a single frame, and returns the new size and
+    /// roots. After a crash, either all of them are present or none are. An empty batch only advances the position.
     ///
-    /// Durable only after [`Store::sync`]. Once in `segment_bytes` an append closes the segment and syncs itself.
+    /// The entries are not durable until [`Store::sync`]. When the segment has reached `segment_bytes`, the next append
+    /// first syncs and closes it.
     ///
     /// # Errors
-    /// Before anything is written: [`StoreError::EntryTooLong`], [`StoreError::BadConfidential`],
-    /// [`StoreError::BatchTooLarge`] (64 MiB with bodies), [`StoreError::Full`]. [`StoreError::Io`] poisons the store: every
-    /// later write gets [`StoreError::Poisoned`].
+    /// [`StoreError::EntryTooLong`], [`StoreError::BadConfidential`], [`StoreError::BatchTooLarge`] (over 64 MiB
+    /// including bodies) and [`StoreError::Full`] are returned before anything is written. [`StoreError::Io`] poisons
+    /// the store, and every later write then fails with [`StoreError::Poisoned`].
     pub fn append(&self, position: LogPosition, entries: &[NewEntry<'_>]) -> Result<TreeHead, StoreError> {
         check_batch(entries)?;
         let mut writer = self.writer()?;
@@ -190,7 +202,7 @@ impl Store {
         self.poison_on_error(done)
     }
 
-    /// Closes a full segment; the writer in the next one.
+    /// Closes the segment if it is full, and returns the locked writer for the next one.
     fn roll(&self) -> Result<MutexGuard<'_, Writer>, StoreError> {
         let _syncing = self.syncing()?;
         let mut writer = self.writer()?;
@@ -201,11 +213,12 @@ impl Store {
         Ok(writer)
     }
 
-    /// Makes everything appended and archived so far durable: confidential bodies and entries, then tiles, then
-    /// checkpoints. Appends go on meanwhile; what they bring is left to the next sync.
+    /// Makes everything appended or archived so far durable: first confidential bodies and entries, then tiles, then
+    /// checkpoints. Appends can continue concurrently, and are left for the next sync.
     ///
     /// # Errors
-    /// [`StoreError::Io`] poisons the store; [`StoreError::Poisoned`].
+    /// [`StoreError::Io`] if the disk fails, which poisons the store, or [`StoreError::Poisoned`] after an earlier
+    /// failure.
     pub fn sync(&self) -> Result<(), StoreError> {
         let _syncing = self.syncing()?;
         let due = self.writer()?.due(self);
@@ -213,12 +226,15 @@ impl Store {
         self.poison_on_error(done)
     }
 
-    /// Forgets all confidential bodies of a class appended so far, for ever and durably; both trees stay as they are. The
-    /// files are removed; whether the medium forgets is the operator's matter (encrypted disks).
+    /// Permanently and durably erases all confidential bodies of a class that have been appended so far. The trees do
+    /// not change.
+    ///
+    /// This deletes the files. Making the data unrecoverable from the medium, for example with disk encryption, is the
+    /// operator's responsibility.
     ///
     /// # Errors
-    /// [`StoreError::BadConfidential`] for a class that cannot be; [`StoreError::Io`] poisons the store;
-    /// [`StoreError::Poisoned`].
+    /// [`StoreError::BadConfidential`] for an invalid class, [`StoreError::Io`] if the disk fails, which poisons the
+    /// store, or [`StoreError::Poisoned`] after an earlier failure.
     pub fn erase_confidential(&self, class: u8) -> Result<(), StoreError> {
         if !(1..=CLASS_MAX).contains(&class) {
             return Err(StoreError::BadConfidential { place: 0, class, length: 0 });
@@ -229,13 +245,15 @@ impl Store {
         self.poison_on_error(done)
     }
 
-    /// Keeps a published checkpoint for ever: the signed note with its cosignatures. Of one size the last note given counts
-    /// (merge cosignatures before). Readers see it at once; durable after the next [`Store::sync`].
+    /// Permanently archives a published checkpoint: the signed note with its cosignatures. A later note for the same
+    /// size replaces the earlier one, so merge their cosignatures first. Readers see the note immediately, and it is
+    /// durable after the next [`Store::sync`].
     ///
-    /// `time_ms`: the checkpoint's time in milliseconds of Unix time, for [`Store::checkpoint_before_time`].
+    /// `time_ms` is the checkpoint's time in Unix milliseconds, used by [`Store::checkpoint_before_time`].
     ///
     /// # Errors
-    /// [`StoreError::NoteTooLong`], [`StoreError::CheckpointAhead`] while this ledger is smaller, [`StoreError::Poisoned`].
+    /// [`StoreError::NoteTooLong`] for an oversized note, [`StoreError::CheckpointAhead`] if the ledger has not reached
+    /// `size`, or [`StoreError::Poisoned`] after an earlier failure.
     pub fn archive_checkpoint(&self, size: TreeSize, time_ms: u64, note: &str) -> Result<(), StoreError> {
         if note.len() > NOTE_BYTES_MAX {
             return Err(StoreError::NoteTooLong(note.len()));
@@ -248,14 +266,14 @@ impl Store {
         Ok(())
     }
 
-    /// The first damage that any read has found since this ledger was opened: bytes that are not what was written, or
-    /// that the disk does not give back. They are never given out. What else is damaged, [`fsck`] tells.
+    /// Returns the first damage (corrupt or unreadable bytes) that any read has found since the ledger was opened.
+    /// Damaged data is never returned to callers. Run [`fsck`] to find any other damage.
     #[must_use]
     pub fn damage(&self) -> Option<&Fault> {
         self.damage.get()
     }
 
-    /// Remembers damage on its way to the caller, who may have no use for it.
+    /// Records any damage in a read's result, because the caller might discard the error.
     fn heed<T>(&self, read: Result<T, StoreError>) -> Result<T, StoreError> {
         read.inspect_err(|error| {
             if let Some(fault) = error.damage() {
@@ -264,7 +282,8 @@ impl Store {
         })
     }
 
-    /// A sync that panicked has left undone what no other one would do: it takes what it syncs off the list first.
+    /// Takes the sync lock, failing if an earlier sync panicked. A sync clears the files' dirty flags before it syncs
+    /// them, so a later sync would not redo its work.
     fn syncing(&self) -> Result<MutexGuard<'_, ()>, StoreError> {
         self.syncing.lock().map_err(|_| StoreError::Poisoned { first: "a sync panicked".to_owned() })
     }
@@ -282,7 +301,8 @@ impl Store {
         }
     }
 
-    /// Fail-stop: after a failed write it is unknown what is on disk, and a retry may seem to work.
+    /// Poisons the store on any error. After a failed write the state of the disk is unknown, and a retry might appear
+    /// to succeed.
     fn poison_on_error<T>(&self, done: Result<T, StoreError>) -> Result<T, StoreError> {
         done.inspect_err(|error| {
             let _first_stays = self.failed.set(error.to_string());

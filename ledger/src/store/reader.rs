@@ -1,4 +1,4 @@
-//! Everything that reads. Each call works on the size published when it started and never waits for a write.
+//! The read path. Each call uses the ledger size that was visible when it started, and never waits for a write.
 
 use std::ops::Range;
 use std::sync::PoisonError;
@@ -18,7 +18,7 @@ use super::types::{ArchivedCheckpoint, Confidential, LogPosition, Usage};
 
 /// Bytes of length prefix before each entry.
 const PREFIX_BYTES: usize = 2;
-/// Entries one call of [`Store::entries`] gives at most.
+/// Maximum number of entries returned by one call to [`Store::entries`].
 const ENTRIES_MAX: u64 = 65_536;
 
 /// A tree whose tiles the store keeps: [`Sha256Tree`] and [`Blake3Tree`].
@@ -51,7 +51,7 @@ mod private {
 }
 
 impl Store {
-    /// Position of the last append; none in a new ledger.
+    /// Returns the log position of the last append, or `None` for a new ledger.
     #[must_use]
     pub fn position(&self) -> Option<LogPosition> {
         self.edges().position
@@ -69,10 +69,11 @@ impl Store {
         self.edges().head.size
     }
 
-    /// One entry's bytes, checked against its leaf hash.
+    /// Reads one entry and checks it against its leaf hash.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchLeaf`], [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchLeaf`] if the leaf is out of range, or [`StoreError::Damaged`] or [`StoreError::Io`] if the
+    /// read fails.
     pub fn entry(&self, leaf: LeafIndex) -> Result<Vec<u8>, StoreError> {
         let mut found = Vec::new();
         self.read_checked(leaf.get(), leaf.get() + 1, |place| {
@@ -82,11 +83,12 @@ impl Store {
         Ok(found)
     }
 
-    /// Entries of the range, in order, each checked against its leaf hash. Stops before the total would exceed `max_bytes`,
-    /// but gives at least one if the range is not empty, and 65,536 at most.
+    /// Reads the entries in `range` in order, checking each against its leaf hash. Stops before the total would exceed
+    /// `max_bytes`, or after 65,536 entries. A non-empty range always yields at least one entry.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchLeaf`] when the range goes beyond the ledger, [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchLeaf`] if the range extends beyond the ledger, or [`StoreError::Damaged`] or
+    /// [`StoreError::Io`] if the read fails.
     pub fn entries(&self, range: Range<LeafIndex>, max_bytes: usize) -> Result<Vec<Vec<u8>>, StoreError> {
         let (mut found, mut total) = (Vec::new(), 0_usize);
         if range.is_empty() {
@@ -104,12 +106,12 @@ impl Store {
         Ok(found)
     }
 
-    /// A tlog-tiles entry bundle: the entries `256 × index` on, `width` of them, each behind its length as a big-endian
-    /// u16.
+    /// Builds a tlog-tiles entry bundle: `width` entries starting at `256 × index`, each prefixed with its length as a
+    /// big-endian `u16`.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchTile`] when the ledger has no such bundle that wide; [`StoreError::Damaged`],
-    /// [`StoreError::Io`].
+    /// [`StoreError::NoSuchTile`] if the ledger does not have all of those entries, or [`StoreError::Damaged`] or
+    /// [`StoreError::Io`] if the read fails.
     pub fn entry_bundle(&self, index: u64, width: TileWidth) -> Result<Vec<u8>, StoreError> {
         let size = self.size();
         let missing = StoreError::NoSuchTile { level: 0, index, width: width.count(), size };
@@ -126,8 +128,8 @@ impl Store {
         Ok(bundle)
     }
 
-    /// Reads entries and compares each with its SHA-256 leaf hash: what has rotted, or was read from or written to the
-    /// wrong place, is not given out.
+    /// Reads entries and checks each against its SHA-256 leaf hash, so that corrupt or misplaced data is never
+    /// returned.
     fn read_checked(&self, from: u64, to: u64, mut take: impl FnMut(ReadEntry<'_>) -> bool) -> Result<(), StoreError> {
         let edges = self.edges();
         if to > edges.head.size.get() {
@@ -161,19 +163,22 @@ impl Store {
         }
     }
 
-    /// The confidential body of an entry, if it had one and its class has not been erased; checked against its checksum. For
-    /// many of them see [`Store::bodies`].
+    /// Reads an entry's confidential body, if it has one that has not been erased, and verifies its checksum. To read
+    /// many bodies, use [`Store::bodies`].
     ///
     /// # Errors
-    /// [`StoreError::NoSuchLeaf`], [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchLeaf`] if the leaf is out of range, or [`StoreError::Damaged`] or [`StoreError::Io`] if the
+    /// read fails.
     pub fn confidential(&self, leaf: LeafIndex) -> Result<Confidential, StoreError> {
         self.bodies().read(leaf)
     }
 
-    /// The bytes of a hash tile of that width, 32 a hash. A width below 256 is also given after the tile has become full.
+    /// Reads a hash tile of the given width, at 32 bytes per hash. Partial widths remain available after the tile is
+    /// full.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchTile`] when the ledger has no such tile that wide; [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchTile`] if the tile does not exist or is narrower than `width`, or [`StoreError::Damaged`] or
+    /// [`StoreError::Io`] if the read fails.
     pub fn tile<H: StoredTree>(&self, level: u8, index: u64, width: TileWidth) -> Result<Vec<u8>, StoreError> {
         let edges = self.edges();
         let size = edges.head.size;
@@ -186,10 +191,11 @@ impl Store {
         Ok(bytes)
     }
 
-    /// The roots of both trees over the first `size` entries.
+    /// Returns the roots of both trees over the first `size` entries.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchSize`], [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchSize`] if the ledger is smaller, or [`StoreError::Damaged`] or [`StoreError::Io`] if a tile
+    /// cannot be read.
     pub fn roots_at(&self, size: TreeSize) -> Result<Roots, StoreError> {
         let edges = self.edges();
         if size == edges.head.size {
@@ -207,11 +213,11 @@ impl Store {
         self.heed(root_at::<H, _>(&mut reader(builder, files, size), size).map_err(|error| flatten(files, error)))
     }
 
-    /// Proves that an entry stands in the tree over the first `size` entries.
+    /// Proves that an entry is in the tree over the first `size` entries.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchSize`], [`StoreError::NoProof`] when the leaf is outside that tree, [`StoreError::Damaged`],
-    /// [`StoreError::Io`].
+    /// [`StoreError::NoSuchSize`] if the ledger is smaller, [`StoreError::NoProof`] if the leaf is outside that tree,
+    /// or [`StoreError::Damaged`] or [`StoreError::Io`] if a tile cannot be read.
     pub fn inclusion_proof<H: StoredTree>(
         &self,
         leaf: LeafIndex,
@@ -224,10 +230,11 @@ impl Store {
         self.heed(proof.map_err(|error| proof_error(files, error)))
     }
 
-    /// Proves that the tree over the first `old` entries is a prefix of the one over the first `new`.
+    /// Proves that the tree over the first `old` entries is a prefix of the tree over the first `new`.
     ///
     /// # Errors
-    /// [`StoreError::NoSuchSize`], [`StoreError::NoProof`] when `old > new`, [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::NoSuchSize`] if the ledger is smaller than `new`, [`StoreError::NoProof`] if `old > new`, or
+    /// [`StoreError::Damaged`] or [`StoreError::Io`] if a tile cannot be read.
     pub fn consistency_proof<H: StoredTree>(
         &self,
         old: TreeSize,
@@ -240,47 +247,47 @@ impl Store {
         self.heed(proof.map_err(|error| proof_error(files, error)))
     }
 
-    /// The archived checkpoint of the largest size.
+    /// Returns the archived checkpoint with the largest size.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`], [`StoreError::Io`].
+    /// [`StoreError::Damaged`] or [`StoreError::Io`] if the archive is corrupt or unreadable.
     pub fn checkpoint_latest(&self) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         self.heed(self.archive.latest())
     }
 
-    /// The archived checkpoint of that size.
+    /// Returns the archived checkpoint with exactly this size.
     ///
     /// # Errors
-    /// As [`Store::checkpoint_latest`].
+    /// The same as [`Store::checkpoint_latest`].
     pub fn checkpoint_at(&self, size: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         self.heed(self.archive.at(size))
     }
 
-    /// The last archived checkpoint with a time not after `time_ms` (Unix time in milliseconds).
+    /// Returns the last archived checkpoint at or before `time_ms`, in Unix milliseconds.
     ///
     /// # Errors
-    /// As [`Store::checkpoint_latest`].
+    /// The same as [`Store::checkpoint_latest`].
     pub fn checkpoint_before_time(&self, time_ms: u64) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         self.heed(self.archive.before(time_ms))
     }
 
-    /// The archived checkpoint of the smallest size that covers a leaf.
+    /// Returns the smallest archived checkpoint that covers `leaf`.
     ///
     /// # Errors
-    /// As [`Store::checkpoint_latest`].
+    /// The same as [`Store::checkpoint_latest`].
     pub fn checkpoint_covering(&self, leaf: LeafIndex) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         self.heed(self.archive.from(leaf.size_after()))
     }
 
-    /// Archived checkpoints whose size is in the range, by size; `max` of them at most.
+    /// Returns up to `max` archived checkpoints whose sizes are in the range, in order of size.
     ///
     /// # Errors
-    /// As [`Store::checkpoint_latest`].
+    /// The same as [`Store::checkpoint_latest`].
     pub fn checkpoints(&self, sizes: Range<TreeSize>, max: usize) -> Result<Vec<ArchivedCheckpoint>, StoreError> {
         self.heed(self.archive.range(sizes, max))
     }
 
-    /// Bytes on disk by purpose.
+    /// Returns the disk usage, broken down by purpose.
     #[must_use]
     pub fn disk_bytes(&self) -> Usage {
         let usage = self.segments.usage(&self.erased.read().unwrap_or_else(PoisonError::into_inner));
@@ -288,7 +295,7 @@ impl Store {
         Usage { tiles, checkpoints: self.archive.disk_bytes(), ..usage }
     }
 
-    /// Bytes of the entries alone, without any framing.
+    /// Returns the total size of the entries, excluding framing.
     #[must_use]
     pub fn entry_bytes(&self) -> u64 {
         self.segments.entry_bytes()
@@ -310,19 +317,19 @@ fn proof_error(files: &TileFiles, error: ProveError<TileReadError<StoreError>>) 
 }
 
 impl Store {
-    /// Position of the last append after which the ledger had that size; none if no append ended there, or the ledger is
-    /// smaller. Appends without entries count: of several positions with one size it is the last.
+    /// Returns the log position of the last append that left the ledger at exactly this size, counting empty appends.
+    /// Returns `None` if no append ended there or the ledger is smaller.
     ///
-    /// Cost: a segment is read. Meant for start-up, not for every request.
+    /// This scans a whole segment, so use it at start-up rather than for every request.
     ///
     /// # Errors
-    /// [`StoreError::Io`].
+    /// [`StoreError::Io`] if the segment cannot be read.
     pub fn position_at(&self, size: TreeSize) -> Result<Option<LogPosition>, StoreError> {
         let mut found = None;
         for segment in self.segments.ending_at(size.get()) {
             let (file, path) = (segment.file.as_ref(), &segment.path);
             let Some(header) = read_header(file, path, segment.index.number)? else { break };
-            // What a crash may have left behind the last frame is of no interest here.
+            // Any torn tail after the last frame is irrelevant here.
             let _tail = scan_segment(file, path, &header, None, |frame| {
                 if frame.first_leaf + frame.entries.len() as u64 == size.get() {
                     found = Some(frame.position);

@@ -1,7 +1,7 @@
-//! Opening a ledger: cut what was never durable, refuse what is damaged, compute again what is derived.
+//! Opening a ledger: truncates data that was never durable, rejects damage, and rebuilds derived files.
 //!
-//! Cost: the last segment is read and hashed, of the others only headers and index files. With `verify_all`, or when
-//! tiles are missing, everything is read.
+//! Opening reads and hashes the last segment, but only the headers and index files of the others. Everything is read if
+//! `verify_all` is set or tiles are missing.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, RwLock};
@@ -52,7 +52,7 @@ fn create_folders(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreEr
     disk.sync_dir(parent).map_err(StoreError::io("sync", parent))
 }
 
-/// The numbers of the segments there are; a gap is damage.
+/// Counts the segment files. A gap in their numbering is damage.
 pub(super) fn list_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreError> {
     let names = disk.list(&folders.entries()).map_err(StoreError::io("list", &folders.entries()))?;
     let mut count = 0;
@@ -65,7 +65,7 @@ pub(super) fn list_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u
     Ok(count)
 }
 
-/// A segment of which bytes were durable must be there.
+/// Fails if the sync mark refers to durable bytes in a segment that does not exist.
 pub(super) fn refuse_missing_last(folders: &Folders, mark: Mark, count: u32) -> Result<(), StoreError> {
     if mark.offset > 0 && mark.segment >= count {
         return Err(StoreError::damaged(&folders.segment(mark.segment), 0, None, "the last entry segment is missing"));
@@ -73,7 +73,7 @@ pub(super) fn refuse_missing_last(folders: &Folders, mark: Mark, count: u32) -> 
     Ok(())
 }
 
-/// How many segments there are, at least one: the first is created, an unfinished last one is removed.
+/// Returns the number of segments, after removing a half-created last segment and creating the first if there is none.
 fn find_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreError> {
     let mut count = list_segments(disk, folders)?;
     let mark = read_mark(disk, folders)?;
@@ -98,10 +98,10 @@ fn find_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreEr
     Ok(count)
 }
 
-/// Where a segment has to start: the leaf after the one before it, and that one's last position.
+/// Where a segment must start: the leaf after the previous segment's last, and that segment's last log position.
 type Before = (u64, Option<LogPosition>);
 
-/// A ledger whose segments are being opened one after the other.
+/// The state of a ledger while its segments are being opened in order.
 struct Opening {
     disk: Arc<dyn Disk>,
     folders: Folders,
@@ -112,10 +112,10 @@ struct Opening {
 }
 
 impl Opening {
-    /// Opens a segment and its header and checks that it continues the one before.
+    /// Opens a segment, reads its header and checks that it continues the previous segment.
     fn start_segment(&self, number: u32, before: Before) -> Result<(Segment, SegmentHeader), StoreError> {
         let path = self.folders.segment(number);
-        // Writable, because `sync_data` is asked of it.
+        // Opened for writing because `sync_data` is called on it.
         let file = self.disk.open(&path, Open::ReadWrite).map_err(StoreError::io("open", &path))?;
         let header = read_header(file.as_ref(), &path, number)?;
         let header = header.ok_or_else(|| StoreError::damaged(&path, 0, None, "the segment's header is damaged"))?;
@@ -142,7 +142,7 @@ impl Opening {
         Ok(end)
     }
 
-    /// The index file, if it is whole and fits the segment.
+    /// Reads the index file, if it is intact and matches the segment.
     fn index_file(&self, header: &SegmentHeader, length: u64) -> Result<Option<SegmentIndex>, StoreError> {
         let path = self.folders.index(header.number);
         let bytes = match self.disk.read(&path, 4096 + 8 * length) {
@@ -159,7 +159,7 @@ impl Opening {
         Ok(index.filter(fits))
     }
 
-    /// Scans a closed segment with all its checksums and writes its index file if that is another.
+    /// Scans a closed segment, verifying every checksum, and rewrites its index file if that differs.
     fn scan_closed(&mut self, segment: &Segment, header: &SegmentHeader) -> Result<SegmentIndex, StoreError> {
         let mut bad_body = None;
         let (index, tail) = scan_segment(segment.file.as_ref(), &segment.path, header, None, |frame| {
@@ -183,14 +183,14 @@ impl Opening {
         Ok(index)
     }
 
-    /// The first bad body of a frame, those of erased classes aside.
+    /// Finds a frame's first missing or corrupt body, ignoring erased classes.
     fn bad_body(&self, number: u32, frame: &Scanned<'_>) -> Result<Option<(std::path::PathBuf, u64)>, StoreError> {
         let kept = |place: &&BodyPlace| self.erased.get(&place.class).is_none_or(|below| number >= *below);
         let places: Vec<BodyPlace> = frame.bodies.iter().filter(kept).copied().collect();
         first_bad_body(&self.disk, &self.folders, number, frame.first_leaf, &places)
     }
 
-    /// A class file shorter than its segment says is damage, unless the class was erased.
+    /// Fails if a class file is shorter than the segment's index says, unless the class was erased.
     fn check_bodies_length(&self, index: &SegmentIndex) -> Result<(), StoreError> {
         for (class, bodies) in &index.bodies {
             if self.erased.get(class).is_some_and(|below| index.number < *below) {
@@ -223,7 +223,7 @@ impl Opening {
         let mut growth =
             Growth::start(&self.folders, &self.segments, self.options.verify_all, &header, &sha256, &blake3)?;
         let (index, tail) = scan_segment(segment.file.as_ref(), &segment.path, &header, Some(durable), |frame| {
-            // A frame whose bodies did not reach the disk is cut like a torn one.
+            // A frame whose bodies did not reach the disk is truncated like a torn one.
             if self.bad_body(number, frame)?.is_some() {
                 return Ok(false);
             }
@@ -241,10 +241,10 @@ impl Opening {
         }
         let checkpoints = self.scan_checkpoints(&index)?;
         let cut_checkpoint_bytes = checkpoints.torn;
-        // Only now is anything cut. Crash in the following: the next open comes to the same result.
+        // Nothing has been truncated before this point. After a crash below, the next open reaches the same result.
         let file = segment.file.as_ref();
         file.set_len(u64::from(index.end)).map_err(StoreError::io("cut", &segment.path))?;
-        // Also makes durable what a process that died without power loss had written, or failed to sync.
+        // This also makes durable anything that a killed process wrote but did not sync, or failed to sync.
         file.write_again(durable.into(), index.end.into()).map_err(StoreError::io("write again", &segment.path))?;
         file.sync_data().map_err(StoreError::io("sync", &segment.path))?;
         self.cut_bodies(&index)?;
@@ -297,8 +297,8 @@ impl Opening {
         Ok((store, recovery))
     }
 
-    /// What is in the archive. A checkpoint on disk was written after its entries were durable: without them it is damage, not
-    /// a torn tail.
+    /// Scans the checkpoint archive. A checkpoint is only written once its entries are durable, so if they are missing,
+    /// that is damage rather than a torn tail.
     fn scan_checkpoints(&self, index: &SegmentIndex) -> Result<ArchiveScan, StoreError> {
         let path = self.folders.archive();
         let file = match self.disk.open(&path, Open::Read) {
@@ -316,7 +316,7 @@ impl Opening {
         Ok(scan)
     }
 
-    /// Removes and cuts class files to what the frames refer to.
+    /// Truncates or removes class files so that they contain only the bodies that frames refer to.
     fn cut_bodies(&self, index: &SegmentIndex) -> Result<(), StoreError> {
         for class in 1..=CLASS_MAX {
             let erased = self.erased.get(&class).copied().unwrap_or(0);
@@ -338,21 +338,21 @@ impl Opening {
     }
 }
 
-/// Both trees growing again over entries that are already stored.
+/// Rebuilds both trees from entries that are already stored.
 pub(super) struct Growth<'a> {
     pub(super) frontier: TwinFrontier,
     pub(super) sha256: TileBuilder<Sha256Tree>,
     pub(super) blake3: TileBuilder<Blake3Tree>,
     sha256_files: &'a TileFiles,
     blake3_files: &'a TileFiles,
-    /// Tiles of a tree of this size were durable before the last segment was created.
+    /// The tree size whose tiles were durable before the last segment was created.
     durable: TreeSize,
     pub(super) rebuilt: u64,
 }
 
 impl<'a> Growth<'a> {
-    /// The trees at the start of the last segment: from tiles, or from all entries when tiles are missing or everything is
-    /// to be verified.
+    /// Restores the trees as of the start of the last segment. This uses the tiles, or rehashes all entries if tiles
+    /// are missing or `verify_all` is set.
     pub(super) fn start(
         folders: &Folders,
         segments: &Segments,
@@ -397,8 +397,8 @@ impl<'a> Growth<'a> {
         Ok(())
     }
 
-    /// Compares computed tiles with those on disk: writes what is missing or was unfinished, refuses what was durable and
-    /// is another now.
+    /// Compares computed tiles with those on disk. Writes any that are missing or incomplete, and fails if a durable
+    /// tile differs.
     fn rebuild_tiles(&mut self, files: &TileFiles, tiles: &[CompleteTile]) -> Result<(), StoreError> {
         for tile in tiles {
             let (TileKind::Hashes(level), index) = (tile.path.kind(), tile.path.index()) else { continue };
@@ -416,8 +416,8 @@ impl<'a> Growth<'a> {
     }
 }
 
-/// The right edge of a tree at the start of the last segment: leaf hashes from entries, higher ones from the full tiles
-/// below.
+/// Restores a tree's right edge as of the start of the last segment. Leaf hashes are computed from the entries, and
+/// each higher level from the full tiles below it.
 fn restore<H: TreeHash>(segments: &Segments, files: &TileFiles, size: TreeSize) -> Result<TileBuilder<H>, StoreError> {
     let edge_tile = |path: &TilePath| -> Result<Vec<u8>, StoreError> {
         let TileKind::Hashes(level) = path.kind() else { return Ok(Vec::new()) };

@@ -1,4 +1,4 @@
-//! Reading a segment frame by frame, and telling a torn tail from damage.
+//! Scans a segment frame by frame, and distinguishes a torn tail from damage.
 
 use std::io;
 use std::path::Path;
@@ -11,12 +11,12 @@ use super::layout::{SEGMENT_HEADER_BYTES, SegmentHeader};
 use super::segments::SegmentIndex;
 use super::types::{Fault, LogPosition};
 
-/// Read ahead so much; small frames then cost no system call each.
+/// The read-ahead size, which avoids a system call for each small frame.
 const WINDOW_BYTES: usize = 4 << 20;
-/// No segment is larger: the roll limit and one frame.
+/// An upper bound on a segment's size, allowing for the rollover limit plus one frame.
 const SEGMENT_FILE_BYTES_MAX: u64 = 256 << 20;
 
-/// A file read forward through one buffer.
+/// A buffered reader for scanning a file forwards.
 pub(super) struct Window<'f> {
     file: &'f dyn DiskFile,
     length: u64,
@@ -29,7 +29,7 @@ impl<'f> Window<'f> {
         Self { file, length, start: 0, buffer: Vec::new() }
     }
 
-    /// The bytes `[offset, offset + count)`, or what the file has of them.
+    /// Returns the bytes `[offset, offset + count)`, or fewer if the file ends first.
     pub(super) fn get(&mut self, offset: u64, count: usize) -> io::Result<&[u8]> {
         let count = count.min(usize::try_from(self.length.saturating_sub(offset)).unwrap_or(usize::MAX));
         let buffered = self.start..self.start + self.buffer.len() as u64;
@@ -44,7 +44,7 @@ impl<'f> Window<'f> {
     }
 }
 
-/// A whole frame with its parts taken apart.
+/// An intact frame, parsed into its parts.
 pub(super) struct Scanned<'a> {
     pub(super) first_leaf: u64,
     pub(super) position: LogPosition,
@@ -52,18 +52,18 @@ pub(super) struct Scanned<'a> {
     pub(super) bodies: &'a [BodyPlace],
 }
 
-/// What stands at the end of a segment.
+/// How a segment ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Tail {
-    /// The last frame ends with the file.
+    /// The last frame ends exactly at the end of the file.
     Whole,
-    /// So many bytes of an append that was never durable follow the last whole frame.
+    /// The last intact frame is followed by this many bytes of an append that was never durable.
     Torn(u64),
-    /// The frame after the last whole one was durable and is damaged.
+    /// The frame after the last intact one was durable and is damaged.
     Damaged(Fault),
 }
 
-/// Reads the header of a segment. `None` when it is not one, or the one of another segment.
+/// Reads a segment's header. Returns `None` if it is invalid or belongs to another segment.
 pub(super) fn read_header(file: &dyn DiskFile, path: &Path, number: u32) -> Result<Option<SegmentHeader>, StoreError> {
     let mut bytes = [0; SEGMENT_HEADER_BYTES as usize];
     match file.read_exact_at(&mut bytes, 0) {
@@ -73,10 +73,11 @@ pub(super) fn read_header(file: &dyn DiskFile, path: &Path, number: u32) -> Resu
     }
 }
 
-/// Scans a segment from its header on. `durable`: for the segment that was being written, where the end may be
-/// torn, the bytes the sync mark vouches for; in any other segment (`None`) a bad frame is damage.
+/// Scans a segment from its header onwards.
 ///
-/// `take` gets every whole frame and may refuse it (false): then it counts as bad.
+/// For the last segment, whose end may be torn, `durable` is the length that the sync mark vouches for. For any other
+/// segment it is `None`, and every bad frame is damage. `take` is called for each intact frame, and may return `false`
+/// to treat it as bad.
 pub(super) fn scan_segment(
     file: &dyn DiskFile,
     path: &Path,
@@ -88,7 +89,7 @@ pub(super) fn scan_segment(
     scan_from(file, path, start, durable, take)
 }
 
-/// As [`scan_segment`], from any frame on: `index` says which.
+/// Like [`scan_segment`], but starts at the frame where `index` ends.
 pub(super) fn scan_from(
     file: &dyn DiskFile,
     path: &Path,
@@ -120,7 +121,7 @@ pub(super) fn scan_from(
     Ok((index, Tail::Whole))
 }
 
-/// Takes the frame at the end of `index`; false when there is no whole one.
+/// Reads the frame at the end of `index` and adds it. Returns `false` if there is no intact frame there.
 fn take_frame(
     window: &mut Window<'_>,
     path: &Path,
@@ -132,7 +133,7 @@ fn take_frame(
     let Some(header) = FrameHeader::parse(start) else { return Ok(false) };
     let bytes = window.get(at, header.total_bytes()).map_err(StoreError::io("read", path))?;
     let Some(frame) = Frame::parse(bytes) else { return Ok(false) };
-    // From here on the bytes are what some writer wrote; if they do not fit, they stand in the wrong place.
+    // The checksum is valid, so these bytes were written as they are. If they do not fit, they are in the wrong place.
     let leaf = index.next_leaf();
     let wrong = |what: &str| StoreError::damaged(path, at, Some(leaf), what);
     if (header.segment, header.offset, header.first_leaf) != (index.number, index.end, leaf) {
@@ -147,19 +148,19 @@ fn take_frame(
     Ok(true)
 }
 
-/// Whether some later frame says that the bytes at `bad` had been durable when it was written. Frames written after the
-/// last sync may reach the disk in any order, so a whole frame beyond a torn one proves nothing by itself.
+/// Returns whether a later frame records that the bytes at `bad` were durable when it was written. Frames written since
+/// the last sync may reach the disk in any order, so an intact frame after a torn one proves nothing by itself.
 fn durable_beyond(window: &mut Window<'_>, path: &Path, segment: u32, bad: u32) -> Result<bool, StoreError> {
     Ok(find_header(window, path, bad, |header| header.segment == segment && header.synced > bad)?.is_some())
 }
 
-/// The same for a frame that is whole and lacks its bodies.
+/// Like `durable_beyond`, for an intact frame whose bodies are missing.
 pub(super) fn is_vouched_for(file: &dyn DiskFile, path: &Path, segment: u32, offset: u32) -> Result<bool, StoreError> {
     let length = file.len().map_err(StoreError::io("read", path))?;
     durable_beyond(&mut Window::new(file, length), path, segment, offset)
 }
 
-/// Where reading can go on after a bad frame: at the next header of this segment.
+/// Finds the segment's next valid frame header after a bad frame, where scanning can resume.
 pub(super) fn next_frame(
     file: &dyn DiskFile,
     path: &Path,
@@ -171,8 +172,8 @@ pub(super) fn next_frame(
     Ok(found.map(|header| SegmentIndex::new(segment, header.first_leaf, header.offset, None)))
 }
 
-/// The first frame header after `bad` that `accepts` takes. A header counts only at the very offset it names, so bytes inside an
-/// entry do not pass for one by accident.
+/// Finds the first frame header after `bad` that satisfies `accepts`. A header is only valid at the offset it states,
+/// so bytes inside an entry are not mistaken for one.
 fn find_header(
     window: &mut Window<'_>,
     path: &Path,

@@ -1,4 +1,4 @@
-//! The open entry segments: where each leaf is, and reading it.
+//! The open entry segments: locating and reading leaves.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,23 +13,23 @@ use super::frame::{BodyPlace, Frame};
 use super::layout::{Fields, Folders, index_start, is_index, put_position, seal, unseal};
 use super::types::{CLASS_MAX, LogPosition, Usage};
 
-/// One read takes at most so many leaves and, but for a single large entry, so many bytes.
+/// Limits on one read, in leaves and in bytes. A single large entry may exceed the byte limit.
 const RUN_LEAVES_MAX: u64 = 4096;
 const RUN_BYTES_MAX: u32 = 1 << 20;
-/// The longest an entry with its length prefix can be.
+/// Maximum size of an entry including its length prefix.
 const PREFIXED_ENTRY_BYTES_MAX: u32 = 2 + u16::MAX as u32;
 
 #[derive(Debug, Clone)]
 pub(super) struct Segment {
     pub(super) file: Arc<dyn DiskFile>,
     pub(super) path: Arc<Path>,
-    /// Whole for the last segment; of the others its [`outline`](SegmentIndex::outline).
+    /// The full index for the last segment, or only its [`outline`](SegmentIndex::outline) for a closed one.
     pub(super) index: SegmentIndex,
-    /// Bytes of its index file; 0 while it is being written.
+    /// The size of the index file, or 0 while the segment is still being written.
     pub(super) index_bytes: u64,
 }
 
-/// All segments; the last one grows. The lock is held for memory only, never during I/O.
+/// All segments, of which only the last one grows. The lock is never held during I/O.
 #[derive(Debug)]
 pub(super) struct Segments {
     list: RwLock<Vec<Segment>>,
@@ -45,7 +45,7 @@ impl Segments {
         self.list.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds the next segment. The one before is closed, and its index file is written.
+    /// Adds the next segment. The previous one must be closed, with its index file already written.
     pub(super) fn push(&self, segment: Segment) {
         let mut segments = self.list.write().unwrap_or_else(PoisonError::into_inner);
         if let Some(closed) = segments.last_mut() {
@@ -55,14 +55,15 @@ impl Segments {
         segments.push(segment);
     }
 
-    /// Looks at the segment that holds a leaf, with its whole index.
+    /// Calls `look` with the segment that contains `leaf` and that segment's full index.
     fn look<T>(
         &self,
         leaf: u64,
         look: impl FnOnce(&Segment, &SegmentIndex) -> Option<T>,
     ) -> Result<Option<T>, StoreError> {
         let segments = self.list();
-        // An empty segment starts at the same leaf as the one after it; the last that starts at or before holds the leaf.
+        // An empty segment starts at the same leaf as its successor, so take the last one that starts at or before
+        // `leaf`.
         let after = segments.partition_point(|segment| segment.index.first_leaf <= leaf);
         let Some(segment) = after.checked_sub(1).and_then(|place| segments.get(place)) else { return Ok(None) };
         if after == segments.len() {
@@ -76,7 +77,7 @@ impl Segments {
         Ok(look(&segment, &*self.closed.load(&segment)?))
     }
 
-    /// The segments in which a ledger of that size can have ended.
+    /// Returns the segments that could contain an append which left the ledger at this size.
     pub(super) fn ending_at(&self, size: u64) -> Vec<Segment> {
         let segments = self.list();
         let after = |leaf: u64| segments.partition_point(|segment| segment.index.first_leaf <= leaf);
@@ -84,14 +85,14 @@ impl Segments {
         segments.get(first..after(size)).unwrap_or_default().to_vec()
     }
 
-    /// Takes in a frame written to the last segment.
+    /// Adds a newly written frame to the last segment's index.
     pub(super) fn extend(&self, frame: &Frame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
         if let Some(segment) = self.list.write().unwrap_or_else(PoisonError::into_inner).last_mut() {
             segment.index.extend(frame, entries, bodies);
         }
     }
 
-    /// The index file of the last segment, which is being closed.
+    /// Encodes the index file for the last segment, which is being closed.
     pub(super) fn close_last(&self) -> Vec<u8> {
         let mut segments = self.list.write().unwrap_or_else(PoisonError::into_inner);
         let Some(segment) = segments.last_mut() else { return Vec::new() };
@@ -100,8 +101,8 @@ impl Segments {
         bytes
     }
 
-    /// Reads entries `[from, to)` in order and gives each, with its length prefix, to `take` until that says stop (false).
-    /// Checked is only that each is where the index says; the caller compares hashes.
+    /// Reads the entries `[from, to)` in order and passes each, with its length prefix, to `take` until it returns
+    /// `false`. This only checks that each entry fits where the index says; the caller must verify hashes.
     pub(super) fn read(
         &self,
         from: u64,
@@ -124,12 +125,12 @@ impl Segments {
         Ok(())
     }
 
-    /// Segment, class and mark from which to walk to the body of a leaf.
+    /// Locates a leaf's body: its segment, its class, and the offset from which to search the class file.
     pub(super) fn body(&self, leaf: u64) -> Result<Option<(u32, u8, u32)>, StoreError> {
         self.look(leaf, |_, index| index.body(leaf).map(|(class, mark)| (index.number, class, mark)))
     }
 
-    /// Bytes of entries, indexes and bodies.
+    /// Returns the disk usage of entries, indexes and bodies.
     pub(super) fn usage(&self, erased: &Erased) -> Usage {
         let mut usage = Usage::default();
         for segment in self.list().iter() {
@@ -144,7 +145,7 @@ impl Segments {
         usage
     }
 
-    /// Bytes of the entries alone.
+    /// Returns the total size of the entries, excluding framing.
     pub(super) fn entry_bytes(&self) -> u64 {
         self.list().iter().map(|segment| segment.index.entry_bytes).sum()
     }
@@ -154,7 +155,7 @@ fn missing(leaf: u64) -> StoreError {
     StoreError::damaged(Path::new("entries"), 0, Some(leaf), "no segment holds this leaf")
 }
 
-/// Neighbouring leaves that are read at once. `offsets` has one more than there are leaves.
+/// Consecutive leaves that are fetched in one read. `offsets` has one element per leaf, plus the end offset.
 struct Run {
     file: Arc<dyn DiskFile>,
     path: Arc<Path>,
@@ -162,7 +163,7 @@ struct Run {
     offsets: Vec<u32>,
 }
 
-/// An entry as read.
+/// An entry read from a segment, with its location.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ReadEntry<'a> {
     pub(super) path: &'a Path,
@@ -179,7 +180,7 @@ impl<'a> ReadEntry<'a> {
 }
 
 impl Run {
-    /// Where to read the next leaves of `[from, to)`; `None` when `from` is not in the segment.
+    /// Plans the next read within `[from, to)`. Returns `None` if `from` is not in this segment.
     fn of(segment: &Segment, index: &SegmentIndex, from: u64, to: u64) -> Option<Self> {
         let to = to.min(index.next_leaf()).min(from + RUN_LEAVES_MAX);
         if from >= to {
@@ -198,7 +199,7 @@ impl Run {
         Some(Self { file: Arc::clone(&segment.file), path: Arc::clone(&segment.path), first_leaf: from, offsets })
     }
 
-    /// All bytes from the first offset to the last; the last may lie beyond what has been written.
+    /// Reads the bytes from the first offset to the last, which may be beyond the end of the file.
     fn read(&self) -> Result<Vec<u8>, StoreError> {
         let (Some(start), Some(end)) = (self.offsets.first(), self.offsets.last()) else { return Ok(Vec::new()) };
         let mut bytes = vec![0; (end - start) as usize];
@@ -231,13 +232,14 @@ impl Run {
     }
 }
 
-/// A mark is set when so many bodies of its class have come since the last one; a read walks at most so many headers.
+/// The index marks one in this many bodies of a class, so a read has to skip at most this many headers.
 const BODIES_PER_MARK: u32 = 16;
-/// The low bits of a word: the offset of the entry's length prefix. The high four are the class of its body, or 0.
+/// The low 28 bits of an index word are the offset of the entry's length prefix. The high four are its body's class, or
+/// 0.
 const OFFSET_BITS: u32 = 28;
 const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 
-/// Where the bodies of one class stand in the class file of one segment.
+/// A sparse index of one class file in one segment.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Bodies {
     /// (leaf − first leaf, offset of the body's header), ascending.
@@ -247,22 +249,22 @@ pub(super) struct Bodies {
     since_mark: u32,
 }
 
-/// Which leaf is where in one segment: in memory and, once the segment is closed, in a file beside it.
+/// The location of each leaf in one segment. It is kept in memory and, once the segment is closed, in an index file.
 ///
-/// Four bytes a leaf, and 12 for every sixteenth confidential body. Derived: a missing or damaged file is built again from the
-/// segment's frames.
+/// It takes four bytes per leaf, plus eight for every sixteenth confidential body. It is derived data: a missing or
+/// damaged index file is rebuilt from the segment's frames.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SegmentIndex {
     pub(super) number: u32,
     pub(super) first_leaf: u64,
-    /// End of the last whole frame.
+    /// The end of the last intact frame.
     pub(super) end: u32,
-    /// Position of the last frame, or of the segment's header.
+    /// The log position of the last frame, or the one in the segment's header if there are no frames.
     pub(super) position: Option<LogPosition>,
-    /// Bytes of the entries alone.
+    /// The total size of the entries, excluding framing.
     pub(super) entry_bytes: u64,
     leaves: u64,
-    /// One a leaf; none in an outline.
+    /// One word per leaf. Empty in an outline.
     words: Vec<u32>,
     pub(super) bodies: BTreeMap<u8, Bodies>,
 }
@@ -281,13 +283,13 @@ impl SegmentIndex {
         }
     }
 
-    /// All of it but where each entry and each body stands.
+    /// Returns a copy without the locations of individual entries and bodies.
     pub(super) fn outline(&self) -> Self {
         let ends = self.bodies.iter().map(|(class, bodies)| (*class, Bodies { end: bodies.end, ..Bodies::default() }));
         Self { words: Vec::new(), bodies: ends.collect(), ..*self }
     }
 
-    /// Takes in the frame that stands at the end. `entries` and `bodies` are the frame's own.
+    /// Adds the frame at the end of the segment. `entries` and `bodies` must have been parsed from that frame.
     pub(super) fn extend(&mut self, frame: &Frame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
         let first = self.words.len();
         self.words.extend(entries.iter().map(|(offset, _)| offset & OFFSET_MASK));
@@ -308,7 +310,7 @@ impl SegmentIndex {
         self.leaves
     }
 
-    /// The leaf after the last.
+    /// Returns the index of the first leaf after this segment.
     pub(super) fn next_leaf(&self) -> u64 {
         self.first_leaf + self.count()
     }
@@ -318,12 +320,12 @@ impl SegmentIndex {
         self.words.get(at).copied()
     }
 
-    /// Offset of an entry's length prefix; for the leaf after the last, the end of the segment.
+    /// Returns the offset of an entry's length prefix. For the leaf after the last, returns the end of the segment.
     pub(super) fn offset(&self, leaf: u64) -> Option<u32> {
         if leaf == self.next_leaf() { Some(self.end) } else { Some(self.word(leaf)? & OFFSET_MASK) }
     }
 
-    /// Class of the entry's body and the offset in the class file from which to walk to it.
+    /// Returns the class of the entry's body, and the offset from which to search the class file for it.
     pub(super) fn body(&self, leaf: u64) -> Option<(u8, u32)> {
         let class = u8::try_from(self.word(leaf)? >> OFFSET_BITS).ok().filter(|class| *class != 0)?;
         let marks = &self.bodies.get(&class)?.marks;
@@ -363,7 +365,7 @@ impl SegmentIndex {
         bytes
     }
 
-    /// Reads what [`SegmentIndex::to_bytes`] writes; `None` for anything else.
+    /// Decodes the output of [`SegmentIndex::to_bytes`]. Returns `None` for anything else.
     pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
         let mut fields = Fields(unseal(bytes)?);
         if !is_index(&mut fields) {

@@ -1,8 +1,8 @@
-//! The full tiles of one tree: a file a level, and beside it the checksum of each tile.
+//! Storage for the full tiles of one tree: one file per level, with a companion file of checksums.
 //!
-//! A tile read back is checked against its checksum, kept in memory (4 bytes per 256 hashes) and salted with tree, level and
-//! index, so that a tile read from or written to the wrong place does not pass. Everything here is derived from the
-//! entries: what was not durable at a crash is computed again.
+//! Every tile that is read is verified against its checksum, which is kept in memory (4 bytes per 256 hashes). The
+//! checksum also covers the tree, level and index, so misdirected reads and writes are detected. Tiles are derived from
+//! the entries, and any that were not durable at a crash are recomputed.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -18,13 +18,14 @@ use crate::tree::{
 use super::error::StoreError;
 use super::types::LogPosition;
 
-/// Levels a tree of 2⁵³ − 1 leaves has.
+/// The number of tile levels in a tree of 2⁵³ − 1 leaves.
 const LEVELS_MAX: u8 = 7;
 const SUM_BYTES: u64 = 4;
-/// More than the tiles of one sync take: a segment syncs them when it is closed.
+/// How much of a file's tail is rewritten on open. This exceeds what one sync writes, since closing a segment syncs its
+/// tiles.
 const AGAIN_BYTES: u64 = 16 << 20;
 
-/// The tile files of one tree. Reads and the one writer may run at the same time.
+/// The tile files of one tree. Readers can run concurrently with the single writer.
 #[derive(Debug)]
 pub(super) struct TileFiles {
     disk: Arc<dyn Disk>,
@@ -47,7 +48,7 @@ struct LevelFile {
     file: Box<dyn DiskFile>,
 }
 
-/// Full tiles at a level of a tree of that size.
+/// Returns the number of full tiles at a level, in a tree of the given size.
 pub(super) fn full_tiles(level: u8, size: TreeSize) -> u64 {
     size.get().checked_shr(8 * (u32::from(level) + 1)).unwrap_or(0)
 }
@@ -62,7 +63,7 @@ fn number(level: u8, index: u64) -> String {
 }
 
 impl TileFiles {
-    /// Opens what files there are; creates none.
+    /// Opens the existing levels, without creating any.
     pub(super) fn open<H: TreeHash>(disk: &Arc<dyn Disk>, tiles: &Path, how: Open) -> Result<Self, StoreError> {
         let folder = tiles.join(H::NAME);
         let files = Self { disk: Arc::clone(disk), folder, tree: H::NAME, levels: RwLock::default() };
@@ -88,7 +89,7 @@ impl TileFiles {
 
     fn open_level(&self, level: u8, how: Open) -> Result<Level, StoreError> {
         let (tiles, sums) = self.paths(level);
-        // Never created here: an absent level is the caller's to see.
+        // Open read-only first, so that a missing level is reported to the caller instead of being created.
         self.disk.open(&tiles, Open::Read).map_err(StoreError::io("open", &tiles))?;
         let opened = self.disk.open(&sums, Open::Read).map_err(StoreError::io("open", &sums));
         let bytes = match opened.and_then(|file| read_all(file.as_ref(), &sums)) {
@@ -96,7 +97,7 @@ impl TileFiles {
             Err(StoreError::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound && how != Open::Read => {
                 Vec::new()
             }
-            // Checksums that the disk does not give back are as good as missing.
+            // Treat unreadable checksums as missing.
             Err(error) if error.damage().is_some() => {
                 if how != Open::Read {
                     self.disk.remove(&sums).map_err(StoreError::io("remove", &sums))?;
@@ -112,7 +113,7 @@ impl TileFiles {
             Ok(Arc::new(LevelFile { path, file }))
         };
         let (tiles, sums_file) = (open(tiles)?, open(sums)?);
-        // A tile counts when it and its checksum are there.
+        // A tile only counts if both it and its checksum are present.
         let whole = tiles.file.len().map_err(StoreError::io("read", &tiles.path))? / TILE_BYTES as u64;
         known.truncate(usize::try_from(whole).unwrap_or(usize::MAX));
         Ok(Level { tiles, sums_file, sums: known, unsynced: false })
@@ -125,7 +126,7 @@ impl TileFiles {
             self.disk.open(path, Open::ReadWrite).map_err(StoreError::io("create", path))?;
         }
         let opened = self.open_level(level, Open::ReadWrite)?;
-        // Crash before these: the level is absent at the next open and computed again.
+        // After a crash before these syncs, the level is missing at the next open and is recomputed.
         let parents = self.folder.ancestors().take(3);
         parents
             .into_iter()
@@ -143,13 +144,13 @@ impl TileFiles {
         levels.get(usize::from(level))?.sums.get(usize::try_from(index).ok()?).copied()
     }
 
-    /// Tiles that have a checksum at a level.
+    /// Returns the number of tiles at a level that have a checksum.
     pub(super) fn count(&self, level: u8) -> u64 {
         let levels = self.levels.read().unwrap_or_else(PoisonError::into_inner);
         levels.get(usize::from(level)).map_or(0, |level| level.sums.len() as u64)
     }
 
-    /// The bytes of a full tile as they are on disk, and whether they are what was written; `None` when it is not there.
+    /// Reads a full tile and reports whether its checksum matches. Returns `None` if the tile is missing.
     pub(super) fn read_raw(&self, level: u8, index: u64) -> Result<Option<(Vec<u8>, bool)>, StoreError> {
         let (Some(files), Some(sum)) = (self.level(level), self.sum(level, index)) else { return Ok(None) };
         let mut bytes = vec![0; TILE_BYTES];
@@ -173,13 +174,13 @@ impl TileFiles {
         Err(self.damaged(level, index, what))
     }
 
-    /// Damage at a tile, with the first leaf below it.
+    /// Creates an error for a damaged tile, naming the first leaf that it covers.
     pub(super) fn damaged(&self, level: u8, index: u64, what: String) -> StoreError {
         let leaf = index.checked_shl(8 * (u32::from(level) + 1));
         StoreError::damaged(&self.path(level), index * TILE_BYTES as u64, leaf, what)
     }
 
-    /// Writes a full tile: the next of its level, or during recovery any up to it.
+    /// Writes a full tile. This must be the next tile of its level or, during recovery, an existing one.
     pub(super) fn write(&self, level: u8, index: u64, bytes: &[u8]) -> Result<(), StoreError> {
         let files = match self.level(level) {
             Some(files) => files,
@@ -206,7 +207,7 @@ impl TileFiles {
         Ok(())
     }
 
-    /// Cuts every level to the tiles a tree of that size has.
+    /// Truncates every level to the full tiles of a tree of the given size.
     pub(super) fn cut(&self, size: TreeSize) -> Result<(), StoreError> {
         let mut levels = self.levels.write().unwrap_or_else(PoisonError::into_inner);
         for (level, files) in (0_u8..).zip(levels.iter_mut()) {
@@ -223,7 +224,7 @@ impl TileFiles {
         Ok(())
     }
 
-    /// Makes all tiles durable. `all`: also what an earlier process has written.
+    /// Makes all tiles durable. If `all` is set, this includes tiles written by an earlier process.
     pub(super) fn sync(&self, all: bool) -> Result<(), StoreError> {
         let levels: Vec<Level> = {
             let mut levels = self.levels.write().unwrap_or_else(PoisonError::into_inner);
@@ -249,7 +250,7 @@ impl TileFiles {
 }
 
 impl Level {
-    /// The files without the checksums.
+    /// Clones the file handles without copying the checksums.
     fn clone_handles(&self) -> Self {
         Self {
             tiles: Arc::clone(&self.tiles),
@@ -260,7 +261,7 @@ impl Level {
     }
 }
 
-/// The largest checksum file: of 2³² leaves' level-0 tiles.
+/// Maximum size of a checksum file: enough for the level-0 tiles of 2³² leaves.
 const SUMS_BYTES_MAX: u64 = 64 << 20;
 
 fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, StoreError> {
@@ -273,7 +274,7 @@ fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, StoreError> {
     Ok(bytes)
 }
 
-/// What is known of both trees at one size: everything readers need besides the full tiles. Immutable once published.
+/// An immutable snapshot of both trees at one size. It contains everything that readers need apart from the full tiles.
 #[derive(Debug, Clone)]
 pub struct Edges {
     pub(super) head: TreeHead,
@@ -282,8 +283,8 @@ pub struct Edges {
     pub(super) blake3: TileBuilder<Blake3Tree>,
 }
 
-/// The bytes of a tile: from the right edge while it is partial, from disk once it is full. The full tile is also given
-/// where a narrower one of an earlier size was asked for.
+/// Returns a tile's bytes, from the right edge if it is partial or from disk if it is full. Once a tile is full, a
+/// request for a narrower version of it also returns the full tile.
 pub(super) fn tile_bytes<H: TreeHash>(
     builder: &TileBuilder<H>,
     files: &TileFiles,
@@ -305,7 +306,7 @@ pub(super) fn reader<'a, H: TreeHash>(
     TileHashReader::new(size, move |path: &TilePath| tile_bytes(builder, files, path))
 }
 
-/// The store's own error out of a tile reader's.
+/// Converts a tile reader's error to a store error.
 pub(super) fn flatten(files: &TileFiles, error: TileReadError<StoreError>) -> StoreError {
     match error {
         TileReadError::Read(error) => error,
@@ -313,7 +314,7 @@ pub(super) fn flatten(files: &TileFiles, error: TileReadError<StoreError>) -> St
     }
 }
 
-/// The frontier at the size of a builder.
+/// Computes the frontier at the builder's current size.
 pub(super) fn frontier_of<H: TreeHash>(builder: &TileBuilder<H>, files: &TileFiles) -> Result<Frontier<H>, StoreError> {
     let size = builder.size();
     let mut hashes = reader(builder, files, size);

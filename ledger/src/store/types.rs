@@ -1,24 +1,24 @@
-//! What goes into the store and what it tells.
+//! The store's public input and output types.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use crate::tree::{LeafIndex, TreeHead, TreeSize};
 
-/// The largest confidential body.
+/// Maximum size of a confidential body.
 pub const CONFIDENTIAL_BYTES_MAX: usize = 256 * 1024;
-/// The largest archived checkpoint note, cosignatures included.
+/// Maximum size of an archived checkpoint note, including cosignatures.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
 /// The highest confidentiality class.
 pub const CLASS_MAX: u8 = 15;
-/// Segments are rolled at this size unless the options say otherwise: 64 MiB.
+/// The default size at which a segment is closed and a new one is started: 64 MiB.
 pub const SEGMENT_BYTES: u32 = 64 << 20;
-/// The largest size a segment may be told to roll at: offsets in an index word have 28 bits, and a segment may exceed
-/// its limit by one frame.
+/// The largest configurable segment size. Offsets in the index have 28 bits, and a segment may exceed its limit by one
+/// frame.
 pub const SEGMENT_BYTES_MAX: u32 = 128 << 20;
 
-/// Where in the replicated log entries come from. The ledger gives it no meaning: it stores it and hands it back, so that
-/// consensus knows from where to re-apply.
+/// The position in the replicated log that entries came from. The store only records it and returns it, so that
+/// consensus knows where to resume applying.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct LogPosition {
     /// Term of the log entry.
@@ -38,12 +38,12 @@ impl fmt::Display for LogPosition {
 /// One entry to append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NewEntry<'a> {
-    /// The bytes both trees hash; at most 65,535.
+    /// The bytes that both trees hash. At most 65,535 bytes.
     pub entry: &'a [u8],
-    /// The confidential body kept beside it; empty means none; at most [`CONFIDENTIAL_BYTES_MAX`].
+    /// The entry's confidential body, or empty if it has none. At most [`CONFIDENTIAL_BYTES_MAX`] bytes.
     pub confidential: &'a [u8],
-    /// Confidentiality class of the body: which file it goes to (1 = V, 2 = C; up to [`CLASS_MAX`]). Ignored without a
-    /// body.
+    /// The body's confidentiality class, which selects its file (1 = V, 2 = C, up to [`CLASS_MAX`]). It is ignored if
+    /// there is no body.
     pub class: u8,
 }
 
@@ -55,12 +55,13 @@ impl<'a> NewEntry<'a> {
     }
 }
 
-/// How to open a store.
+/// Options for opening a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
     /// A segment that has reached this many bytes is closed before the next append. At most [`SEGMENT_BYTES_MAX`].
     pub segment_bytes: u32,
-    /// Read and check everything at open, not only the last segment: every frame checksum, every tile recomputed.
+    /// Whether to verify everything on open, not just the last segment. This checks every frame and recomputes every
+    /// tile.
     pub verify_all: bool,
 }
 
@@ -70,18 +71,18 @@ impl Default for Options {
     }
 }
 
-/// What opening found and did.
+/// A summary of the recovery performed on open.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recovery {
-    /// The last position whose entries are here; re-apply from the one after it. None in a new ledger.
+    /// The last log position whose entries are stored, or `None` for a new ledger. Resume applying after it.
     pub position: Option<LogPosition>,
     /// Size and roots after recovery.
     pub head: TreeHead,
-    /// Bytes of an unfinished append cut from the last entries segment.
+    /// The number of bytes of an unfinished append that were truncated from the last segment.
     pub cut_bytes: u64,
-    /// Bytes of an unfinished append cut from the checkpoint archive.
+    /// The number of bytes of an unfinished append that were truncated from the checkpoint archive.
     pub cut_checkpoint_bytes: u64,
-    /// Full tiles written because they were missing or unfinished, both trees together.
+    /// The number of full tiles, across both trees, that were rewritten because they were missing or incomplete.
     pub tiles_rebuilt: u64,
     /// Segment indexes rebuilt because they were missing or damaged.
     pub indexes_rebuilt: u64,
@@ -95,19 +96,19 @@ impl Recovery {
     }
 }
 
-/// What is known of the confidential body of an entry.
+/// The result of reading an entry's confidential body.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Confidential {
-    /// The entry was appended without one.
+    /// The entry has no confidential body.
     None,
-    /// Here it is.
+    /// The body is available.
     Kept {
         /// Its confidentiality class.
         class: u8,
         /// Its bytes.
         body: Vec<u8>,
     },
-    /// There was one, and its class has been erased.
+    /// The entry had a body, but its class has been erased.
     Erased {
         /// Its confidentiality class.
         class: u8,
@@ -117,15 +118,15 @@ pub enum Confidential {
 /// One published checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ArchivedCheckpoint {
-    /// The tree size it speaks of.
+    /// The checkpoint's tree size.
     pub size: TreeSize,
-    /// When, in milliseconds of Unix time, as given to `archive_checkpoint`.
+    /// The time that was passed to `archive_checkpoint`, in Unix milliseconds.
     pub time_ms: u64,
     /// The signed note with all cosignatures known when it was last archived.
     pub note: String,
 }
 
-/// Bytes on disk by purpose.
+/// Disk usage in bytes, broken down by purpose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Usage {
     /// Entry segments with their framing.
@@ -140,16 +141,16 @@ pub struct Usage {
     pub checkpoints: u64,
 }
 
-/// One fault in the files of a ledger.
+/// A fault in one of a ledger's files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
-    /// In which file.
+    /// The affected file.
     pub path: PathBuf,
-    /// Where in the file, in bytes from its start.
+    /// The byte offset within the file.
     pub offset: u64,
-    /// The first leaf concerned, where that is known.
+    /// The first affected leaf, if known.
     pub leaf: Option<LeafIndex>,
-    /// What is wrong, in words.
+    /// A human-readable description.
     pub what: String,
 }
 
@@ -163,27 +164,27 @@ impl fmt::Display for Fault {
     }
 }
 
-/// What `fsck` found.
+/// The result of `fsck`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
     /// Size and roots recomputed from the entries, up to the first fault in them.
     pub head: TreeHead,
-    /// Position of the last whole frame.
+    /// The log position of the last intact frame.
     pub position: Option<LogPosition>,
-    /// Bytes of an unfinished append at the end of the entries: not a fault, cut at the next open.
+    /// The size of an unfinished append at the end of the entries. This is not a fault: the next open truncates it.
     pub torn_bytes: u64,
     /// Faults, in the order found: entries, confidential bodies, tiles, indexes, checkpoints. At most
     /// [`FAULTS_MAX`] are listed.
     pub faults: Vec<Fault>,
-    /// All faults, listed or not.
+    /// The total number of faults, including those not listed.
     pub faults_total: u64,
 }
 
-/// Faults a report lists.
+/// Maximum number of faults listed in a report.
 pub const FAULTS_MAX: usize = 1000;
 
 impl Report {
-    /// Whether nothing is wrong.
+    /// Returns whether no faults were found.
     #[must_use]
     pub const fn is_clean(&self) -> bool {
         self.faults_total == 0

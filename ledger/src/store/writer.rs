@@ -1,4 +1,4 @@
-//! Appending, syncing, rolling and erasing: everything that writes after recovery.
+//! The write path after recovery: appending, syncing, segment rollover and erasing.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,37 +18,37 @@ use super::tiles::{Edges, TileFiles};
 use super::types::{CLASS_MAX, CONFIDENTIAL_BYTES_MAX, LogPosition, NewEntry, SEGMENT_BYTES_MAX};
 use super::{ENTRY_BYTES_MAX, Store};
 
-/// From so many entries on, leaves are hashed on all cores.
+/// Batches with at least this many entries are hashed in parallel.
 const PARALLEL_FROM: usize = 64;
-/// A segment smaller than this makes no sense.
+/// The smallest configurable segment size.
 const SEGMENT_BYTES_MIN: u32 = 4096;
 
-/// The state of the one writer.
+/// The state of the single writer.
 #[derive(Debug)]
 pub(super) struct Writer {
     pub(super) segment_bytes: u32,
     pub(super) segment: u32,
     pub(super) file: Arc<dyn DiskFile>,
-    /// End of the last frame: where the next one goes.
+    /// The end of the last frame, where the next one will be written.
     pub(super) end: u32,
-    /// Bytes of the segment known durable; always the end of a frame.
+    /// The known durable length of the segment. It is always at a frame boundary.
     pub(super) synced: u32,
     pub(super) bodies: BodyWriter,
     pub(super) mark: MarkWriter,
     pub(super) frontier: TwinFrontier,
 }
 
-/// What a sync makes durable: all that was written before it began.
+/// The work for one sync: everything that was written before the sync began.
 #[derive(Debug)]
 pub(super) struct Due {
-    /// In the order in which they are synced: a frame refers to bodies.
+    /// The files in sync order. Bodies come first because frames refer to them.
     files: Vec<(PathBuf, Arc<dyn DiskFile>)>,
     /// End of the last frame.
     end: u32,
     size: TreeSize,
 }
 
-/// Refuses segment sizes that would not work.
+/// Rejects segment sizes outside the supported range.
 pub(super) const fn check_segment_bytes(bytes: u32) -> Result<(), StoreError> {
     if bytes < SEGMENT_BYTES_MIN || bytes > SEGMENT_BYTES_MAX {
         return Err(StoreError::BadSegmentBytes(bytes));
@@ -56,7 +56,7 @@ pub(super) const fn check_segment_bytes(bytes: u32) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Refuses what could not be laid out, before anything is written.
+/// Rejects a batch that cannot be encoded, before anything is written.
 pub(super) fn check_batch(entries: &[NewEntry<'_>]) -> Result<(), StoreError> {
     let mut bytes = FRAME_HEADER_BYTES;
     for (place, new) in entries.iter().enumerate() {
@@ -67,7 +67,7 @@ pub(super) fn check_batch(entries: &[NewEntry<'_>]) -> Result<(), StoreError> {
         if length > 0 && (length > CONFIDENTIAL_BYTES_MAX || !(1..=CLASS_MAX).contains(&new.class)) {
             return Err(StoreError::BadConfidential { place, class: new.class, length });
         }
-        // Prefix, class, body length and body header are below 32 bytes an entry.
+        // The length prefix, class, body length and body header take less than 32 bytes per entry.
         bytes = bytes.saturating_add(32 + new.entry.len() + length);
     }
     if bytes > FRAME_BYTES_MAX - 1024 {
@@ -93,7 +93,7 @@ fn write_tiles(files: &TileFiles, tiles: &[CompleteTile]) -> Result<(), StoreErr
 }
 
 impl Writer {
-    /// One append, in order: bodies, frame, tiles, then readers see it.
+    /// Performs one append: writes the bodies, the frame and the tiles, then makes it visible to readers.
     pub(super) fn append(
         &mut self,
         store: &Store,
@@ -117,12 +117,13 @@ impl Writer {
         let (frame, places, bodies) = laid_out.ok_or_else(|| {
             StoreError::damaged(&path, u64::from(self.end), Some(first_leaf), "a frame just built does not parse")
         })?;
-        // Crash before or in this write: bodies no frame refers to; cut at the next open, re-applied.
+        // A crash during this write leaves bodies that no frame refers to. They are truncated on open and reapplied.
         self.bodies.append(first_leaf, entries)?;
-        // Crash in this write: a torn frame; cut together with its bodies, re-applied.
+        // A crash during this write leaves a torn frame. It is truncated along with its bodies, and reapplied.
         self.file.write_all_at(&bytes, u64::from(self.end)).map_err(StoreError::io("write", &path))?;
-        // Process dies from here on: the frame is in the kernel's hands and the next open finds it. Power lost from here
-        // until `sync` returns: any part of frame, bodies and tiles may be there; whole frames stay, the rest is cut.
+        // If the process dies from here on, the kernel has the frame and the next open finds it. If power is lost
+        // before `sync` returns, any part of the frame, bodies and tiles may survive. Intact frames are kept and the
+        // rest is truncated.
         let leaves = hash_leaves(entries);
         let edges = self.grow(store, position, leaves)?;
         self.end += bytes.len() as u32;
@@ -132,7 +133,7 @@ impl Writer {
         Ok(head)
     }
 
-    /// Grows both trees and writes the tiles that became full. Crash in here: the tiles are computed again at open.
+    /// Extends both trees and writes the tiles that became full. After a crash here, the tiles are recomputed on open.
     fn grow(&mut self, store: &Store, position: LogPosition, leaves: Vec<LeafHashes>) -> Result<Edges, StoreError> {
         let mut edges = Edges::clone(&store.edges());
         for leaf in leaves {
@@ -145,12 +146,12 @@ impl Writer {
         Ok(edges)
     }
 
-    /// Whether the next frame begins a new segment.
+    /// Returns whether the next frame must start a new segment.
     pub(super) fn is_full(&self) -> bool {
         self.end >= self.segment_bytes || self.bodies.largest() >= self.segment_bytes
     }
 
-    /// What is to be synced now. The caller does it, or nothing is written any more.
+    /// Collects the work for a sync. The caller must complete it or else stop all writes.
     pub(super) fn due(&mut self, store: &Store) -> Due {
         let mut files = self.bodies.take_unsynced();
         if self.synced < self.end {
@@ -159,17 +160,17 @@ impl Writer {
         Due { files, end: self.end, size: self.frontier.size() }
     }
 
-    /// Bodies and entries are durable up to there.
+    /// Records that the bodies and entries in `due` are durable.
     fn reached(&mut self, store: &Store, due: &Due) -> Result<(), StoreError> {
         if self.synced == due.end {
             return Ok(());
         }
         self.synced = due.end;
-        // Crash while the mark is on its way: an older mark vouches for less.
+        // If a crash loses this mark, the older one remains. That is safe, since it vouches for less.
         self.mark.write(&store.folders.mark(), Mark { segment: self.segment, offset: due.end })
     }
 
-    /// As [`Store::sync_due`], for what must not begin before all is durable: nothing is appended meanwhile.
+    /// Like [`Store::sync_due`], but keeps the writer locked, for operations that need everything to be durable first.
     fn sync(&mut self, store: &Store) -> Result<(), StoreError> {
         let due = self.due(store);
         due.sync_files()?;
@@ -177,14 +178,15 @@ impl Writer {
         store.sync_derived(&due)
     }
 
-    /// Closes the segment and starts the next. Everything in closed segments, and every tile below the new segment's
-    /// first leaf, is durable: recovery has to look at the last segment only.
+    /// Closes the segment and starts the next. This makes all closed segments durable, along with every tile below the
+    /// new segment's first leaf, so recovery only has to examine the last segment.
     pub(super) fn roll(&mut self, store: &Store) -> Result<(), StoreError> {
         self.sync(store)?;
         let index_path = store.folders.index(self.segment);
         let index = store.segments.close_last();
         store.disk.replace(&index_path, &index).map_err(StoreError::io("write", &index_path))?;
-        // Crash here: the segment is still the last one; its index file is not looked at and written anew at the next roll.
+        // After a crash here, this segment is still the last. Its index file is ignored and rewritten at the next
+        // rollover.
         let edges = store.edges();
         let header = SegmentHeader {
             number: self.segment + 1,
@@ -202,7 +204,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Forgets all bodies of a class so far.
+    /// Erases all bodies of a class that have been written so far.
     pub(super) fn erase(&mut self, store: &Store, class: u8) -> Result<(), StoreError> {
         self.sync(store)?;
         if self.bodies.ends.contains_key(&class) {
@@ -210,45 +212,46 @@ impl Writer {
         }
         write_erased(&store.disk, &store.folders, class, self.segment)?;
         store.mark_erased(class, self.segment);
-        // Crash here: the mark stands; the next open removes the files.
+        // After a crash here, the mark is durable and the next open removes the files.
         remove_bodies(&store.disk, &store.folders, class, |number| number < self.segment)
     }
 }
 
 impl Due {
-    /// Crash in here: bodies without frames, cut; or frames of which nothing says that they were durable.
+    /// Syncs the bodies and then the entries. A crash here leaves either bodies without frames, which are truncated, or
+    /// frames that nothing yet records as durable.
     fn sync_files(&self) -> Result<(), StoreError> {
         self.files.iter().try_for_each(|(path, file)| file.sync_data().map_err(StoreError::io("sync", path)))
     }
 }
 
 impl Store {
-    /// Makes `due` durable: bodies and entries, then tiles, then checkpoints. The order matters: a frame refers to bodies, a
-    /// checkpoint on disk claims that its entries are durable.
+    /// Makes `due` durable: first bodies and entries, then tiles, then checkpoints. The order matters because frames
+    /// refer to bodies, and a checkpoint on disk implies that its entries are durable.
     ///
-    /// Appends go on meanwhile, so a frame behind `due` may become durable, and its bodies not. That is as if the kernel had
-    /// written it by itself, which it may do with any part of what is not synced: at the next open such a frame is cut.
-    /// Nothing vouches for it, for `due` is all that the mark, later frames and archived checkpoints speak of.
+    /// Appends continue concurrently, so a frame written after `due` may become durable without its bodies. The kernel
+    /// could do the same with any unsynced data, and the next open truncates such a frame. Nothing vouches for it,
+    /// because the sync mark, later frames and archived checkpoints only cover `due`.
     ///
-    /// The caller holds `syncing` until a failure has poisoned the store. So no segment is closed meanwhile, and no other sync
-    /// takes for durable what this one has failed to write.
+    /// The caller must hold `syncing` until any failure has poisoned the store. That ensures that no segment is closed
+    /// in the meantime, and that no other sync treats data as durable after this one failed to write it.
     pub(super) fn sync_due(&self, due: &Due) -> Result<(), StoreError> {
         due.sync_files()?;
-        // Crash here: the mark vouches for less.
+        // After a crash here, the sync mark lags behind, which is safe.
         self.writer()?.reached(self, due)?;
         self.sync_derived(due)
     }
 
     fn sync_derived(&self, due: &Due) -> Result<(), StoreError> {
-        // Crash here: the entries stand; missing tiles are computed again.
+        // After a crash here, the entries are durable and missing tiles are recomputed.
         self.sha256.sync(false)?;
         self.blake3.sync(false)?;
-        // Crash here: the entries stand; the checkpoints published meanwhile come again from peers.
+        // After a crash here, the entries are durable and recently published checkpoints are fetched again from peers.
         self.archive.sync(due.size)
     }
 }
 
-/// Creates an entry segment, durably.
+/// Durably creates an entry segment.
 pub(super) fn create_segment(
     disk: &Arc<dyn Disk>,
     folders: &Folders,
@@ -258,14 +261,14 @@ pub(super) fn create_segment(
     let file = disk.open(&path, Open::CreateNew).map_err(StoreError::io("create", &path))?;
     file.write_all_at(&header.to_bytes(), 0).map_err(StoreError::io("write", &path))?;
     file.sync_data().map_err(StoreError::io("sync", &path))?;
-    // Crash before the folder is synced: the file is absent, or there with or without its header and without frames; the
-    // next open removes it when the header is not whole.
+    // After a crash before the folder is synced, the file is either missing or has no frames. The next open removes it
+    // if its header is incomplete.
     disk.sync_dir(&folders.entries()).map_err(StoreError::io("sync", &folders.entries()))?;
     let index = SegmentIndex::new(header.number, header.first_leaf, SEGMENT_HEADER_BYTES, header.position);
     Ok(Segment { file: Arc::from(file), path: path.into(), index, index_bytes: 0 })
 }
 
-/// The size after appending so many; refused beyond the limit.
+/// Returns the tree size after appending `entries`, or an error if it would exceed the limit.
 pub(super) fn size_after(size: TreeSize, entries: &[NewEntry<'_>]) -> Result<TreeSize, StoreError> {
     Ok(TreeSize::new(size.get().saturating_add(entries.len() as u64))?)
 }

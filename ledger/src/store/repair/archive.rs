@@ -1,4 +1,4 @@
-//! The checkpoint archive: each note proves itself by its cosignatures.
+//! Repair of the checkpoint archive. Each note is verified by its own cosignatures.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -14,18 +14,18 @@ use super::peers::Asked;
 use super::swap::Swap;
 use super::{Job, ProvenHead, RepairError, read_around};
 
-/// The largest archive that is read: a checkpoint a second for a fortnight.
+/// Maximum size of an archive that repair will read: enough for one checkpoint per second for two weeks.
 const ARCHIVE_BYTES_MAX: u64 = 4 << 30;
-/// A damaged stretch that may be one record with one flipped bit.
+/// Maximum size of a damaged range for which single-bit correction is attempted.
 const CORRECTED_BYTES_MAX: usize = 16 << 10;
 
-/// A stretch of the archive.
+/// A part of the archive: an intact record or a damaged byte range.
 enum Part<'b> {
     Whole(Record, &'b str),
     Bad(Range<usize>),
 }
 
-/// What is left of the archive, and whether all of the file could be read.
+/// Reads as much of the archive as possible, and reports whether the whole file was readable.
 fn read(job: &Job<'_>, folders: &Folders) -> Result<Option<(Vec<u8>, bool)>, StoreError> {
     let path = folders.archive();
     match read_around(job.disk, &path, ARCHIVE_BYTES_MAX) {
@@ -58,7 +58,7 @@ fn whole<'p, 'b>(parts: &'p [Part<'b>]) -> impl Iterator<Item = (&'p Record, &'b
     })
 }
 
-/// The newest checkpoint of this node's own archive that verifies.
+/// Returns the newest checkpoint in this node's own archive that verifies.
 pub(super) fn newest_own(job: &Job<'_>) -> Result<Option<ProvenHead>, RepairError> {
     let folders = Folders::new(job.folder);
     let Some((bytes, _)) = read(job, &folders)? else { return Ok(None) };
@@ -74,7 +74,7 @@ pub(super) fn largest(job: &Job<'_>, folders: &Folders) -> Result<u64, StoreErro
     Ok(whole(&parts(&bytes)).map(|(record, _)| record.size).max().unwrap_or(0))
 }
 
-/// Leaves out checkpoints of sizes that the ledger no longer has.
+/// Stages a copy of the archive without the checkpoints that are larger than `size`.
 pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, size: u64) -> Result<(), StoreError> {
     let Some((bytes, _)) = read(job, folders)? else { return Ok(()) };
     let parts = parts(&bytes);
@@ -86,14 +86,14 @@ pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, si
     swap.stage(&folders.archive(), &out)
 }
 
-/// Appends a record: as it is where its place has not changed.
+/// Appends a record to `out`. Its header is unchanged unless its offset has moved.
 fn put(out: &mut Vec<u8>, record: &Record, note: &str) {
     let at = out.len() as u64;
     let record = if record.offset == at { *record } else { Record { offset: at, synced: at, ..*record } };
     out.extend_from_slice(&record.to_bytes(note));
 }
 
-/// Makes damaged records again.
+/// Rebuilds the archive's damaged records.
 pub(super) fn repair(
     job: &Job<'_>,
     folders: &Folders,
@@ -101,7 +101,7 @@ pub(super) fn repair(
 ) -> Result<Option<(PathBuf, String)>, RepairError> {
     let Some((bytes, readable)) = read(job, folders)? else { return Ok(None) };
     if bytes.len() < ARCHIVE_HEADER_BYTES as usize {
-        return Ok(None); // A crash while it was created.
+        return Ok(None); // The process crashed while creating it.
     }
     let (parts, mut out) = (parts(&bytes), archive_header());
     if readable && bytes.starts_with(&out) && parts.iter().all(|part| matches!(part, Part::Whole(..))) {
@@ -120,7 +120,7 @@ pub(super) fn repair(
         let (before, behind) = (parts.get(..place).unwrap_or_default(), parts.get(place + 1..).unwrap_or_default());
         let from = whole(before).last().map_or(0, |(record, _)| record.size);
         if !whole(behind).any(|(record, _)| record.synced > range.start as u64) {
-            // Nothing that is left says that it was ever durable: opening cuts it.
+            // No surviving record shows that this range was durable, so leave it for recovery to truncate.
             dropped_after = Some(from);
             out.extend_from_slice(bytes.get(range.start..).unwrap_or_default());
             break;
@@ -146,7 +146,8 @@ pub(super) fn repair(
     Ok(Some((folders.archive(), in_words(made_again, dropped_after))))
 }
 
-/// What was done. `dropped_after`: size of the last checkpoint before a lost end of the archive.
+/// Describes the repair for the operator. If the archive's tail was lost, `dropped_after` is the size of the last
+/// checkpoint before it.
 fn in_words(made_again: u64, dropped_after: Option<u64>) -> String {
     let mut words = match made_again {
         0 => "written anew".to_owned(),
@@ -161,7 +162,7 @@ fn in_words(made_again: u64, dropped_after: Option<u64>) -> String {
     words
 }
 
-/// The record with one flipped bit put right: then both its checksum and its cosignatures verify.
+/// Tries to recover a record by flipping one bit, so that both its checksum and its cosignatures verify.
 fn corrected(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(Record, String)> {
     if raw.len() > CORRECTED_BYTES_MAX {
         return None;
@@ -184,8 +185,8 @@ fn corrected(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(Record, String)>
     None
 }
 
-/// Checkpoints that the archive lacks between two sizes. Their time is that of the last cosignature: a peer's own word for
-/// it proves nothing.
+/// Fetches the checkpoints in `sizes` that the archive lacks. Each is given the time of its latest cosignature, because
+/// a time reported by a peer cannot be verified.
 fn from_peers(
     job: &Job<'_>,
     asked: &mut Asked<'_>,
@@ -194,7 +195,7 @@ fn from_peers(
     raw: &[u8],
 ) -> Result<Vec<(Record, String)>, RepairError> {
     let size = |size| TreeSize::new(size).map_err(StoreError::from);
-    // What the damaged record says of its size, if that can be.
+    // The tree size stated in the damaged record, if it is plausible.
     let stated = raw.get(8..16).and_then(|word| Some(u64::from_le_bytes(*word.first_chunk()?)));
     let stated = stated.filter(|stated| sizes.contains(stated) && !known.contains(stated));
     let (mut found, mut next) = (Vec::new(), sizes.start);

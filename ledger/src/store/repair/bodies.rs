@@ -1,4 +1,4 @@
-//! Files of confidential bodies: each body is proven by the digest in its entry.
+//! Repair of confidential body files. Each body is verified against the digest in its entry.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,7 +14,7 @@ use super::peers::Asked;
 use super::swap::Swap;
 use super::{Job, RepairError, read_around};
 
-/// No class file is larger: a segment is rolled by its class files too.
+/// An upper bound on the size of a class file. A full class file also triggers a segment rollover.
 const FILE_BYTES_MAX: u64 = 512 << 20;
 
 /// A body that a frame refers to.
@@ -22,22 +22,22 @@ const FILE_BYTES_MAX: u64 = 512 << 20;
 pub(super) struct Held {
     pub(super) leaf: u64,
     pub(super) place: BodyPlace,
-    /// Where the entry stands in the segment.
+    /// The entry's byte range in the segment.
     pub(super) entry: Range<usize>,
 }
 
-/// What the class files of one segment have to hold.
+/// The expected contents of one segment's class files.
 pub(super) struct Due<'d> {
     pub(super) number: u32,
     pub(super) first_leaf: u64,
     /// The segment's bytes.
     pub(super) segment: &'d [u8],
     pub(super) held: &'d [Held],
-    /// Proven bodies by leaf, as they came with entries.
+    /// Verified bodies that were fetched along with their entries, by leaf.
     pub(super) at_hand: &'d BTreeMap<u64, Vec<u8>>,
 }
 
-/// What was done.
+/// The files that were repaired and the number of bodies fetched.
 #[derive(Debug, Default)]
 pub(super) struct Done {
     pub(super) files: Vec<(PathBuf, String)>,
@@ -78,14 +78,14 @@ pub(super) fn repair(
     Ok(done)
 }
 
-/// The body as it stands on this disk, if it is whole.
+/// Returns the local copy of a body, if it is intact.
 fn own<'b>(old: &'b [u8], held: &Held) -> Option<&'b [u8]> {
     let BodyPlace { offset, class, length, .. } = held.place;
     let body = whole_body(old.get(offset as usize..)?, held.leaf, class)?;
     (body.len() == length as usize).then_some(body)
 }
 
-/// The whole file again.
+/// Rebuilds the contents of a class file.
 fn rebuilt(
     job: &Job<'_>,
     asked: &mut Asked<'_>,

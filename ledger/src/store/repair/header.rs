@@ -1,8 +1,8 @@
-//! A damaged frame header, found again from what surrounds it.
+//! Reconstruction of a damaged frame header from its surroundings.
 //!
-//! Its own checksum says whether a guess is what was written. The frame's does not help, though it covers the header: a CRC
-//! over bytes that end with their own CRC is the same whatever they are. So what is lost together with the checksum is
-//! stated anew, between its neighbours.
+//! The header's own checksum confirms whether a guess is right. The frame's checksum cannot, even though it covers the
+//! header, because the CRC of any bytes that end with their own CRC is a constant. If the header's checksum is lost
+//! too, the unknown fields are given new values that fit between the neighbouring frames.
 
 use super::super::frame::{FRAME_HEADER_BYTES, FrameHeader};
 use super::super::types::LogPosition;
@@ -11,7 +11,7 @@ const POSITION_AT: usize = 16;
 const SYNCED_AT: usize = 48;
 const SUM_AT: usize = 60;
 
-/// The header with one flipped bit put right, if that is all that is wrong with it and it then belongs here.
+/// Tries to recover a header by flipping one bit, so that it parses and satisfies `belongs`.
 pub(super) fn corrected(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool) -> Option<FrameHeader> {
     let mut bytes: [u8; FRAME_HEADER_BYTES] = *raw.first_chunk()?;
     for bit in 0..8 * FRAME_HEADER_BYTES {
@@ -24,28 +24,28 @@ pub(super) fn corrected(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool) -> O
     None
 }
 
-/// What is known of a frame whose header is lost.
+/// The known facts about a frame whose header is lost.
 pub(super) struct Around<'a> {
-    /// Everything but `position` and `synced`, which are to be found.
+    /// The header, complete except for `position` and `synced`, which must be recovered.
     pub(super) header: FrameHeader,
-    /// Position of the frame before.
+    /// The log position of the previous frame.
     pub(super) before: Option<LogPosition>,
-    /// Position of the frame behind.
+    /// The log position of the next frame.
     pub(super) behind: Option<LogPosition>,
-    /// Position of this frame where it is known from elsewhere.
+    /// This frame's log position, if it is known from elsewhere.
     pub(super) own: Option<LogPosition>,
-    /// Ends of earlier frames: what `synced` can be.
+    /// The end offsets of earlier frames, which are the possible values of `synced`.
     pub(super) ends: &'a [u32],
     /// The bytes on disk where the frame was, if its size is certain.
     pub(super) raw: Option<&'a [u8]>,
 }
 
-/// The header, and whether it is certainly the one that was written.
+/// Reconstructs the header, and reports whether it is certain to equal the original.
 pub(super) fn found_again(around: &Around<'_>) -> (FrameHeader, bool) {
     if let Some(header) = around.raw.and_then(|raw| search(around, raw)) {
         return (header, true);
     }
-    // Each frame has a place in the log of its own, so there is one between two neighbours.
+    // Every frame has its own log position, so there is a free position between the two neighbours.
     let after = around.before.filter(|_| around.behind.is_some()).and_then(next);
     let position = around.own.or(after).or(around.before).or(around.behind).unwrap_or_default();
     (FrameHeader { position, synced: around.header.offset, ..around.header }, false)

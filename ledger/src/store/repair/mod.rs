@@ -1,43 +1,47 @@
-//! Repair: damaged files of a ledger, made again from what can be proven.
+//! Rebuilds a ledger's damaged files from data that can be verified.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `peers` | asking peers in turn; a peer that forges is named and not asked again |
-//! | `proven` | leaf hashes that hash up to a published checkpoint |
-//! | `pieces` | what is left of a damaged segment, and which leaves are lost |
-//! | `header` | a damaged frame header, found again from what surrounds it |
-//! | `segment`, `bodies` | files of entries and of confidential bodies, written anew |
+//! | `peers` | querying peers in turn; a peer that sends forged data is reported and not queried again |
+//! | `proven` | leaf hashes verified against a published checkpoint |
+//! | `pieces` | finding the intact parts of a damaged segment, and the lost leaves |
+//! | `header` | reconstructing a damaged frame header from its surroundings |
+//! | `segment`, `bodies` | rewriting files of entries and confidential bodies |
 //! | `trees`, `archive` | tiles, indexes and the checkpoint archive |
-//! | `swap` | new files take the place of damaged ones, all or none |
+//! | `swap` | replacing the damaged files atomically |
 //!
-//! # What is proven by what
-//! - **Entries** below the newest published checkpoint N (of this node's archive or of a peer, verified by the trust policy):
-//!   each leaf must have both leaf hashes that hash up to both roots at N. Tiles on the way, this node's own as well as
-//!   peers', count only when they hash to the tile above them. *No byte from a peer is written before that.*
-//! - **Confidential bodies**: by the digest that stands in the proven entry.
-//! - **Tiles, indexes, segment headers**: computed from the entries.
-//! - **Archived checkpoints**: by their own cosignatures.
-//! - **Marks of erased classes** are this node's own decision. The files of bodies that are left say what it was.
-//! - **Entries beyond N** are proven by nothing but this node's own checksums. Where those fail the ledger is cut, and the
-//!   replicated log applies the rest again; the caller says whether it still can ([`Job::can_apply_again`]). If it cannot,
-//!   this node has to be built again under a new id. (Purging keeps the log above N, so it can.) The same holds where the
-//!   last segment ends too early: peers have the entries, but not their places in this node's log.
-//! - **Log positions and the word `synced` in a frame** are this node's own and stand in no tree. They are restored exactly
-//!   where the frame's header or either of its checksums still tells them; otherwise `synced` becomes the frame's own
-//!   offset (everything before it is durable once the repair is) and the position that of the frame before, which nothing
-//!   reads but the last frame's. A lost *last* position is never made up: the ledger is cut there.
+//! # How data is verified
+//! - **Entries below N**, the size of the newest published checkpoint: both leaf hashes must hash up to the roots at N.
+//!   The checkpoint comes from this node's archive or from a peer, and is verified against the trust policy. A tile,
+//!   whether local or from a peer, is used only if it hashes to the tile above it. *Nothing from a peer is written
+//!   until it has been verified.*
+//! - **Confidential bodies** are checked against the digest in the verified entry.
+//! - **Tiles, indexes and segment headers** are computed from the entries.
+//! - **Archived checkpoints** are verified by their own cosignatures.
+//! - **Erasure marks** record this node's own decisions. They are inferred from the body files that remain.
+//! - **Entries beyond N** are protected only by this node's checksums. If those fail, the ledger is truncated and the
+//!   rest is reapplied from the replicated log. The caller says whether that is still possible
+//!   ([`Job::can_apply_again`]). It normally is, because purging keeps the log above N; if not, the node must be
+//!   rebuilt under a new id. The same applies if the last segment ends too early: peers have the entries, but not their
+//!   positions in this node's log.
+//! - **A frame's log position and `synced` field** are local to this node and are not in any tree. They are restored
+//!   exactly if the frame's header or a checksum still determines them. Otherwise `synced` is set to the frame's own
+//!   offset, since everything before it is durable once the repair is, and the position is derived from the
+//!   neighbouring frames. Only the last frame's position matters, so a lost *last* position is never invented: the
+//!   ledger is truncated there instead.
 //!
-//! Damage is repaired byte for byte, except where that last sentence applies.
-//!
-//! Blocks that the disk does not give back at all are repaired in the same way.
+//! Apart from the cases in that last item, files are restored byte for byte. Unreadable disk blocks are repaired in the
+//! same way as corrupt ones.
 //!
 //! # Crashes
-//! New files are written beside the damaged ones and synced; one small journal then names them all, and from that moment the
-//! repair will be finished by the next run; a ledger with a journal does not open. Damaged originals are moved
-//! aside, never deleted. Tiles and indexes are derived, so they are overwritten in place (a copy aside first): torn again,
-//! they are found and repaired again.
+//! New files are written next to the damaged ones and synced. A small journal then lists them all. From that point the
+//! repair is committed: the next run will finish it, and the ledger cannot be opened until then. Damaged originals are
+//! moved to quarantine, never deleted. Tiles are derived data, so they are overwritten in place after being copied to
+//! quarantine. If that write is torn, the next run detects and repairs it.
 //!
-//! Memory: one segment (at most 256 MiB) and what was lost of it; the checkpoint archive, twice where it is damaged.
+//! # Memory
+//! Repair holds one segment (at most 256 MiB) and the data lost from it. It also holds the checkpoint archive, twice if
+//! the archive is damaged.
 
 mod archive;
 mod bodies;
@@ -76,90 +80,90 @@ use self::segment::Entries;
 
 pub(super) use self::swap::{refuse_unfinished, sweep};
 
-/// What one peer sent for one leaf.
+/// A peer's response for one leaf.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerEntry {
     /// The entry's bytes.
     pub entry: Vec<u8>,
-    /// Its confidential body; empty for none, or where the peer has erased it.
+    /// The entry's confidential body. It is empty if there is none or the peer has erased it.
     pub body: Vec<u8>,
 }
 
-/// Which of the two trees.
+/// Selects one of the two trees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TreeName {
-    /// RFC 6962's.
+    /// The SHA-256 tree (RFC 6962).
     Sha256,
-    /// The keyed BLAKE3 one.
+    /// The keyed BLAKE3 tree.
     Blake3,
 }
 
-/// Where lost bytes may come from. Nothing of what these give is believed.
+/// A source of replacement data. Nothing that it returns is trusted.
 pub trait Peers {
-    /// Names, in the order in which they are asked.
+    /// Returns the peers' names, in the order in which they should be queried.
     fn names(&self) -> Vec<String>;
 
-    /// A tile of the tree of that size.
+    /// Fetches a tile from a peer.
     ///
     /// # Errors
-    /// Why not, in words.
+    /// A human-readable reason if the request fails.
     fn tile(&self, peer: usize, tree: TreeName, path: &TilePath) -> Result<Vec<u8>, String>;
 
-    /// Entries from `first` on, at least one and at most `count`.
+    /// Fetches between 1 and `count` entries, starting at `first`.
     ///
     /// # Errors
-    /// Why not, in words.
+    /// A human-readable reason if the request fails.
     fn entries(&self, peer: usize, first: LeafIndex, count: u64) -> Result<Vec<PeerEntry>, String>;
 
-    /// Published checkpoints whose sizes are in the range, as many as the peer gives at once, from its start.
+    /// Fetches published checkpoints from the start of the range `sizes`, as many as the peer returns in one response.
     ///
     /// # Errors
-    /// Why not, in words.
+    /// A human-readable reason if the request fails.
     fn checkpoints(&self, peer: usize, sizes: Range<TreeSize>) -> Result<Vec<String>, String>;
 
-    /// The newest published checkpoint.
+    /// Fetches the peer's newest published checkpoint.
     ///
     /// # Errors
-    /// Why not, in words.
+    /// A human-readable reason if the request fails.
     fn newest(&self, peer: usize) -> Result<String, String>;
 }
 
 /// A published checkpoint that was verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProvenHead {
-    /// Its size and roots.
+    /// The checkpoint's size and roots.
     pub head: TreeHead,
-    /// When its last cosignature was made, in milliseconds of Unix time.
+    /// The time of its latest cosignature, in Unix milliseconds.
     pub time_ms: u64,
 }
 
-/// What an entry says of its confidential body.
+/// The class and digest that an entry declares for its confidential body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BodyClaim {
-    /// Class of the body.
+    /// The body's confidentiality class.
     pub class: u8,
-    /// Its digest.
+    /// The body's digest.
     pub digest: Digest,
 }
 
-/// What makes bytes believable. [`Trust`] does for a real ledger.
+/// Verifies checkpoints and bodies during a repair. [`Trust`] implements this for a real ledger.
 pub trait Proofs {
     /// Verifies a published checkpoint.
     ///
     /// # Errors
-    /// Why it is none, in words.
+    /// A human-readable reason if the note is not a valid published checkpoint.
     fn checkpoint(&self, note: &str) -> Result<ProvenHead, String>;
 
-    /// Whether a note that is refused as a checkpoint may be a good one by decisions of the organisations that are not known
-    /// here. Then it convicts no peer of a lie.
+    /// Returns whether a rejected note might be valid under governance decisions that this node has not seen. If so, it
+    /// is not evidence that the peer lied.
     fn may_lack_decisions(&self, _note: &str) -> bool {
         false
     }
 
-    /// What a proven entry says of its confidential body.
+    /// Returns the confidential body that a verified entry declares, if any.
     fn body_claim(&self, entry: &[u8]) -> Option<BodyClaim>;
 
-    /// Whether these bytes are the body that was claimed.
+    /// Returns whether `body` matches the claim.
     fn is_body(&self, claim: &BodyClaim, body: &[u8]) -> bool {
         confidential_digest(body) == claim.digest
     }
@@ -175,10 +179,11 @@ impl Proofs for Trust {
 
     fn may_lack_decisions(&self, note: &str) -> bool {
         match self.verify_checkpoint(note.as_bytes()) {
-            // By other cosigners, or published by a node with a newer key.
+            // It may have been cosigned by different cosigners, or published with a newer log key.
             Err(CheckpointVerifyError::NoQuorum { .. } | CheckpointVerifyError::NoLogSignature { .. }) => true,
-            // A newer key can share name and hash with one that is known here, and its good signature then looks like a bad
-            // one of the other. But under a text that was changed no known key has a good signature.
+            // A newer key can have the same name and hash as a known one, so its valid signature would look like an
+            // invalid one by the known key. If the text had been altered, however, no known key's signature would
+            // verify.
             Err(CheckpointVerifyError::BadSignature { .. }) => {
                 SignedNote::from_bytes(note.as_bytes()).is_ok_and(|note| !signers_of(self, &note).is_empty())
             }
@@ -198,32 +203,32 @@ impl Proofs for Trust {
 pub enum Step {
     /// Every byte is read and checked.
     Checking,
-    /// Segment n of m is looked at and, where damaged, made again.
+    /// Segment n of m is being checked and, if damaged, rebuilt.
     Segment(u32, u32),
-    /// Leaves asked of peers so far.
+    /// The number of leaves fetched from peers so far.
     Fetched(u64),
-    /// Both trees are computed again: so many leaves so far.
+    /// Both trees are being recomputed. The value is the number of leaves done so far.
     Trees(u64),
     /// Every byte is read and checked once more.
     CheckingAgain,
 }
 
-/// What to repair, with what.
+/// The inputs to a repair.
 pub struct Job<'a> {
     /// The disk.
     pub disk: &'a Arc<dyn Disk>,
-    /// The ledger's folder. The caller holds the lock on it.
+    /// The ledger's folder. The caller must hold its lock.
     pub folder: &'a Path,
-    /// An own folder on the same file system, for the damaged originals of this repair.
+    /// A dedicated folder on the same file system, which receives the damaged originals from this repair.
     pub quarantine: &'a Path,
-    /// Whom to ask.
+    /// The peers to fetch data from.
     pub peers: &'a dyn Peers,
-    /// What to believe.
+    /// The verifier for checkpoints and bodies.
     pub proofs: &'a dyn Proofs,
-    /// Whether the replicated log still holds, undamaged, everything after a position (`None`: everything there ever was).
-    /// The error says why not.
+    /// Checks that the replicated log still holds everything after a position, undamaged (`None` means from the very
+    /// beginning). The error explains why it does not.
     pub can_apply_again: &'a dyn Fn(Option<LogPosition>) -> Result<(), String>,
-    /// Told of each step.
+    /// Called at each step, to report progress.
     pub progress: &'a dyn Fn(Step),
 }
 
@@ -233,16 +238,16 @@ impl fmt::Debug for Job<'_> {
     }
 }
 
-/// Why an answer of a peer was not used.
+/// The reason why a peer's response was not used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
     /// The peer.
     pub peer: String,
-    /// What was asked of it.
+    /// What was requested.
     pub asked: String,
-    /// Whether the answer was provably false, rather than missing or impossible to judge here.
+    /// Whether the response was provably false, rather than missing or impossible to verify here.
     pub forged: bool,
-    /// What was wrong.
+    /// A description of the problem.
     pub what: String,
 }
 
@@ -253,49 +258,49 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// What a repair did.
+/// A summary of a completed repair.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Repaired {
-    /// The checkpoint everything was proven against, if one was needed.
+    /// The checkpoint that the data was verified against, if one was needed.
     pub proven_by: Option<TreeHead>,
-    /// Files that were made again, and how, in words.
+    /// The files that were rebuilt, each with a description of what was done.
     pub files: Vec<(PathBuf, String)>,
-    /// Leaves that came from peers.
+    /// The number of leaves fetched from peers.
     pub leaves_fetched: u64,
-    /// Confidential bodies that came from peers.
+    /// The number of confidential bodies fetched from peers.
     pub bodies_fetched: u64,
-    /// Tiles that were computed again.
+    /// The number of tiles recomputed.
     pub tiles: u64,
-    /// The ledger was cut to this size; the replicated log applies the rest again.
+    /// The size to which the ledger was truncated, if it was. The rest is reapplied from the replicated log.
     pub cut_to: Option<u64>,
-    /// Answers of peers that were not used.
+    /// The peer responses that were not used.
     pub refusals: Vec<Refusal>,
-    /// The check at the end: without faults.
+    /// The report of the final check, which found no faults.
     pub report: Report,
 }
 
-/// Why a ledger was not repaired. Nothing has been changed unless said otherwise.
+/// The reason why a ledger was not repaired. Nothing has been changed unless the variant says otherwise.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RepairError {
     /// A file cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// No peer gave what is needed.
+    /// No peer supplied the required data.
     #[error("{asked} cannot be had from any peer: {}", reasons(.refusals))]
     NoPeer {
-        /// What is needed.
+        /// The data that was required.
         asked: String,
-        /// What became of each.
+        /// Why each peer failed to supply it.
         refusals: Vec<Refusal>,
     },
-    /// Entries are damaged, and no peer has published a checkpoint.
+    /// Entries are damaged, and there is no published checkpoint to verify replacements against.
     #[error(
         "entries are damaged, and neither this node's archive nor a peer has a published checkpoint to prove them against"
     )]
     NothingPublished,
-    /// Damage that neither peers nor the log make good: behind the newest published checkpoint, or where the last segment
-    /// ends too early.
+    /// Neither peers nor the log can replace the damaged data. Either it is beyond the newest published checkpoint, or
+    /// the last segment ends too early.
     #[error(
         "the ledger is damaged at leaf {leaf} in a way that other nodes cannot make good (the newest published \
          checkpoint has size {proven}), and cannot be cut there: {why}. This node has to be built again under a new \
@@ -306,19 +311,19 @@ pub enum RepairError {
         leaf: u64,
         /// Size of the newest published checkpoint.
         proven: u64,
-        /// Why the log cannot apply the rest again.
+        /// Why the rest cannot be reapplied from the log.
         why: String,
     },
-    /// A file that holds a decision of this node alone. The only such files, marks of erased classes, are made again from
-    /// what is left, so no repair ends with this.
+    /// A damaged file records a decision that only this node knows. No repair returns this at present: the only such
+    /// files are erasure marks, which are rebuilt from the remaining body files.
     #[error("{path} is damaged, and nobody else knows what stood in it: {what}")]
     OwnDecision {
-        /// Which file.
+        /// The damaged file.
         path: PathBuf,
-        /// What to do.
+        /// Advice for the operator.
         what: String,
     },
-    /// The check at the end found faults. What was repaired stays.
+    /// The final check still found faults. The repairs that were made are kept.
     #[error("after the repair {} faults are left, the first: {}", .0.faults_total, first(.0))]
     FaultsLeft(Box<Report>),
 }
@@ -330,11 +335,11 @@ fn reasons(refusals: &[Refusal]) -> String {
     refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
 
-/// Bytes that a disk loses together, at least.
+/// The smallest unit in which a disk loses data.
 const BLOCK_BYTES: usize = 4096;
 
-/// A whole file of at most `max` bytes, and whether all of it could be read. Blocks that the disk does not give back are
-/// zeros: damage like any other.
+/// Reads a whole file of at most `max` bytes, and reports whether all of it was readable. Unreadable blocks are filled
+/// with zeros, and so are handled like any other damage.
 fn read_around(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> io::Result<(Vec<u8>, bool)> {
     use io::ErrorKind::{InvalidData, NotFound, PermissionDenied};
     match disk.read(path, max) {
@@ -358,10 +363,11 @@ fn first(report: &Report) -> String {
     report.faults.first().map(ToString::to_string).unwrap_or_default()
 }
 
-/// The newest published checkpoint that this node's own archive or any peer shows, verified; and who answered falsely.
+/// Finds the newest verified checkpoint in this node's archive or on any peer. Also returns the peer responses that
+/// were not used.
 ///
 /// # Errors
-/// [`RepairError::Store`] when the archive cannot be read.
+/// [`RepairError::Store`] if the archive cannot be read.
 pub fn newest_proof(job: &Job<'_>) -> Result<(Option<ProvenHead>, Vec<Refusal>), RepairError> {
     let mut asked = Asked::new(job);
     let found = published(job, &mut asked)?;
@@ -378,18 +384,18 @@ fn newest(found: &[ProvenHead]) -> Option<ProvenHead> {
     found.iter().copied().max_by_key(|proven| proven.head.size)
 }
 
-/// Repairs a ledger in place: [`examine`], then [`mend`].
+/// Repairs a ledger in place, by running [`examine`] and then [`mend`].
 ///
 /// # Errors
-/// [`RepairError`].
+/// Any [`RepairError`] from either step.
 pub fn repair(job: &Job<'_>) -> Result<Repaired, RepairError> {
     mend(job, &examine(job)?)
 }
 
-/// Finishes an earlier repair that was interrupted, and says what is damaged, that interruption included.
+/// Finishes any interrupted repair, then reports all damage. The interruption itself is listed as a fault.
 ///
 /// # Errors
-/// [`RepairError::Store`].
+/// [`RepairError::Store`] if a file operation fails.
 pub fn examine(job: &Job<'_>) -> Result<Report, RepairError> {
     let folders = Folders::new(job.folder);
     let interrupted = refuse_unfinished(job.disk, &folders).err().and_then(|error| error.damage());
@@ -404,10 +410,10 @@ pub fn examine(job: &Job<'_>) -> Result<Report, RepairError> {
     Ok(found)
 }
 
-/// Repairs what [`examine`] has just found.
+/// Repairs the damage that [`examine`] has just found.
 ///
 /// # Errors
-/// [`RepairError`].
+/// A [`RepairError`] if the damage cannot be repaired or a file operation fails.
 pub fn mend(job: &Job<'_>, found: &Report) -> Result<Repaired, RepairError> {
     let folders = Folders::new(job.folder);
     let mut asked = Asked::new(job);
@@ -417,7 +423,7 @@ pub fn mend(job: &Job<'_>, found: &Report) -> Result<Repaired, RepairError> {
     if work.concerns_entries(found) {
         work.entries(false)?;
     }
-    // A ledger whose checksums all hold and whose roots are not the published ones holds entries that were exchanged.
+    // If every checksum is valid but the roots are not the published ones, entries have been substituted.
     if !work.trees()? {
         work.entries(true)?;
         if !work.trees()? {
@@ -437,7 +443,7 @@ pub fn mend(job: &Job<'_>, found: &Report) -> Result<Repaired, RepairError> {
     Ok(work.done(report))
 }
 
-/// A repair under way.
+/// The state of a repair in progress.
 struct Work<'a> {
     job: &'a Job<'a>,
     folders: Folders,
@@ -450,9 +456,10 @@ struct Work<'a> {
 }
 
 impl Work<'_> {
-    /// Whether a fault lies in what is not derived. A report that lists not all faults may hide one.
+    /// Returns whether any fault is in primary rather than derived data. A truncated fault list might hide one, so it
+    /// counts too.
     fn concerns_entries(&self, report: &Report) -> bool {
-        // The journal of a repair that is finished by now concerns nothing any more.
+        // A fault for the journal can be ignored, because that repair has now been finished.
         let derived = [self.folders.tiles(), self.folders.checkpoints(), swap::journal(&self.folders)];
         let index = |path: &Path| path.extension().is_some_and(|extension| extension == "idx");
         let concerns = |path: &Path| !derived.iter().any(|folder| path.starts_with(folder)) && !index(path);
@@ -473,7 +480,7 @@ impl Work<'_> {
         Ok(())
     }
 
-    /// Computes both trees again; false when they do not have the published roots.
+    /// Recomputes both trees. Returns `false` if they do not have the published roots.
     fn trees(&mut self) -> Result<bool, RepairError> {
         let done = {
             let heads: Vec<TreeHead> = self.published.iter().map(|proven| proven.head).collect();

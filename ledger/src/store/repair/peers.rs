@@ -1,4 +1,5 @@
-//! Asking peers in turn. An answer is used only after it was proven; a peer that answered falsely once is asked no more.
+//! Queries peers in turn. A response is used only once it has been verified, and a peer that has lied is not queried
+//! again.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,34 +11,34 @@ use super::{BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, Repai
 use crate::store::ArchivedCheckpoint;
 use crate::tree::Hash;
 
-/// Refusals that are remembered; a liar costs one, a silent peer may cost one a question.
+/// Maximum number of refusals recorded. A lying peer adds one, but an unresponsive peer may add one per request.
 const REFUSALS_MAX: usize = 64;
-/// Checkpoints taken from one answer.
+/// Maximum number of checkpoints accepted in one response.
 const CHECKPOINTS_MAX: usize = 4096;
 
-/// Why an answer is not used.
+/// The reason why a response cannot be used.
 pub(super) enum Unusable {
-    /// The peer did not answer, or has not got it.
+    /// The peer did not respond or does not have the data.
     Missing(String),
-    /// The answer may be true: decisions of the organisations that would tell may be missing here.
+    /// The response might be valid under governance decisions that this node has not seen.
     Unjudged(String),
-    /// The answer is not what it says it is.
+    /// The response is provably false.
     Forged(String),
 }
 
-/// The peers that can be asked, and what became of asking.
+/// The available peers and the outcome of the requests so far.
 pub(super) struct Asked<'a> {
     peers: &'a dyn Peers,
     names: Vec<String>,
     progress: &'a dyn Fn(Step),
     liars: BTreeSet<usize>,
-    /// Who gave the last answer that was used. That peer is asked first, so a silent one does not cost its time limit at
-    /// each question.
+    /// The peer that gave the last usable response. It is queried first, so that an unresponsive peer does not cost a
+    /// timeout on every request.
     helpful: usize,
     refusals: Vec<Refusal>,
-    /// Newest checkpoints of peers that could not be judged.
+    /// Peers whose newest checkpoint could be neither verified nor proved false.
     unjudged: Vec<Refusal>,
-    /// Leaves that came from peers.
+    /// The number of leaves fetched from peers.
     pub(super) leaves: u64,
 }
 
@@ -72,8 +73,9 @@ impl<'a> Asked<'a> {
         refusal
     }
 
-    /// What to say in place of an error that gives damaged entries up. A checkpoint that could not be judged may prove them:
-    /// without this a node would be built anew under another id because it did not know who cosigns today.
+    /// Replaces an error that gives up on damaged entries with a retryable one, if an unverifiable checkpoint might
+    /// still prove them. Otherwise a node would be rebuilt under a new id merely because it did not know the current
+    /// cosigners.
     pub(super) fn not_final(&self, error: RepairError) -> RepairError {
         match error {
             RepairError::NothingPublished | RepairError::BeyondProof { .. } if !self.unjudged.is_empty() => {
@@ -84,7 +86,7 @@ impl<'a> Asked<'a> {
         }
     }
 
-    /// The first answer that `check` finds true.
+    /// Queries peers until `check` accepts a response.
     fn ask<A, T>(
         &mut self,
         what: &str,
@@ -108,7 +110,7 @@ impl<'a> Asked<'a> {
         Err(RepairError::NoPeer { asked: what.to_owned(), refusals })
     }
 
-    /// A tile whose hashes please `proves`.
+    /// Fetches a tile whose hashes `proves` accepts.
     pub(super) fn tile<T>(
         &mut self,
         tree: TreeName,
@@ -127,7 +129,7 @@ impl<'a> Asked<'a> {
         )
     }
 
-    /// Tiles that only together prove anything: all of them from one peer.
+    /// Fetches tiles that can only be verified as a set, all from the same peer.
     pub(super) fn tiles_together<T>(
         &mut self,
         tree: TreeName,
@@ -144,7 +146,7 @@ impl<'a> Asked<'a> {
         )
     }
 
-    /// Entries of the range in order; `is_entry` proves each.
+    /// Fetches the entries in `leaves` in order, verifying each with `is_entry`.
     pub(super) fn entries(
         &mut self,
         leaves: Range<u64>,
@@ -178,7 +180,7 @@ impl<'a> Asked<'a> {
         Ok(found)
     }
 
-    /// The confidential body of a proven entry.
+    /// Fetches the confidential body of a verified entry.
     pub(super) fn body(&mut self, leaf: u64, claim: &BodyClaim, proofs: &dyn Proofs) -> Result<Vec<u8>, RepairError> {
         let first = LeafIndex::new(leaf).map_err(super::super::error::StoreError::from)?;
         self.ask(
@@ -192,7 +194,7 @@ impl<'a> Asked<'a> {
         )
     }
 
-    /// Every peer's newest published checkpoint that verifies.
+    /// Fetches each peer's newest published checkpoint and returns those that verify.
     pub(super) fn newest(&mut self, proofs: &dyn Proofs) -> Vec<ProvenHead> {
         let mut found = Vec::new();
         for peer in 0..self.names.len() {
@@ -209,8 +211,8 @@ impl<'a> Asked<'a> {
         found
     }
 
-    /// Published checkpoints of these sizes, each verified, in the order of sizes; with the one of size `wanted` among
-    /// them, if anybody has it.
+    /// Fetches verified checkpoints with sizes in the range, in ascending order. Prefers a response that includes the
+    /// size `wanted`, if any peer has it.
     pub(super) fn checkpoints(
         &mut self,
         sizes: Range<TreeSize>,

@@ -1,18 +1,18 @@
-//! What is left of a segment: whole frames, frames whose header alone is known, and stretches where not even that is.
+//! Splits a damaged segment into intact frames, frames with only a usable header, and ranges with nothing usable.
 
 use super::super::frame::{FRAME_HEADER_BYTES, FRAME_MAGIC, Frame, FrameHeader};
 use super::super::layout::SEGMENT_HEADER_BYTES;
 use super::header::corrected;
 
-/// One stretch of a segment. Stretches follow one another without gaps, in bytes and in leaves.
+/// One part of a segment. Pieces are contiguous in both bytes and leaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Piece {
-    /// A frame as it was written.
+    /// An intact frame.
     Whole(FrameHeader),
-    /// A frame whose header holds, or was put right, and whose content does not.
+    /// A frame with a valid or corrected header but damaged content.
     Known(FrameHeader),
-    /// Bytes `offset..end`, which held the leaves `first_leaf..next_leaf`; without an end of leaves where nothing that
-    /// follows tells.
+    /// The bytes `offset..end`, which held the leaves `first_leaf..next_leaf`. `next_leaf` is `None` if nothing later
+    /// determines it.
     Lost { offset: u32, end: u32, first_leaf: u64, next_leaf: Option<u64> },
 }
 
@@ -24,7 +24,7 @@ impl Piece {
         }
     }
 
-    /// Where it ends: behind the end of a file that was cut short within a frame.
+    /// Returns the end offset. This is beyond the end of the file if the file was truncated in the middle of a frame.
     pub(super) const fn end(&self) -> u32 {
         match self {
             Self::Whole(header) | Self::Known(header) => header.offset + header.total_bytes() as u32,
@@ -39,7 +39,7 @@ impl Piece {
         }
     }
 
-    /// Its header, where that is known.
+    /// Returns the frame header, if it is known.
     pub(super) const fn header(&self) -> Option<FrameHeader> {
         match self {
             Self::Whole(header) | Self::Known(header) => Some(*header),
@@ -48,7 +48,7 @@ impl Piece {
     }
 }
 
-/// Takes a segment apart. `next_leaf`: where the segment behind it starts, for a closed one.
+/// Splits a segment into pieces. For a closed segment, `next_leaf` is the first leaf of the following segment.
 pub(super) fn pieces(bytes: &[u8], segment: u32, first_leaf: u64, next_leaf: Option<u64>) -> Vec<Piece> {
     let mut found = Vec::new();
     let (mut at, mut leaf) = (SEGMENT_HEADER_BYTES as usize, first_leaf);
@@ -85,7 +85,7 @@ fn is_whole(start: &[u8], header: &FrameHeader) -> bool {
     frame.is_some_and(|frame| frame.entries().is_some() && frame.bodies().is_some())
 }
 
-/// From a header that cannot be read to the next that can. A header counts only at the offset that it names.
+/// Returns the range from an unreadable header to the next valid one. A header is only valid at the offset it states.
 fn lost(bytes: &[u8], segment: u32, at: usize, (leaf, next_leaf): (u64, Option<u64>)) -> Piece {
     let follows = |header: &FrameHeader| {
         header.segment == segment
@@ -99,7 +99,7 @@ fn lost(bytes: &[u8], segment: u32, at: usize, (leaf, next_leaf): (u64, Option<u
     Piece::Lost { offset: at as u32, end, first_leaf: leaf, next_leaf }
 }
 
-/// The first frame header behind `at` that is whole and fits.
+/// Finds the first intact frame header after `at` that satisfies `fits`.
 pub(super) fn next_header(bytes: &[u8], at: usize, fits: impl Fn(&FrameHeader) -> bool) -> Option<FrameHeader> {
     let rest = bytes.get(at + 1..).unwrap_or_default();
     rest.windows(FRAME_HEADER_BYTES).zip(at + 1..).find_map(|(start, at)| {

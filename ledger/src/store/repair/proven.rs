@@ -1,7 +1,8 @@
-//! Leaf hashes that hash up to a published root.
+//! Leaf hashes that have been verified against a published root.
 //!
-//! The tiles at the right edge are proven together: they give the root. Every other tile is full, and the hash of its 256
-//! hashes stands in the tile above it. A tile on this node's own disk that passes needs not be fetched.
+//! The tiles at the right edge are verified together, by computing the root from them. Every other tile is full, and
+//! the root of its 256 hashes is stored in the tile above it. A local tile that passes this check does not need to be
+//! fetched.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +16,10 @@ use super::super::tiles::TileFiles;
 use super::peers::Asked;
 use super::{RepairError, TreeName};
 
-/// Proven tiles kept: a walk in leaf order needs one a level.
+/// Maximum number of cached verified tiles. Reading in leaf order needs one per level.
 const KEPT_MAX: usize = 32;
 
-/// The tiles of one tree at a published size.
+/// A source of verified tiles for one tree at a published size.
 pub(super) struct Proven<H> {
     tree: TreeName,
     size: TreeSize,
@@ -28,7 +29,7 @@ pub(super) struct Proven<H> {
 }
 
 impl<H: TreeHash> Proven<H> {
-    /// Proves the right edge.
+    /// Fetches the tree's right edge and verifies it against the root.
     pub(super) fn new(
         tree: TreeName,
         (size, root): (TreeSize, Hash),
@@ -36,7 +37,7 @@ impl<H: TreeHash> Proven<H> {
         asked: &mut Asked<'_>,
     ) -> Result<Self, RepairError> {
         let mut paths = Vec::new();
-        // Run once over nothing, to learn which tiles are at the edge.
+        // Do a dry run with dummy hashes to find out which tiles are at the edge.
         let _unproven = TileBuilder::<H>::restore::<std::convert::Infallible>(size, |path| {
             paths.push(*path);
             Ok(vec![0; path.width().count() * 32])
@@ -57,13 +58,13 @@ impl<H: TreeHash> Proven<H> {
         Ok(Self { tree, size, own, edge, kept: BTreeMap::new() })
     }
 
-    /// The hash of a leaf; `None` beyond the published size.
+    /// Returns a leaf's verified hash, or `None` if the leaf is beyond the published size.
     pub(super) fn leaf(&mut self, leaf: u64, asked: &mut Asked<'_>) -> Result<Option<Hash>, RepairError> {
         let Some(path) = TilePath::in_tree(TileKind::Hashes(0), leaf / 256, self.size) else { return Ok(None) };
         Ok(self.tile(path, asked)?.get((leaf % 256) as usize).copied())
     }
 
-    /// The root over the first `size` entries, which are part of what was published.
+    /// Computes the root over the first `size` entries, which must not exceed the published size.
     pub(super) fn root_at(&mut self, size: TreeSize, asked: &mut Asked<'_>) -> Result<Hash, RepairError> {
         let whole = self.size;
         let mut reader = TileHashReader::<H, _>::new(whole, |path: &TilePath| {
@@ -100,7 +101,7 @@ impl<H: TreeHash> Proven<H> {
         }
         let above = TilePath::in_tree(TileKind::Hashes(level + 1), path.index() / 256, self.size);
         let above = above.ok_or_else(unprovable)?;
-        // At most seven levels.
+        // This recurses at most seven levels deep.
         let expected = self.tile(above, asked)?.get((path.index() % 256) as usize).copied();
         let expected = expected.ok_or_else(unprovable)?;
         let proves = |hashes: Vec<Hash>| (tile_root::<H>(&hashes) == expected).then_some(hashes);

@@ -1,4 +1,4 @@
-//! Entry segments: what is whole stays as it is, the rest is made again from proven entries.
+//! Repair of entry segments. Intact frames are kept, and the rest are rebuilt from verified entries.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -24,12 +24,12 @@ use super::proven::Proven;
 use super::swap::Swap;
 use super::{Job, PeerEntry, RepairError, Step, TreeName, archive, read_around};
 
-/// No segment is larger: the roll limit and one frame.
+/// An upper bound on a segment's size, allowing for the rollover limit plus one frame.
 pub(super) const SEGMENT_FILE_BYTES_MAX: u64 = 256 << 20;
-/// Entries of a frame that is made for leaves whose frames are unknown.
+/// Maximum number of entries per new frame, when the original frame boundaries are unknown.
 const LEAVES_MAX: u64 = 1024;
 
-/// What became of the entries.
+/// The outcome of repairing the entries.
 #[derive(Debug, Default)]
 pub(super) struct Changed {
     pub(super) files: Vec<(PathBuf, String)>,
@@ -37,7 +37,7 @@ pub(super) struct Changed {
     pub(super) cut_to: Option<u64>,
 }
 
-/// All entry segments, one after the other.
+/// Repairs all entry segments in order.
 pub(super) struct Entries<'w, 'a> {
     job: &'w Job<'a>,
     folders: &'w Folders,
@@ -47,39 +47,39 @@ pub(super) struct Entries<'w, 'a> {
     size: u64,
     sha256: Proven<Sha256Tree>,
     blake3: Proven<Blake3Tree>,
-    /// Compare whole frames with the published leaf hashes too.
+    /// Whether to compare intact frames with the published leaf hashes too.
     all: bool,
     erased: Erased,
     mark: Mark,
-    /// A part of the mark's file cannot be read: it is written anew.
+    /// Whether part of the sync mark file is unreadable, so that it must be rewritten.
     is_mark_lost: bool,
-    /// Size of the largest checkpoint in this node's archive: entries below it were durable.
+    /// The size of the largest checkpoint in this node's archive. Entries below it were durable.
     archived: u64,
-    /// Where the next segment begins.
+    /// The first leaf of the next segment.
     next_leaf: u64,
     position: Option<LogPosition>,
-    /// End of the frames of the segment before.
+    /// The end offset of the previous segment's frames.
     end: u32,
     changed: Changed,
 }
 
-/// What is known of the segments behind one.
+/// The known facts about the segments that follow a given one.
 struct Behind {
-    /// The first leaf that is known to stand behind; `None` where nothing is left.
+    /// The first leaf known to be in a later segment, or `None` if nothing in them is readable.
     first_leaf: Option<u64>,
-    /// Last position of this segment, if the next one's header tells.
+    /// This segment's last log position, if the next segment's header gives it.
     position: Option<LogPosition>,
-    /// Over how many segments, this one included, the leaves before `first_leaf` are spread.
+    /// The number of segments, including this one, that hold the leaves before `first_leaf`.
     segments: u32,
 }
 
-/// A segment as it will be.
+/// The new contents of a segment under repair.
 struct Draft {
     out: Vec<u8>,
     index: SegmentIndex,
     ends: Vec<u32>,
     held: Vec<Held>,
-    /// Bodies that came with entries from peers.
+    /// Bodies that were fetched from peers along with their entries.
     bodies: BTreeMap<u64, Vec<u8>>,
     made_again: u64,
     restated: u64,
@@ -135,8 +135,9 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(self.changed)
     }
 
-    /// Which bodies need not be here. Only an erasure writes a mark, and it removes all files below: where a mark is damaged,
-    /// the first file that is left tells. `last`: the segment that is written; none of its bodies was erased.
+    /// Reads the erasure marks, rebuilding any that are damaged. A mark is only written by an erasure, which removes
+    /// all files below it, so the first remaining file gives its value. `last` is the current segment, whose bodies
+    /// have never been erased.
     fn read_erased(&mut self, last: u32) -> Result<(), StoreError> {
         let (disk, folders) = (self.job.disk, self.folders);
         for class in 1..=CLASS_MAX {
@@ -158,7 +159,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(())
     }
 
-    /// Segments there are or were.
+    /// Returns the number of segments, including any whose files are missing.
     fn count(&self) -> Result<u32, StoreError> {
         let folder = self.folders.entries();
         let names = match self.job.disk.list(&folder) {
@@ -171,12 +172,12 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(present.max(durable).max(1))
     }
 
-    /// What is left of a segment, and whether all of the file could be read.
+    /// Reads as much of a segment as possible, and reports whether the whole file was readable.
     fn read(&self, number: u32) -> Result<(Vec<u8>, bool), StoreError> {
         let path = self.folders.segment(number);
         match read_around(self.job.disk, &path, SEGMENT_FILE_BYTES_MAX) {
             Ok(read) => Ok(read),
-            // Larger than any segment: nothing of it is what was written.
+            // A file that is larger than any segment is treated like a missing one: none of it can be trusted.
             Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::InvalidData) => {
                 Ok((Vec::new(), true))
             }
@@ -184,15 +185,15 @@ impl<'w, 'a> Entries<'w, 'a> {
         }
     }
 
-    /// Where the next segment that tells anything begins; `None` for the last.
+    /// Finds where the next segment with a usable header begins. Returns `None` for the last segment.
     fn behind(&self, number: u32, count: u32) -> Result<Option<Behind>, StoreError> {
-        // A file that was copied from elsewhere may speak of leaves that come before this segment.
+        // A file that was copied from elsewhere may refer to leaves before this segment.
         let follows = |first_leaf: u64| first_leaf >= self.next_leaf;
         for later in number + 1..count {
             let path = self.folders.segment(later);
             let Ok(file) = self.job.disk.open(&path, Open::Read) else { continue };
             let mut start = vec![0; SEGMENT_HEADER_BYTES as usize + FRAME_HEADER_BYTES];
-            // A start that cannot be read tells nothing.
+            // Skip a segment whose start is unreadable.
             let read = file.read_at(&mut start, 0).unwrap_or_default();
             start.truncate(read);
             let header = start.get(..SEGMENT_HEADER_BYTES as usize).and_then(SegmentHeader::parse);
@@ -206,7 +207,7 @@ impl<'w, 'a> Entries<'w, 'a> {
                 let first_leaf = Some(frame.first_leaf);
                 return Ok(Some(Behind { first_leaf, position: None, segments: later - number }));
             }
-            // Frames are left behind a damaged start. Only the next segment is searched: each has its turn.
+            // Frames may survive after a damaged start. Search only the next segment; later ones get their own turn.
             if later == number + 1 {
                 let fits = |header: &FrameHeader| header.segment == later && follows(header.first_leaf);
                 let left = next_header(&self.read(later)?.0, SEGMENT_HEADER_BYTES as usize, fits);
@@ -218,7 +219,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok((number + 1 < count).then_some(Behind { first_leaf: None, position: None, segments: count - number }))
     }
 
-    /// What is left of a segment, and which leaves it has to get back.
+    /// Splits a segment into pieces, and decides which lost leaves belong in it.
     fn parts(&self, number: u32, old: &[u8], behind: Option<&Behind>) -> Vec<Piece> {
         let mut parts = pieces(old, number, self.next_leaf, behind.and_then(|behind| behind.first_leaf));
         let Some(behind) = behind.filter(|behind| behind.segments > 1) else { return parts };
@@ -226,7 +227,7 @@ impl<'w, 'a> Entries<'w, 'a> {
             return parts;
         };
         if offset == end && !old.is_empty() {
-            // No byte of this segment is damaged: the leaves are missing from the segments behind it.
+            // This segment is undamaged, so the leaves are missing from later segments.
             parts.pop();
         } else if next <= self.size {
             parts.pop();
@@ -236,7 +237,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         parts
     }
 
-    /// Repairs one segment; true when the ledger has to be cut in it.
+    /// Repairs one segment. Returns `true` if the ledger must be truncated within it.
     fn segment(&mut self, number: u32, behind: Option<&Behind>) -> Result<bool, RepairError> {
         let ((old, readable), path) = (self.read(number)?, self.folders.segment(number));
         let mut draft = self.draft(number, &old)?;
@@ -251,7 +252,8 @@ impl<'w, 'a> Entries<'w, 'a> {
                 break;
             }
             if behind.is_none() && piece.offset() >= vouched && !self.is_complete(piece, &old)? {
-                // Never durable; opening cuts it. It stays only where it was: elsewhere it would look like damage.
+                // This was never durable, so recovery will truncate it. Keep it only if its offset is unchanged,
+                // because anywhere else it would look like damage.
                 rest = old.get(piece.offset() as usize..).filter(|_| draft.out.len() == piece.offset() as usize);
                 break;
             }
@@ -261,7 +263,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         }
         let ends = parts.last().map_or(SEGMENT_HEADER_BYTES, Piece::end);
         if behind.is_none() && !draft.cut && (ends < vouched || draft.index.next_leaf() < self.archived) {
-            // Durable frames are gone together with their bytes: nothing here says where in the log they came from.
+            // Durable frames have been lost entirely, and nothing local records their log positions.
             self.end_before_damage(&mut draft)?;
         }
         (self.next_leaf, self.position) = (draft.index.next_leaf(), draft.index.position);
@@ -284,13 +286,13 @@ impl<'w, 'a> Entries<'w, 'a> {
             self.changed.files.push((self.folders.mark(), "made again".to_owned()));
         }
         if last && (draft.cut || changed || unmarked || self.mark.segment > number) {
-            // Everything up to here is durable before the new file takes its place.
+            // Everything up to this offset is durable before the new mark file is swapped in.
             self.swap.stage(&self.folders.mark(), &mark_file(Mark { segment: number, offset: end }))?;
         }
         Ok(draft.cut)
     }
 
-    /// The segment's header, as it is or made again.
+    /// Starts a draft with the segment's header, either kept or rebuilt.
     fn draft(&mut self, number: u32, old: &[u8]) -> Result<Draft, RepairError> {
         let (first_leaf, position) = (self.next_leaf, self.position);
         let fits = |header: &SegmentHeader| {
@@ -303,7 +305,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         } else {
             None
         };
-        // Nothing proves roots beyond the published size but this header's own checksum.
+        // Beyond the published size, only the header's own checksum vouches for its roots.
         let cut = proven.or(kept).is_none();
         let nothing = SegmentHeader { number, first_leaf, roots: Roots::empty(), position };
         let header = proven.or(kept).unwrap_or(nothing);
@@ -327,7 +329,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(Roots { sha256: self.sha256.root_at(size, self.asked)?, blake3: self.blake3.root_at(size, self.asked)? })
     }
 
-    /// Up to which byte something says that the segment was durable.
+    /// Returns the offset up to which there is evidence that the segment was durable.
     fn vouched(&self, number: u32, parts: &[Piece]) -> u32 {
         let stated = parts.iter().filter_map(Piece::header).map(|header| header.synced).max().unwrap_or(0);
         // A checkpoint is archived once its entries are durable.
@@ -335,7 +337,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         stated.max(published.max().unwrap_or(0)).max(self.mark.durable_of(number))
     }
 
-    /// Whether a frame is whole and has all its confidential bodies.
+    /// Returns whether a frame is intact and has all its confidential bodies.
     fn is_complete(&self, piece: &Piece, old: &[u8]) -> Result<bool, StoreError> {
         let Piece::Whole(header) = piece else { return Ok(false) };
         let bytes = old.get(header.offset as usize..).and_then(|rest| rest.get(..header.total_bytes()));
@@ -343,13 +345,14 @@ impl<'w, 'a> Entries<'w, 'a> {
         let kept = |place: &BodyPlace| !self.is_erased(place.class, header.segment);
         let places: Vec<BodyPlace> = places.into_iter().filter(kept).collect();
         match first_bad_body(self.job.disk, self.folders, header.segment, header.first_leaf, &places) {
-            // Opening cannot read it either, and so cuts nothing: the body has to come from peers.
+            // Recovery cannot read it either, so it would not truncate the frame. The body must come from peers.
             Err(error) if error.damage().is_some() => Ok(true),
             bad => Ok(bad?.is_none()),
         }
     }
 
-    /// `next` and `own`: the position of the frame behind, and this piece's own where the next segment tells it.
+    /// Adds one piece to the draft, repairing it if necessary. `next` is the following frame's log position, and `own`
+    /// is this piece's position if the next segment's header gives it.
     fn piece(
         &mut self,
         piece: &Piece,
@@ -385,7 +388,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         }
     }
 
-    /// Whether entries below the published size have the published hashes.
+    /// Returns whether the entries below the published size match the published hashes.
     fn are_published(&mut self, first_leaf: u64, entries: &[(u32, &[u8])]) -> Result<bool, RepairError> {
         for (leaf, (_, entry)) in (first_leaf..).zip(entries) {
             if leaf < self.size && !self.is_published(leaf, entry)? {
@@ -401,7 +404,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok((sha256, blake3) == (Some(hashes.sha256), Some(hashes.blake3)))
     }
 
-    /// Proven entries from peers.
+    /// Fetches entries from peers and verifies them.
     fn fetch(&mut self, leaves: std::ops::Range<u64>) -> Result<Vec<PeerEntry>, RepairError> {
         let mut proven = BTreeMap::new();
         for leaf in leaves.clone() {
@@ -413,7 +416,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         })
     }
 
-    /// A frame whose header is known.
+    /// Rebuilds a frame whose header is known.
     fn made_again(&mut self, header: FrameHeader, draft: &mut Draft) -> Result<(), RepairError> {
         let end = header.first_leaf + u64::from(header.count);
         if end > self.size {
@@ -424,7 +427,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         self.moved(header, fetched, draft)
     }
 
-    /// Lays out a frame at the end of the draft; its header stays as it is if its place does.
+    /// Appends a frame to the draft. Its header is unchanged unless its offset has moved.
     fn moved(&mut self, header: FrameHeader, entries: Vec<PeerEntry>, draft: &mut Draft) -> Result<(), RepairError> {
         let at = draft.out.len() as u32;
         let synced = if at == header.offset { header.synced } else { at };
@@ -434,8 +437,8 @@ impl<'w, 'a> Entries<'w, 'a> {
         draft.index_frame(at as usize)
     }
 
-    /// Frames for leaves of which no header is left. If one frame fills the gap exactly it was one frame, since each
-    /// further frame would have had a header of its own.
+    /// Rebuilds the frames for leaves whose headers are all lost. If a single frame fills the gap exactly, the original
+    /// was a single frame too, because any further frame would have needed space for its own header.
     fn lost(
         &mut self,
         leaves: std::ops::Range<u64>,
@@ -483,7 +486,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(())
     }
 
-    /// The bytes of a frame, with the bodies its entries speak of.
+    /// Encodes a frame, first obtaining the confidential bodies that its entries declare.
     fn lay_out(
         &mut self,
         header: FrameHeader,
@@ -500,7 +503,7 @@ impl<'w, 'a> Entries<'w, 'a> {
             let end = ends.get(&claim.class).copied().unwrap_or(BODIES_HEADER_BYTES);
             let proven = |body: &Vec<u8>| !body.is_empty() && self.job.proofs.is_body(&claim, body);
             let body = if self.is_erased(claim.class, header.segment) {
-                // Its length is not read any more.
+                // Use a placeholder: the length of an erased body is never read.
                 Some(vec![0])
             } else {
                 let known = draft.bodies.get(&leaf).cloned().into_iter().chain([sent.body]);
@@ -523,7 +526,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         self.erased.get(&class).is_some_and(|below| number < *below)
     }
 
-    /// The body that stands on this node's own disk where it has to.
+    /// Reads a body from the local disk at its expected offset.
     fn own_body(&self, number: u32, class: u8, at: u32, leaf: u64) -> Option<Vec<u8>> {
         let path = self.folders.bodies(class, number);
         let file = self.job.disk.open(&path, Open::Read).ok()?;
@@ -535,7 +538,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         (self.job.can_apply_again)(self.position).map_err(|why| RepairError::BeyondProof { leaf, proven, why })
     }
 
-    /// Ends the ledger before the damaged piece.
+    /// Truncates the ledger before the damaged piece.
     fn end_before_damage(&mut self, draft: &mut Draft) -> Result<(), RepairError> {
         (self.next_leaf, self.position) = (draft.index.next_leaf(), draft.index.position);
         self.allow_cut()?;
@@ -543,7 +546,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(())
     }
 
-    /// A segment whose header nothing proves: the ledger ends with the segment before.
+    /// Drops a segment whose header cannot be verified, so that the ledger ends with the previous segment.
     fn drop_segment(&mut self, number: u32, old: &[u8]) -> Result<bool, RepairError> {
         if !old.is_empty() {
             let path = self.folders.segment(number);
@@ -555,8 +558,8 @@ impl<'w, 'a> Entries<'w, 'a> {
         Ok(true)
     }
 
-    /// Takes away what lies behind a cut: later segments, and checkpoints of sizes that are no longer here (the originals
-    /// are kept aside, and peers have them).
+    /// Removes everything after the truncation point: later segments, and checkpoints for sizes that the ledger no
+    /// longer reaches. The originals go to quarantine, and peers have copies.
     fn drop_behind(&mut self, number: u32, count: u32) -> Result<(), RepairError> {
         for later in number + 1..count {
             for path in [self.folders.segment(later), self.folders.index(later)] {
@@ -577,7 +580,7 @@ impl Draft {
         self.index.bodies.iter().map(|(class, bodies)| (*class, bodies.end)).collect()
     }
 
-    /// Enters the frame that was just written at `at` into the index.
+    /// Adds the frame that was just written at `at` to the index.
     fn index_frame(&mut self, at: usize) -> Result<(), RepairError> {
         let bytes = self.out.get(at..).unwrap_or_default();
         let taken = Frame::parse(bytes).and_then(|frame| Some((frame, frame.entries()?, frame.bodies()?)));

@@ -1,7 +1,8 @@
-//! New files take the place of damaged ones, all or none.
+//! Atomic replacement of a set of damaged files.
 //!
-//! Each new file is written beside the old one (`….repaired`) and synced. Then one journal, `repair`, names them all: from
-//! the moment it is durable the repair is decided, and the next run finishes it. Every step can be done twice.
+//! Each new file is written next to the old one, with the suffix `.repaired`, and synced. A single journal, `repair`,
+//! then lists them all. Once the journal is durable the repair is committed, and the next run will finish it if this
+//! one does not. Every step is idempotent.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -27,12 +28,12 @@ fn staged(path: &Path) -> PathBuf {
     PathBuf::from(name)
 }
 
-/// Where a file of the ledger is kept once it was replaced.
+/// Returns the quarantine path for a ledger file that is being replaced.
 pub(super) fn aside(folders: &Folders, quarantine: &Path, path: &Path) -> Option<PathBuf> {
     Some(quarantine.join("ledger").join(path.strip_prefix(folders.root()).ok()?))
 }
 
-/// Creates the folders above a file below `root`, durably.
+/// Durably creates the parent folders of `path`, which is under `root`.
 pub(super) fn create_parents(disk: &Arc<dyn Disk>, root: &Path, path: &Path) -> Result<(), StoreError> {
     let Some(folder) = path.parent() else { return Ok(()) };
     disk.create_dir_all(folder).map_err(StoreError::io("create", folder))?;
@@ -40,12 +41,12 @@ pub(super) fn create_parents(disk: &Arc<dyn Disk>, root: &Path, path: &Path) -> 
     chain.into_iter().try_for_each(|folder| disk.sync_dir(folder).map_err(StoreError::io("sync", folder)))
 }
 
-/// Files to exchange.
+/// A set of pending file replacements and removals.
 pub(super) struct Swap<'a> {
     disk: &'a Arc<dyn Disk>,
     folders: &'a Folders,
     quarantine: &'a Path,
-    /// Paths below the ledger's folder, and whether a new file stands ready.
+    /// Paths in the ledger's folder, each with `true` if a replacement is staged or `false` for a removal.
     files: Vec<(PathBuf, bool)>,
 }
 
@@ -54,7 +55,7 @@ impl<'a> Swap<'a> {
         Self { disk, folders, quarantine, files: Vec::new() }
     }
 
-    /// Writes the new content of a file beside it.
+    /// Writes a file's new contents next to it.
     pub(super) fn stage(&mut self, path: &Path, bytes: &[u8]) -> Result<(), StoreError> {
         let new = staged(path);
         if let Some(folder) = path.parent() {
@@ -63,17 +64,17 @@ impl<'a> Swap<'a> {
         let file = self.disk.open(&new, Open::ReadWrite).map_err(StoreError::io("create", &new))?;
         file.set_len(0).and_then(|()| file.write_all_at(bytes, 0)).map_err(StoreError::io("write", &new))?;
         file.sync_data().map_err(StoreError::io("sync", &new))?;
-        // Crash here: a file that is never read; the next repair overwrites it.
+        // A crash here leaves a file that is never read. The next repair overwrites it.
         self.files.push((path.to_owned(), true));
         Ok(())
     }
 
-    /// Notes that a file has to go.
+    /// Schedules a file for removal.
     pub(super) fn remove(&mut self, path: &Path) {
         self.files.push((path.to_owned(), false));
     }
 
-    /// Decides and does it.
+    /// Writes the journal, then carries out the replacements.
     pub(super) fn commit(self) -> Result<(), StoreError> {
         if self.files.is_empty() {
             return Ok(());
@@ -88,14 +89,14 @@ impl<'a> Swap<'a> {
             }
         }
         let path = journal(self.folders);
-        // Crash before this returns: nothing has happened. From here on the repair is decided.
+        // This is the commit point. A crash before it leaves the ledger unchanged.
         self.disk.replace(&path, &seal(text.into_bytes())).map_err(StoreError::io("write", &path))?;
         finish(self.disk, self.folders)
     }
 }
 
-/// Finishes the exchange that an interrupted repair has decided. A journal that cannot be read any more goes into this
-/// repair's quarantine: what it had not exchanged yet is damage like any other, and this repair finds it.
+/// Finishes a swap that an interrupted repair committed. If the journal is unreadable, it is moved to this repair's
+/// quarantine. Any file that was not yet replaced is then still damaged, and this repair will find it.
 pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path) -> Result<(), StoreError> {
     let path = journal(folders);
     match finish(disk, folders) {
@@ -110,7 +111,7 @@ pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path)
     sync_parent(disk, &path)
 }
 
-/// Finishes an exchange that was decided.
+/// Carries out the swap in the journal, if there is one.
 fn finish(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreError> {
     let path = journal(folders);
     let bytes = match disk.read(&path, JOURNAL_BYTES_MAX) {
@@ -123,13 +124,13 @@ fn finish(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreError> {
     for (name, new) in &files {
         exchange(disk, folders, &quarantine, &folders.root().join(name), *new)?;
     }
-    // Crash before this: everything above is found done and the journal goes then.
+    // After a crash before this, the next run finds all the steps above done and removes the journal.
     disk.remove(&path).map_err(StoreError::io("remove", &path))?;
     disk.sync_dir(folders.root()).map_err(StoreError::io("sync", folders.root()))
 }
 
-/// Removes what a repair that was never decided has left beside the files. Nothing reads it; it takes room, and may hold
-/// confidential bodies that an erasure would pass over.
+/// Removes staged files left by a repair that never committed. Nothing reads them, but they use disk space and may
+/// contain confidential bodies that an erasure would miss.
 pub(crate) fn sweep(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreError> {
     let classes = (1..=CLASS_MAX).map(|class| folders.class(class));
     let all = [folders.root().to_owned(), folders.entries(), folders.checkpoints(), folders.confidential()];
@@ -170,7 +171,7 @@ fn exchange(
     let (new, there) = (staged(path), |path: &Path| disk.open(path, Open::Read).is_ok());
     let due = if replace { there(&new) } else { there(path) };
     if !due {
-        return Ok(()); // Done before a crash.
+        return Ok(()); // Already done before a crash.
     }
     if there(path)
         && let Some(aside) = aside(folders, quarantine, path)
@@ -178,7 +179,8 @@ fn exchange(
         create_parents(disk, quarantine, &aside)?;
         disk.rename(path, &aside).map_err(StoreError::io("move aside", path))?;
         sync_parent(disk, &aside)?;
-        // Crash here: the old file is aside, the new one still has its own name; done again from the next line on.
+        // After a crash here, the old file is in quarantine and the new one is still staged. The next run continues
+        // with the rename below.
     }
     if replace {
         disk.rename(&new, path).map_err(StoreError::io("name", path))?;
@@ -191,7 +193,7 @@ fn sync_parent(disk: &Arc<dyn Disk>, path: &Path) -> Result<(), StoreError> {
     disk.sync_dir(folder).map_err(StoreError::io("sync", folder))
 }
 
-/// A ledger whose repair was decided and not finished is not opened.
+/// Fails if a repair was committed but not finished. Such a ledger must not be opened.
 pub(crate) fn refuse_unfinished(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreError> {
     let path = journal(folders);
     if disk.open(&path, Open::Read).is_err() {

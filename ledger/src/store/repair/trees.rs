@@ -1,4 +1,4 @@
-//! What is derived from the entries: both trees' tiles and the indexes of closed segments, computed again and compared.
+//! Recomputes and checks the data derived from the entries: both trees' tiles and the indexes of closed segments.
 
 use std::path::{Path, PathBuf};
 
@@ -19,18 +19,18 @@ use super::segment::SEGMENT_FILE_BYTES_MAX;
 use super::swap::{Swap, aside, create_parents};
 use super::{Job, RepairError, Step};
 
-/// Between two words about progress.
+/// The number of leaves between progress reports.
 const LEAVES_A_STEP: u64 = 10_000;
 
-/// What was computed and found.
+/// The outcome of recomputing the derived data.
 pub(super) struct Done {
-    /// The entries have the roots of every published head that they reach.
+    /// Whether the entries hash to the roots of every published head that they reach.
     pub(super) roots_agree: bool,
     pub(super) tiles: u64,
     pub(super) files: Vec<(PathBuf, String)>,
 }
 
-/// Computes both trees over all entries; puts right tiles and indexes that differ.
+/// Recomputes both trees over all entries, and rewrites any tiles and indexes that differ.
 pub(super) fn rebuild(job: &Job<'_>, folders: &Folders, published: &[TreeHead]) -> Result<Done, RepairError> {
     let mut trees = Trees {
         job,
@@ -82,7 +82,8 @@ impl Trees<'_, '_> {
         Ok(())
     }
 
-    /// `None` for a last segment whose creation was not finished: opening removes it.
+    /// Rehashes one segment and returns its index. Returns `None` for a half-created last segment, which recovery
+    /// removes.
     fn segment(&mut self, number: u32, last: bool, swap: &mut Swap<'_>) -> Result<Option<SegmentIndex>, RepairError> {
         let path = self.folders.segment(number);
         let file = self.job.disk.open(&path, Open::Read).map_err(StoreError::io("open", &path))?;
@@ -103,7 +104,7 @@ impl Trees<'_, '_> {
         }
     }
 
-    /// The roots in a segment's header are derived too.
+    /// Rewrites a segment's header, whose roots are also derived data.
     fn header(&mut self, path: &Path, header: SegmentHeader, swap: &mut Swap<'_>) -> Result<(), RepairError> {
         let mut bytes = self.job.disk.read(path, SEGMENT_FILE_BYTES_MAX).map_err(StoreError::io("read", path))?;
         if let Some(start) = bytes.get_mut(..SEGMENT_HEADER_BYTES as usize) {
@@ -154,7 +155,7 @@ fn rewrite_tiles(
     for tile in tiles {
         let (TileKind::Hashes(level), index) = (tile.path.kind(), tile.path.index()) else { continue };
         let old = match files.read_raw(level, index) {
-            // Written whole, its place on the disk can be read again.
+            // Overwriting the whole tile makes its disk blocks readable again.
             Err(error) if error.damage().is_some() => None,
             read => read?,
         };
@@ -169,7 +170,7 @@ fn rewrite_tiles(
             create_parents(job.disk, job.quarantine, &aside)?;
             job.disk.replace(&aside, &bytes).map_err(StoreError::io("write", &aside))?;
         }
-        // Torn by a crash: its checksum says so, and the next repair writes it again.
+        // If a crash tears this write, the checksum reveals it and the next repair rewrites the tile.
         files.write(level, index, &tile.bytes)?;
         written += 1;
     }
