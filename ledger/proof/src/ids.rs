@@ -119,8 +119,8 @@ byte_id!(
     /// belongs to confidentiality class V.
     Tag, 32);
 byte_id!(
-    /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag (context `tamga 2025 roll leaf
-    /// v1`). Anyone who knows a tag can compute its roll leaf, but the tag cannot be recovered from the leaf.
+    /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag, with context
+    /// `tamga 2025 roll leaf v1`. Anyone who knows a tag can compute its roll leaf, but not the other way round.
     RollLeaf, 16);
 byte_id!(
     /// 16 bytes chosen by the author so that ids cannot be guessed.

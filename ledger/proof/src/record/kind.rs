@@ -86,7 +86,7 @@ impl Kind {
     }
 }
 
-/// Who may see a confidential body.
+/// A confidentiality class, which determines who may see a confidential body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum ConfidentialClass {

@@ -131,8 +131,8 @@ hash_path! {
 }
 
 hash_path! {
-    /// The hashes that show that a tree is a prefix of a later one (RFC 9162 §2.1.4.1). Empty when the sizes are equal or
-    /// the earlier tree is empty.
+    /// A proof that one tree is a prefix of a later one (RFC 9162 §2.1.4.1). It is empty if the sizes are equal or the
+    /// earlier tree is empty.
     ConsistencyProof
 }
 

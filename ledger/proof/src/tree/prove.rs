@@ -9,8 +9,9 @@ use super::hash::{Hash, TreeHash};
 use super::position::{LeafIndex, TreeSize};
 use super::proof::{ConsistencyProof, InclusionProof, ProofError};
 
-/// A source of complete subtree hashes for one tree. It is implemented for any `FnMut(level, index) -> Result<Hash,
-/// E>`.
+/// A source of complete subtree hashes for one tree.
+///
+/// It is implemented for any closure `FnMut(level, index) -> Result<Hash, E>`.
 pub trait HashReader {
     /// Why a hash could not be read.
     type Error;

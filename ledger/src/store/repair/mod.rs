@@ -243,7 +243,7 @@ impl fmt::Debug for Job<'_> {
 pub struct Refusal {
     /// The peer.
     pub peer: String,
-    /// What was requested.
+    /// A description of the request.
     pub asked: String,
     /// Whether the response was provably false, rather than missing or impossible to verify here.
     pub forged: bool,
