@@ -1,4 +1,4 @@
-//! What the head of a saved state says of its shelf: the tables, and where each station's roll stands.
+//! The description of the on-disk index that is stored in a saved state's head.
 
 use super::filter::Filter;
 use super::folder::Folder;
@@ -11,7 +11,7 @@ use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::sync::Arc;
 
-/// See the module.
+/// Lists the tables of an on-disk index, and the location of each station's roll.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct Catalogue {
@@ -29,13 +29,13 @@ pub(crate) struct Catalogue {
     rolls: Vec<Label>,
     #[n(6)]
     filter: Label,
-    /// Station, number of its table of rolls, its first row there.
+    /// For each station: its number, the generation of the table that holds its roll, and the roll's first row.
     #[n(7)]
     stations: Vec<(u32, u32, u64)>,
 }
 
 impl Catalogue {
-    /// None for a state without a shelf.
+    /// Describes a state's on-disk index. Returns `None` if it has none.
     pub(crate) fn of(state: &State) -> Option<Self> {
         let shelf = state.shelf.as_ref()?;
         let shelved = state.rolls.iter().filter_map(|(station, roll)| Some((*station, roll.voters.shelved()?)));
@@ -51,7 +51,7 @@ impl Catalogue {
         })
     }
 
-    /// Opens the files, and gives them to a state that has nothing of the journal yet.
+    /// Opens the index files and attaches them to a state whose journal has not been loaded yet.
     pub(crate) fn open(&self, folder: &Arc<Folder>, state: &mut State) -> Result<(), String> {
         let shelf = Arc::new(Shelf {
             number: self.number,

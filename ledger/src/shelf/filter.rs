@@ -1,7 +1,7 @@
-//! Which keys may be on the shelf: a Bloom filter that sets three bits of one word for each.
+//! A Bloom filter over the keys of the on-disk index. Each key sets three bits in a single word.
 //!
-//! It never denies a key that was added. Its size is fixed, so it never costs more memory; as it fills, more looks go on
-//! to the tables and find nothing there.
+//! It has no false negatives. Its size is fixed, so its memory use never grows. As it fills up, more lookups become
+//! false positives and read the tables for nothing.
 
 use super::folder::Folder;
 use super::table::{Label, Table, Writing};
@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 const KIND: &str = "filter";
 
-/// The filter, and the table that has its words.
+/// The filter's words, in memory and in their table on disk.
 #[derive(Debug)]
 pub(super) struct Filter {
     words: Vec<u64>,
@@ -18,7 +18,7 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    /// The filter `before` with more keys, or a new one of so many words.
+    /// Writes a filter with `keys` added to `before`, or to a new filter of `words` words if `before` is `None`.
     pub(super) fn write(
         by: Writing<'_>,
         before: Option<&Self>,
@@ -56,7 +56,8 @@ impl Filter {
     }
 }
 
-/// Keys are digests, so their own bytes are the hash. Other keys only make looks slower.
+/// Returns a key's word index and bit mask. Keys are digests, so their own bytes serve as the hash. Other keys would
+/// only make lookups slower.
 fn bits_of(key: &[u8; 16], words: usize) -> (usize, u64) {
     let [.., one, two, three, a, b, c, d] = *key;
     let place = (u128::from(u32::from_le_bytes([a, b, c, d])) * words as u128) >> 32;

@@ -1,4 +1,4 @@
-//! The folder of a saved state and its shelf: what its files are called, and whether a read from one has failed.
+//! The folder that holds a saved state and its on-disk index: file names, and tracking of failed reads.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ const HEAD: &str = "head";
 const JOURNAL: &str = "journal";
 const SHELF: &str = "shelf";
 
-/// Where a state is saved and shelved. One state at a time may use it.
+/// The folder in which a state and its on-disk index are stored. Only one state may use it at a time.
 #[derive(Debug)]
 pub struct Folder {
     disk: Arc<dyn Disk>,
@@ -18,64 +18,65 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Touches nothing yet: the folder is made when something is written.
+    /// Creates the handle without touching the disk. The folder itself is created on the first write.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, path: PathBuf) -> Arc<Self> {
         Arc::new(Self { disk, path, failure: OnceLock::new() })
     }
 
-    /// The disk on which it lies.
+    /// Returns the disk that holds the folder.
     #[must_use]
     pub fn disk(&self) -> &dyn Disk {
         self.disk.as_ref()
     }
 
-    /// The folder itself.
+    /// Returns the folder's path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// The head of the saved state.
+    /// Returns the path of the saved state's head file.
     #[must_use]
     pub fn head(&self) -> PathBuf {
         self.path.join(HEAD)
     }
 
-    /// The first read from the shelf that failed. Every answer of the state since then may be false.
+    /// Returns the first failed read from the on-disk index, if any. Anything that the state has computed since then
+    /// may be wrong.
     #[must_use]
     pub fn failure(&self) -> Option<&str> {
         self.failure.get().map(String::as_str)
     }
 
-    /// Remembers a failed read, and removes the head: no later start shall rely on the same file.
+    /// Records a failed read and removes the head, so that no later start relies on the same file.
     pub(super) fn fail(&self, name: &str, what: &str) {
         if self.failure.set(format!("{} {what}", self.path.join(name).display())).is_ok() {
-            // If the head stays, the same read fails again after the next start, and this is tried again.
+            // If the removal fails, the same read will fail after the next start and we will try again.
             let _ = self.disk.remove(&self.head()).and_then(|()| self.disk.sync_dir(&self.path));
         }
     }
 
-    /// A number that no file has in its name, and that is above `last`.
+    /// Returns a generation number that is greater than `last` and than any number used in a file name.
     pub(super) fn number_after(&self, last: u32) -> io::Result<u32> {
         let names = self.disk.list(&self.path)?;
         let highest = names.iter().filter_map(|name| number_in(name)).fold(last, u32::max);
         highest.checked_add(1).ok_or_else(|| io::Error::other("no number is left for the files of a shelf"))
     }
 
-    /// Removes journals and files of shelves, except these.
+    /// Removes all journals and index files except those in `kept`.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// Fails if the folder cannot be listed or a file cannot be removed.
     pub fn sweep(&self, kept: &[String]) -> io::Result<()> {
         let names = self.disk.list(&self.path)?;
         let mut left_over = names.iter().filter(|name| number_in(name).is_some() && !kept.contains(name));
-        // A file that comes back after a crash is named by nothing, and goes with the next sweep.
+        // No sync is needed: a file that reappears after a crash is unreferenced, and the next sweep removes it.
         left_over.try_for_each(|name| self.disk.remove(&self.path.join(name)))
     }
 }
 
-/// The journal that goes on behind the shelf of this number; 0 is no shelf.
+/// Returns the name of the journal that follows this index generation. Generation 0 means no index.
 pub(crate) fn journal_name(shelf: u32) -> String {
     if shelf == 0 { JOURNAL.to_owned() } else { format!("{JOURNAL}-{shelf}") }
 }
@@ -84,7 +85,7 @@ pub(super) fn table_name(shelf: u32, kind: &str) -> String {
     format!("{SHELF}-{shelf}-{kind}")
 }
 
-/// The number of the shelf to which a file belongs; none for any other file.
+/// Returns the index generation that a file belongs to, or `None` for any other file.
 fn number_in(name: &str) -> Option<u32> {
     let mut words = name.split('-');
     match (words.next()?, words.next()) {

@@ -1,41 +1,45 @@
-//! The shelf: what the judging state holds of each entry and each voter, in files instead of memory.
+//! The on-disk index (the "shelf"), which keeps the judging state's per-entry and per-voter data out of memory.
 //!
-//! Without it a node's memory and its start grow with the ledger. With it the state holds only what came since the last
-//! shelving. A state gives the same verdicts wherever these things lie, so nodes need not shelve at the same sizes.
+//! Without it, a node's memory use and start-up time would grow with the ledger. With it, the state holds only what was
+//! added since the last flush. Each flush produces a new, numbered generation of the index. Verdicts do not depend on
+//! where the data is stored, so nodes do not have to flush at the same sizes.
 //!
-//! | on the shelf | row | asked |
+//! | table | row | question it answers |
 //! |---|---|---|
-//! | ids | id of a record, its leaf | is this record in the ledger? |
-//! | marks | roll leaf, leaf of the admission + 1, station of the roll | was this voter admitted? |
-//! | units | leaf of an admission, station, unit | where was this voter admitted? |
+//! | ids | record id, leaf | is this record in the ledger? |
+//! | marks | roll leaf, admission leaf + 1, station of the roll | was this voter admitted? |
+//! | units | admission leaf, station, unit | where was this voter admitted? |
 //! | rolls | roll leaf | is this voter on the station's roll? |
 //!
 //! ```text
 //! State::packing ─► Packing::write ─► State::shelve ─► save the state ─► Folder::sweep
-//!  copies what is    new files; the     forgets what      its head names    removes files that
-//!  new               state is not held  is in them now    the files         nothing names
+//!  copies the new    writes files      drops the        the head lists    removes files that
+//!  data              without locking   flushed data     the new files     nothing refers to
+//!                    the state         from memory
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `table` | one file: rows in pages with checksums, and the search in it |
-//! | `runs` | sorted tables that are merged as they come, so that a look reads log n of them |
-//! | `filter` | spares the reads for what is not there, which is what nearly all looks find |
-//! | `packing` | from the state to files |
-//! | `catalogue` | what the head of a saved state says of its shelf |
-//! | `folder` | names of the files, and the first failed read |
-//! | `admitted` | all who were admitted as one list, for readers |
+//! | `table` | one file of rows in checksummed pages, and searching it |
+//! | `runs` | sorted runs that are merged as they are added, so that a lookup reads log n of them |
+//! | `filter` | a Bloom filter that avoids reads for absent keys, which nearly all lookups are |
+//! | `packing` | flushing the state to files |
+//! | `catalogue` | the description of the index in a saved state's head |
+//! | `folder` | file names, and the first failed read |
+//! | `admitted` | a single list of all admitted voters, for readers |
 //!
 //! # When a read fails
-//! Judging cannot fail, so it goes on as if the row were not there, and the [`Folder`] remembers. **The caller has to
-//! check [`Folder::failure`] before it lets out anything that the state has said**: a leaf, an answer, a saved state.
-//! After a failure the state is of no use. Nothing is lost: the entries give it again.
+//! Judging cannot return an error, so it continues as if the row were absent, and the [`Folder`] records the failure.
+//! **The caller must check [`Folder::failure`] before releasing anything that the state has produced**, whether a leaf,
+//! an answer or a saved state. After a failure the state is unusable, but no data is lost: it can be rebuilt from the
+//! entries.
 //!
 //! # Crash cases
-//! Files are written once, under new names, and are durable before a head names them. Those of the head before stay
-//! until the new head is durable. So after any crash the head finds its files whole.
+//! Files are written once, under new names, and are durable before a head refers to them. The previous head's files are
+//! kept until the new head is durable. After any crash, the head's files are therefore intact.
 //!
-//! The tables are our own because they lie on [`tamga_platform::disk::Disk`], where tests try every crash.
+//! We implement our own tables so that they run on [`tamga_platform::disk::Disk`], where tests can simulate every
+//! crash.
 
 mod admitted;
 mod catalogue;
@@ -58,18 +62,19 @@ use runs::Runs;
 use std::sync::Arc;
 use table::Table;
 
-/// The files that hold what a state had at one size. Never changed: each shelving makes another.
+/// One generation of the on-disk index, holding a state's data up to one size. It is immutable: each flush creates a
+/// new one.
 pub(crate) struct Shelf {
-    /// In the names of the files that this shelving wrote; rises.
+    /// The generation number. It increases with each flush, and appears in the names of the files that the flush wrote.
     pub(crate) number: u32,
-    /// Ids and admissions of the leaves below this are here, and no others.
+    /// The index holds the ids and admissions of exactly the leaves below this size.
     pub(crate) size: u32,
     ids: Runs<20>,
     marks: Runs<24>,
     units: Runs<12>,
-    /// Those in which a station's roll stood at this shelving.
+    /// The tables that held at least one station's roll when this generation was written.
     rolls: Vec<Arc<Table<16>>>,
-    /// Of the keys of `ids` and `marks`.
+    /// A Bloom filter over the keys of `ids` and `marks`.
     filter: Filter,
 }
 
@@ -88,7 +93,7 @@ impl PartialEq for Shelf {
 impl Eq for Shelf {}
 
 impl Shelf {
-    /// The leaf of the record with this id; the last one, if an id is repeated.
+    /// Returns the leaf of the record with this id, or the last such leaf if the id occurs more than once.
     pub(crate) fn leaf_of(&self, id: &[u8; 16]) -> Option<u32> {
         if !self.filter.may_have(id) {
             return None;
@@ -96,7 +101,7 @@ impl Shelf {
         self.ids.with(id).map(|row| number(&row, 16)).max()
     }
 
-    /// The mark beside a voter on a station's roll: the leaf of the admission + 1.
+    /// Returns a voter's mark on a station's roll, which is the leaf of their admission + 1.
     pub(crate) fn mark_of(&self, station: u32, voter: &RollLeaf) -> Option<u32> {
         if !self.filter.may_have(&voter.0) {
             return None;
@@ -104,23 +109,24 @@ impl Shelf {
         self.marks.with(&voter.0).find(|row| number(row, 20) == station).map(|row| number(&row, 16))
     }
 
-    /// The unit at which this leaf admitted a voter.
+    /// Returns the unit at which this leaf admitted a voter.
     pub(crate) fn unit_of(&self, leaf: u32) -> Option<UnitId> {
         let row = self.units.with(&leaf.to_be_bytes()).next()?;
         Some(UnitId { station: number(&row, 4), unit: number(&row, 8) })
     }
 
-    /// Admitted voters with the leaf of the admission, ascending. Who stands on several rolls comes several times.
+    /// Iterates over admitted voters in ascending order, each with the leaf of their admission. A voter who is on
+    /// several rolls appears several times.
     pub(crate) fn admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> + '_ {
         self.marks.all().map(|row| (RollLeaf(key(&row)), u64::from(number(&row, 16).saturating_sub(1))))
     }
 
-    /// How many [`admissions`](Self::admissions) there are.
+    /// Returns the number of [`admissions`](Self::admissions).
     pub(crate) fn admission_count(&self) -> u64 {
         self.marks.rows()
     }
 
-    /// Names of its files.
+    /// Returns the names of the index's files.
     pub(crate) fn files(&self) -> Vec<String> {
         let rolls = self.rolls.iter().map(|table| table.name());
         let runs = self.ids.names().chain(self.marks.names()).chain(self.units.names());
@@ -153,21 +159,22 @@ impl ShelvedRoll {
         self.first..self.first + u64::from(self.count)
     }
 
-    /// The leaves from the first one on that is not below these bytes, and its place on the roll.
+    /// Finds the first roll leaf that is not less than `bytes`. Returns its position on the roll and an iterator that
+    /// starts there.
     pub(crate) fn leaves_from(&self, bytes: &[u8]) -> (usize, impl Iterator<Item = RollLeaf> + use<'_>) {
         let rows = self.table.seek(self.rows(), bytes);
-        // Below the count, which is a u32.
+        // The position is at most `count`, which is a `u32`.
         ((rows.place() - self.first) as usize, rows.map(RollLeaf))
     }
 
-    /// The leaves at these places, which should ascend.
+    /// Reads the roll leaves at the given positions, which should be in ascending order.
     pub(crate) fn leaves_at<T>(&self, places: impl Iterator<Item = (u32, T)>) -> impl Iterator<Item = (RollLeaf, T)> {
         let mut rows = self.table.read(self.rows());
         places.filter_map(move |(place, beside)| Some((RollLeaf(rows.at(self.first + u64::from(place))?), beside)))
     }
 }
 
-/// A row: some bytes, then numbers. These are big-endian, so that rows sort by their bytes.
+/// Builds a row from leading bytes followed by numbers. The numbers are big-endian so that rows sort bytewise.
 fn row<const WIDTH: usize>(start: &[u8], numbers: &[u32]) -> [u8; WIDTH] {
     let mut row = [0; WIDTH];
     let bytes = start.iter().copied().chain(numbers.iter().flat_map(|number| number.to_be_bytes()));
@@ -179,7 +186,7 @@ fn number(row: &[u8], at: usize) -> u32 {
     row.get(at..).and_then(<[u8]>::first_chunk).map_or(0, |bytes| u32::from_be_bytes(*bytes))
 }
 
-/// The id or roll leaf with which a row begins.
+/// Returns the record id or roll leaf at the start of a row.
 fn key(row: &[u8]) -> [u8; 16] {
     row.first_chunk().copied().unwrap_or_default()
 }

@@ -1,4 +1,5 @@
-//! From the state to the shelf, in three steps, so that judging waits for no file.
+//! Flushes the state to the on-disk index. This takes three steps, so that judging never waits for the files to be
+//! written.
 
 use super::filter::Filter;
 use super::folder::Folder;
@@ -14,10 +15,11 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// For each entry that a state may hold, it may hold so many voters of rolls, and the filter has so many words.
+/// Scales the flush threshold: for each entry that a state may hold in memory, it may hold this many roll voters, and
+/// the Bloom filter gets this many words.
 const PER_ENTRY: usize = 4;
 
-/// A copy of what a state holds and its shelf does not.
+/// A copy of the state's data that is not yet in the on-disk index.
 #[derive(Debug)]
 pub struct Packing {
     before: Option<Arc<Shelf>>,
@@ -26,41 +28,42 @@ pub struct Packing {
     filter_words: usize,
     ids: Vec<[u8; 20]>,
     units: Vec<[u8; 12]>,
-    /// Of rolls in memory.
+    /// Admission marks for rolls that are in memory.
     marks: Vec<[u8; 24]>,
-    /// Of rolls on the shelf. Who stands at these places has to be read.
+    /// Admission marks for rolls that are on disk. Only the positions are known, so the voters must be read from the
+    /// roll.
     marks_by_place: Vec<MarksByPlace>,
     rolls: Vec<PackedRoll<Vec<RollLeaf>>>,
 }
 
-/// A station, its roll, and marks behind their places.
+/// A station, its roll, and a list of (position, mark) pairs.
 type MarksByPlace = (u32, ShelvedRoll, Vec<(u32, u32)>);
 
 #[derive(Debug)]
 struct PackedRoll<Leaves> {
     station: u32,
-    /// After one more the state has another roll than this.
+    /// The roll's amendment count when it was copied. If the count changes, this copy is stale.
     amendments: u32,
     leaves: Leaves,
 }
 
-/// A shelf whose files are durable, for the state from which it was packed.
+/// A new generation of the on-disk index whose files are durable, ready to attach to the state that it came from.
 #[derive(Debug)]
 pub struct Packed {
-    /// Number of the shelf before.
+    /// The number of the previous generation.
     after: u32,
     shelf: Arc<Shelf>,
     rolls: Vec<PackedRoll<ShelvedRoll>>,
 }
 
-/// Only whole rolls go onto the shelf: others still grow.
+/// Returns a roll's leaves if it is complete and in memory. Incomplete rolls are not flushed, because they still grow.
 fn whole_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
     roll.voters.in_memory().filter(|leaves| roll.is_complete() && !leaves.is_empty())
 }
 
 impl State {
-    /// What should go onto the shelf, once the state holds so many entries, or four times as many voters of rolls.
-    /// Reads no file. Rolls beyond that number are left for the next time.
+    /// Copies the data to flush, once the state holds `entries` entries in memory or four times that many roll voters.
+    /// Returns `None` until then. This reads no files. Rolls beyond that number of voters are left for the next flush.
     #[must_use]
     pub fn packing(&self, entries: u32) -> Option<Packing> {
         let (first, size) = (self.ids.first(), u32::try_from(self.ids.len()).ok()?);
@@ -69,7 +72,7 @@ impl State {
         if size - first < entries && voters < most {
             return None;
         }
-        // Zeros stand where an entry has no id.
+        // An all-zero id marks an entry that has no id.
         let ids = self.ids.ids(first, size).into_iter().zip(first..).filter(|(id, _)| *id != [0; 16]);
         let units = self
             .units
@@ -100,8 +103,8 @@ impl State {
         Some(packing)
     }
 
-    /// Forgets what is on this shelf, and looks there from now on. The state may have gone on since it was packed. If it
-    /// has taken another shelf meanwhile, nothing happens.
+    /// Attaches a new index generation and drops its contents from memory. The state may have advanced since it was
+    /// copied. If another generation was attached in the meantime, this does nothing.
     pub fn shelve(&mut self, packed: Packed) {
         let Packed { after, shelf, rolls } = packed;
         if after != self.shelf_number() {
@@ -124,24 +127,24 @@ impl State {
         self.shelf = Some(shelf);
     }
 
-    /// Whether some of it is on a shelf.
+    /// Returns whether part of the state is stored in an on-disk index.
     #[must_use]
     pub const fn has_shelf(&self) -> bool {
         self.shelf.is_some()
     }
 
-    /// 0 without a shelf.
+    /// Returns the index generation, or 0 if there is no on-disk index.
     pub(crate) fn shelf_number(&self) -> u32 {
         self.shelf.as_ref().map_or(0, |shelf| shelf.number)
     }
 
-    /// The name of the journal to which [`save`](Self::save) appends. Each shelving begins another.
+    /// Returns the name of the journal that [`save`](Self::save) appends to. Each flush starts a new journal.
     #[must_use]
     pub fn journal_name(&self) -> String {
         super::journal_name(self.shelf_number())
     }
 
-    /// The files that a head which is saved now needs: what [`Folder::sweep`] has to keep for it.
+    /// Returns the files that a head saved now would refer to. [`Folder::sweep`] must keep them.
     #[must_use]
     pub fn files(&self) -> Vec<String> {
         self.shelf.iter().flat_map(|shelf| shelf.files()).chain([self.journal_name()]).collect()
@@ -154,7 +157,7 @@ impl Packing {
         self.before.as_ref().map(of).unwrap_or_default()
     }
 
-    /// Bytes that [`write`](Self::write) needs on the disk.
+    /// Returns the disk space, in bytes, that [`write`](Self::write) needs.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         let (ids, marks, units) = self.runs();
@@ -167,10 +170,12 @@ impl Packing {
             + Table::<8>::bytes_of(words)
     }
 
-    /// Writes the files of the next shelf and makes them durable. The folder is that of the shelf before, if there is one.
+    /// Writes the files of the next index generation and makes them durable. `folder` must be the folder of the
+    /// previous generation, if there is one.
     ///
     /// # Errors
-    /// Those of the disk, and a [`Folder::failure`]. Nothing names what was written until then.
+    /// Fails on a disk error, or if the folder has recorded a [`Folder::failure`]. Any files already written are left
+    /// unreferenced.
     pub fn write(self, folder: &Arc<Folder>) -> io::Result<Packed> {
         let (old_ids, old_marks, old_units) = self.runs();
         let Self { before, size, root, filter_words, ids, units, mut marks, marks_by_place, rolls } = self;
@@ -197,7 +202,7 @@ impl Packing {
             rolls: roll_tables,
             filter,
         };
-        // Rows that could not be read are missing in what was written, under sums that hold.
+        // If a read failed, the new files are missing rows even though their checksums are valid.
         if let Some(why) = folder.failure() {
             return Err(io::Error::other(why.to_owned()));
         }
@@ -206,7 +211,7 @@ impl Packing {
     }
 }
 
-/// All rolls into one table, one behind the other.
+/// Writes all rolls consecutively into one table.
 fn write_rolls(by: Writing<'_>, rolls: Vec<PackedRoll<Vec<RollLeaf>>>) -> io::Result<Vec<PackedRoll<ShelvedRoll>>> {
     if rolls.is_empty() {
         return Ok(Vec::new());
@@ -214,7 +219,7 @@ fn write_rolls(by: Writing<'_>, rolls: Vec<PackedRoll<Vec<RollLeaf>>>) -> io::Re
     let table = Arc::new(Table::write(by, ROLLS, rolls.iter().flat_map(|roll| &roll.leaves).map(|leaf| leaf.0))?);
     let mut end = 0;
     let placed = rolls.into_iter().map(|PackedRoll { station, amendments, leaves }| {
-        // Below 2^32, as a roll's total is.
+        // The length fits, because a roll's total is below 2^32.
         let leaves = ShelvedRoll { table: Arc::clone(&table), first: end, count: leaves.len() as u32 };
         end = leaves.rows().end;
         PackedRoll { station, amendments, leaves }

@@ -1,7 +1,7 @@
-//! A sorted set of rows that only grows, as a few sorted tables.
+//! An insert-only sorted set of rows, stored as a few sorted runs.
 //!
-//! Each table has at least twice the rows of the next one: new rows are merged with the newest tables until that holds
-//! again. So there are at most log n tables, and a row is written some log n times.
+//! Each run has at least twice as many rows as the next. New rows are merged with the newest runs until that holds
+//! again. There are therefore at most log n runs, and each row is written about log n times.
 
 use super::folder::Folder;
 use super::table::{Label, Table, Writing};
@@ -9,7 +9,7 @@ use itertools::Itertools as _;
 use std::io;
 use std::sync::Arc;
 
-/// The tables, the oldest and largest first.
+/// The sorted runs, oldest and largest first.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Runs<const WIDTH: usize>(Vec<Arc<Table<WIDTH>>>);
 
@@ -40,7 +40,7 @@ impl<const WIDTH: usize> Runs<WIDTH> {
         merged(&self.0)
     }
 
-    /// How many tables stay as they are when so many rows come, and the rows of the table that is written.
+    /// Plans the insertion of `new` rows. Returns how many runs stay unchanged, and the number of rows in the new run.
     fn plan(&self, new: usize) -> (usize, u64) {
         let (mut kept, mut rows) = (self.0.as_slice(), new as u64);
         while let Some((last, before)) = kept.split_last()
@@ -51,12 +51,12 @@ impl<const WIDTH: usize> Runs<WIDTH> {
         (kept.len(), rows)
     }
 
-    /// Bytes that are written when so many rows come.
+    /// Returns the number of bytes that inserting `new` rows would write.
     pub(super) fn bytes_to_add(&self, new: usize) -> u64 {
         Table::<WIDTH>::bytes_of(self.plan(new).1)
     }
 
-    /// These runs with more rows.
+    /// Writes a new run, and returns the set with `rows` added.
     pub(super) fn and(&self, by: Writing<'_>, kind: &str, mut rows: Vec<[u8; WIDTH]>) -> io::Result<Self> {
         if rows.is_empty() {
             return Ok(self.clone());
@@ -69,7 +69,7 @@ impl<const WIDTH: usize> Runs<WIDTH> {
 }
 
 fn merged<const WIDTH: usize>(tables: &[Arc<Table<WIDTH>>]) -> impl Iterator<Item = [u8; WIDTH]> + '_ {
-    // Boxed, because the merge moves them about at each row.
+    // Box the iterators, because the merge moves them for every row.
     tables.iter().map(|table| Box::new(table.read(table.whole()))).kmerge()
 }
 

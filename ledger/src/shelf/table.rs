@@ -1,7 +1,7 @@
-//! One file of the shelf: rows of one width, written once.
+//! A table: one write-once file of the on-disk index, with fixed-width rows.
 //!
-//! The file is pages of 4,096 bytes: as many rows as fit, zeros, and a CRC-32C. The sum covers the table's salt and the
-//! page's number too, so a page of another table or another place does not pass.
+//! The file consists of 4,096-byte pages. Each has as many rows as fit, zero padding and a CRC-32C. The checksum also
+//! covers the table's salt and the page number, so a page from another table or position is rejected.
 
 use super::folder::{Folder, table_name};
 use minicbor::{Decode, Encode};
@@ -11,18 +11,19 @@ use std::sync::Arc;
 use tamga_platform::disk::{DiskFile, Open};
 
 const PAGE: usize = 4_096;
-/// Bytes of a page in front of its sum.
+/// The usable bytes in a page, before its checksum.
 const ROOM: usize = PAGE - 4;
-/// Bytes of one write.
+/// The size of each write.
 const WRITE_BYTES: usize = 64 * PAGE;
-/// So often a search guesses the place from the key's first bytes; then it halves, for keys that are no digests.
+/// The number of interpolation steps in a search. It then falls back to bisection, in case the keys are not uniformly
+/// distributed.
 const GUESSES: usize = 4;
 
-/// What a saved state says of a table.
+/// The metadata for a table that is stored in a saved state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(super) struct Label {
-    /// The shelving that wrote it.
+    /// The index generation that wrote the table.
     #[n(0)]
     pub(super) number: u32,
     #[n(1)]
@@ -31,12 +32,13 @@ pub(super) struct Label {
     salt: u32,
 }
 
-/// The shelving that writes some tables.
+/// The context for writing the tables of one index generation.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Writing<'a> {
     pub(super) folder: &'a Arc<Folder>,
     pub(super) number: u32,
-    /// What tells these tables from those that another ledger has under the same names.
+    /// The ledger's root. It salts the checksums, to distinguish these tables from another ledger's files with the same
+    /// names.
     pub(super) root: [u8; 32],
 }
 
@@ -57,12 +59,12 @@ impl<const WIDTH: usize> std::fmt::Debug for Table<WIDTH> {
 impl<const WIDTH: usize> Table<WIDTH> {
     const PAGE_ROWS: u64 = (ROOM / WIDTH) as u64;
 
-    /// Bytes of a table of so many rows.
+    /// Returns the file size of a table with this many rows.
     pub(super) const fn bytes_of(rows: u64) -> u64 {
         rows.div_ceil(Self::PAGE_ROWS).saturating_mul(PAGE as u64)
     }
 
-    /// Writes the rows and syncs the file. Its name is durable once the folder is synced.
+    /// Writes the rows and syncs the file. The file's name is not durable until the folder is synced.
     pub(super) fn write(by: Writing<'_>, kind: &str, rows: impl Iterator<Item = [u8; WIDTH]>) -> io::Result<Self> {
         let name = table_name(by.number, kind);
         let salt = crc32c::crc32c_append(crc32c::crc32c(&by.root), name.as_bytes());
@@ -88,7 +90,7 @@ impl<const WIDTH: usize> Table<WIDTH> {
         Ok(Self { file, folder: Arc::clone(by.folder), name, label: Label { number: by.number, rows: count, salt } })
     }
 
-    /// Opens the table that a saved state names. Its pages are checked when they are read.
+    /// Opens a table that a saved state refers to. Pages are verified when they are read.
     pub(super) fn open(folder: &Arc<Folder>, kind: &str, label: Label) -> Result<Self, String> {
         let name = table_name(label.number, kind);
         let unread = |error: io::Error| format!("{name} cannot be read: {error}");
@@ -108,18 +110,18 @@ impl<const WIDTH: usize> Table<WIDTH> {
         &self.name
     }
 
-    /// The places of all its rows.
+    /// Returns the range of all row positions.
     pub(super) const fn whole(&self) -> Range<u64> {
         0..self.label.rows
     }
 
-    /// The rows at these places.
+    /// Iterates over the rows in a range of positions.
     pub(super) fn read(&self, places: Range<u64>) -> Rows<'_, WIDTH> {
         let places = places.start..places.end.min(self.label.rows);
         Rows { table: self, places, page: None, bytes: Vec::new() }
     }
 
-    /// The rows at these places, which ascend, from the first one on that is not below the key.
+    /// Iterates over the rows in `places`, which must be sorted, starting at the first that is not less than `key`.
     pub(super) fn seek(&self, places: Range<u64>, key: &[u8]) -> Rows<'_, WIDTH> {
         let mut rows = self.read(places);
         rows.places.start = rows.search(key).unwrap_or(rows.places.end);
@@ -131,30 +133,30 @@ fn sum(salt: u32, page: u64, bytes: &[u8]) -> [u8; 4] {
     crc32c::crc32c_append(crc32c::crc32c_append(salt, &page.to_le_bytes()), bytes).to_le_bytes()
 }
 
-/// Where some bytes stand between all zeros and all ones.
+/// Maps a key to its position in the key space, using its first eight bytes.
 fn share(bytes: &[u8]) -> u64 {
     let mut first = [0; 8];
     first.iter_mut().zip(bytes).for_each(|(place, byte)| *place = *byte);
     u64::from_be_bytes(first)
 }
 
-/// Rows of a table, one after the other. They end early at a page that cannot be read; the folder knows of it then.
+/// An iterator over a table's rows. It ends early at an unreadable page, after recording the failure in the folder.
 #[derive(Debug)]
 pub(super) struct Rows<'a, const WIDTH: usize> {
     table: &'a Table<WIDTH>,
     places: Range<u64>,
-    /// Which page `bytes` is.
+    /// The number of the page that is in `bytes`.
     page: Option<u64>,
     bytes: Vec<u8>,
 }
 
 impl<const WIDTH: usize> Rows<'_, WIDTH> {
-    /// The place of the next row.
+    /// Returns the position of the next row.
     pub(super) const fn place(&self) -> u64 {
         self.places.start
     }
 
-    /// The row at one of the places that are left.
+    /// Reads the row at `place`, which must be in the remaining range.
     pub(super) fn at(&mut self, place: u64) -> Option<[u8; WIDTH]> {
         if !self.places.contains(&place) {
             return None;
@@ -162,7 +164,8 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         self.around(place, place..place + 1)?.1.first().copied()
     }
 
-    /// The rows of the page that has this place, as far as they are `within`; and the place of the first.
+    /// Loads the page that contains `place`. Returns its rows that are in `within`, and the position of the first of
+    /// them.
     fn around(&mut self, place: u64, within: Range<u64>) -> Option<(u64, &[[u8; WIDTH]])> {
         let page = place / Table::<WIDTH>::PAGE_ROWS;
         if self.page != Some(page) {
@@ -172,7 +175,7 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         }
         let start = page * Table::<WIDTH>::PAGE_ROWS;
         let (first, end) = (within.start.max(start), within.end.min(start + Table::<WIDTH>::PAGE_ROWS));
-        // Both are places within one page.
+        // Both offsets are within one page, so the casts cannot truncate.
         let rows = self.bytes.as_chunks().0.get((first - start) as usize..end.checked_sub(start)? as usize)?;
         Some((first, rows))
     }
@@ -188,9 +191,10 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         }
     }
 
-    /// The first place whose row is not below the key.
+    /// Finds the position of the first row that is not less than `key`.
     fn search(&mut self, key: &[u8]) -> Option<u64> {
-        // Rows before `low` are below the key, those from `high` on are not; the shares of the nearest ones.
+        // Rows before `low` are less than the key, and rows from `high` on are not. `below` and `above` are the key
+        // space positions of the nearest known row on each side.
         let (mut low, mut high, mut below, mut above) = (self.places.start, self.places.end, 0, u64::MAX);
         let mut guesses = 0..GUESSES;
         while low < high {

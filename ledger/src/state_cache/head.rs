@@ -1,4 +1,5 @@
-//! The head: a stamp that says what it belongs to, the state without what the journal has, one digest over all.
+//! The head file: a stamp that identifies the saved state, the part of the state that is not in the journal, and a
+//! checksum over both.
 
 use super::{SavedError, VERSION};
 use crate::ids::{Digest, ElectionId};
@@ -9,17 +10,18 @@ use crate::store::LogPosition;
 use crate::tree::{Hash, Roots, TreeHead, TreeSize};
 use minicbor::{Decode, Encode};
 
-/// Longest head. A national one has some 15 MB, and 28 bytes more for each attestation that was used and is valid still: if
-/// these are valid for hours, they make most of it.
+/// Maximum size of a head. A national election's head is about 15 MB, plus 28 bytes for each used attestation that has
+/// not expired. If attestations are valid for hours, they make up most of it.
 pub const HEAD_BYTES_MAX: u64 = 1 << 30;
 
-/// Room for a head, so that the buffer does not grow while the state is locked; a national one has 6 to 15 MB.
+/// The initial buffer capacity, so that the buffer does not grow while the state is locked. A national election's head
+/// is 6 to 15 MB.
 const HEAD_BYTES_USUAL: usize = 16 << 20;
 const MAGIC: &[u8; 8] = b"TAMGA/ST";
 const FRAME: usize = 8 + 4 + 8;
 const SUM: usize = 32;
 
-/// What a saved state belongs to.
+/// Identifies the election, ledger position, journal and on-disk index that a saved state belongs to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Stamp {
     pub(super) rules: u32,
@@ -56,7 +58,7 @@ struct HeadBytes {
     shelf: Option<Catalogue>,
 }
 
-/// Stamp and state as bytes.
+/// Encodes the stamp and the state as a head file.
 pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     let Stamp { rules, election, head, position, journal_bytes, chain, shelf } = stamp;
     let position = position.map(|position| (position.term, position.leader, position.index));
@@ -66,7 +68,7 @@ pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     bytes.extend_from_slice(&VERSION.to_le_bytes());
     bytes.extend_from_slice(&[0; 8]);
     let payload = (rules, election, head.size.get(), sha256, blake3, position, journal_bytes, chain, state, shelf);
-    // A vector takes every byte, and no encoder of the state fails by itself; a reader would find bytes missing.
+    // Writing to a `Vec` cannot fail, and neither can the state's encoders. If one did, loading would detect the gap.
     let _infallible = minicbor::encode(payload, &mut bytes);
     let length = (bytes.len() - FRAME) as u64;
     bytes[FRAME - 8..FRAME].copy_from_slice(&length.to_le_bytes());
@@ -75,7 +77,8 @@ pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     bytes
 }
 
-/// Reads and checks in the order in which a reader wants to be told: other software, damage, other rules, other election.
+/// Decodes a head file. The checks run in the order that gives the most useful error: different software, damage,
+/// different rules, different election.
 pub(super) fn open(bytes: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedError> {
     let (magic, rest) = bytes.split_first_chunk::<8>().ok_or(SavedError::Head("cut off"))?;
     if magic != MAGIC {
@@ -91,7 +94,7 @@ pub(super) fn open(bytes: &[u8], election: &ElectionId) -> Result<(Stamp, State)
     if u64::from_le_bytes(*length) != payload.len() as u64 {
         return Err(SavedError::Head("cut off"));
     }
-    // The split above leaves the whole frame in front of the sum.
+    // The splits above guarantee that this range is in bounds.
     let covered = bytes.get(..FRAME + payload.len()).unwrap_or_default();
     if blake3::hash(covered).as_bytes() != sum {
         return Err(SavedError::Head("damaged: its checksum differs"));

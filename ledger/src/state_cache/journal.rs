@@ -1,5 +1,5 @@
-//! The journal: blocks that are written once and chained, so that bytes of an earlier save, of another election or of a lost
-//! write cannot pass for the ones the head names.
+//! The journal: write-once blocks linked by a hash chain. The chain ensures that bytes from an earlier save, another
+//! election or a lost write cannot be mistaken for those that the head refers to.
 
 use super::head::Stamp;
 use super::{Mark, SavedError};
@@ -7,24 +7,25 @@ use crate::ids::{Digest, ElectionId, RollLeaf};
 use crate::state::{State, StationRoll};
 use std::io::{ErrorKind, Read};
 
-/// Context of the chain.
+/// The BLAKE3 context string for the hash chain.
 const CHAIN: &str = "tamga 2025 saved state journal v1";
 const ROLL: u32 = u32::from_le_bytes(*b"TSR1");
 const LEAVES: u32 = u32::from_le_bytes(*b"TSL1");
 const BLOCK_HEADER: usize = 8;
-/// Ids of one block; its admissions are at most as many.
+/// Maximum number of ids in a block. A block has at most as many admissions.
 const BLOCK_LEAVES: u32 = 1 << 16;
-/// Longest payload: a whole leaves block with each admission at another station.
+/// Maximum payload size: a full leaves block in which every admission is at a different station.
 const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
-/// Roll leaves of one block.
+/// Maximum number of roll leaves in a block.
 const BLOCK_ROLL: usize = 1 << 16;
-/// Leaves, and roll leaves, of one step: what is copied while others may wait for the state.
+/// Maximum number of leaves and of roll leaves per step. This limits the copying done while others wait for the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// Reading makes room for so many times the leaves that it has read: the size that a head names is only a claim.
+/// Loading reserves capacity for at most this multiple of the leaves read so far, because the size in the head is
+/// unverified.
 const ROOM_AHEAD: u32 = 8;
 
-/// Whether a mark can be of this state, earlier.
+/// Returns whether `mark` could describe an earlier save of this state.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
         state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
@@ -33,7 +34,7 @@ pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && stands_as_then
 }
 
-/// The mark of an empty journal: it begins where the shelf ends.
+/// Returns the mark of an empty journal, which starts where the on-disk index ends.
 pub(super) fn beginning(state: &State) -> Mark {
     Mark { shelf: state.shelf_number(), leaves: state.ids.first(), ..Mark::new() }
 }
@@ -47,15 +48,15 @@ fn amendments(state: &State) -> u64 {
     state.rolls.values().map(|roll| u64::from(roll.amendments)).sum()
 }
 
-/// Whether nothing of the state is missing in the journal.
+/// Returns whether the journal is up to date with the state.
 pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
     let saved = |station: &u32| mark.rolls.get(station).copied().unwrap_or(0) as usize;
     mark.leaves as usize == state.ids.len() && in_memory(state).all(|(station, leaves)| saved(station) == leaves.len())
 }
 
-/// The next blocks, and the mark after them.
+/// Encodes the next blocks, and returns them with the resulting mark.
 ///
-/// Rolls come first: an admission names a roll leaf that is there before it.
+/// Rolls are written first, because an admission refers to a roll leaf that must already be loaded.
 pub(super) fn append(state: &State, mark: &Mark) -> (Vec<u8>, Mark) {
     let mut out = Writer {
         bytes: Vec::new(),
@@ -113,12 +114,14 @@ fn append_leaves(state: &State, out: &mut Writer) {
     out.mark.leaves = to;
 }
 
-/// A station with (position on its roll, leaf) of voters.
+/// A station, with (roll position, leaf) for each admitted voter.
 type Admitted = (u32, Vec<(u32, u32)>);
 
-/// Who was admitted by the leaves from `from` to `to`: for each block of them by station, ascending; who stands on
-/// several rolls only on the first. One pass over all rolls; at four million voters that is a few milliseconds, and
-/// nothing has to be remembered between saves.
+/// Collects the voters admitted by the leaves `from..to`, grouped by block and then by ascending station. A voter who
+/// is on several rolls is listed only for the first.
+///
+/// This scans all rolls. That takes a few milliseconds for four million voters, and avoids tracking anything between
+/// saves.
 fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<Admitted>> {
     let blocks = (to - from).div_ceil(BLOCK_LEAVES) as usize;
     let mut found: Vec<Vec<Admitted>> = vec![Vec::new(); blocks];
@@ -169,7 +172,8 @@ fn chained(before: &Digest, block: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key(CHAIN).update(&before.0).update(block).finalize().as_bytes())
 }
 
-/// Fills `state`, which has its shelf and no other ids or roll leaves, from the journal that the stamp names.
+/// Loads the journal that the stamp refers to into `state`, which must have no ids or roll leaves apart from its
+/// on-disk index.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
     let (mut mark, mut room) = (beginning(state), 0);
@@ -202,7 +206,7 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
     Ok(mark)
 }
 
-/// As many leaves as the chunks can have brought, in order.
+/// Checks that the leaves are strictly ascending and, if the roll is complete, that their number matches its total.
 fn is_plausible(roll: &StationRoll, leaves: &[RollLeaf]) -> bool {
     (!roll.is_complete() || leaves.len() == roll.total as usize) && leaves.is_sorted_by(|a, b| a < b)
 }
@@ -245,7 +249,7 @@ fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(),
         admissions = rest;
     }
     mark.leaves = end;
-    // Where there is no id, there are zeros, which are nobody's.
+    // An entry without an id is stored as zeros, which match no record.
     ids.as_chunks::<16>().0.iter().for_each(|id| state.ids.push(Some(*id)));
     Ok(())
 }
@@ -264,7 +268,8 @@ struct Blocks<'a> {
 }
 
 impl Blocks<'_> {
-    /// Reads the next block and checks its chain value against `before`. Its offset and tag; none at the end.
+    /// Reads the next block and verifies that it chains from `before`. Returns its offset and tag, or `None` at the
+    /// end.
     fn next(&mut self, before: Digest, chain: &mut Option<Digest>) -> Result<Option<(u64, u32)>, SavedError> {
         if self.at == self.end {
             return Ok(None);
@@ -295,7 +300,7 @@ impl Blocks<'_> {
         self.buffer.get(BLOCK_HEADER..).unwrap_or_default()
     }
 
-    /// Reads so many bytes more into the buffer; `block` is where the block began.
+    /// Reads `bytes` more bytes into the buffer. `block` is the current block's offset, for error messages.
     fn read(&mut self, block: u64, bytes: usize) -> Result<(), SavedError> {
         let short = SavedError::JournalShort { at: block, bytes: self.end };
         if self.end - self.at < bytes as u64 {

@@ -1,39 +1,47 @@
-//! The judging state, saved: a node's private cache that makes its start O(tail). Never shipped, never believed by others.
+//! Saving and loading the judging state. This private cache lets a node start by replaying only the entries since the
+//! last save. It is never sent to, or trusted by, anyone else.
 //!
-//! Two byte strings, which the caller keeps in two files:
+//! A saved state consists of two byte strings, which the caller stores in two files:
 //!
-//! - the **journal** only grows: what never changes once it is there — roll leaves, record ids, who was admitted by which
-//!   leaf. A national roll (69 MB) is written once.
-//! - the **head** is replaced as a whole: everything small, and how much of the journal counts.
+//! - The **journal** is append-only. It holds data that never changes: roll leaves, record ids, and which leaf admitted
+//!   each voter. A national roll (69 MB) is written only once.
+//! - The **head** is replaced whole on each save. It holds everything small, and the valid length of the journal.
 //!
-//! What is on a shelf ([`crate::shelf`]) is in neither. The head names its files, and each shelving begins a new journal.
+//! Data in the on-disk index ([`crate::shelf`]) is in neither. The head lists the index's files, and each flush of the
+//! index starts a new journal.
 //!
 //! ```text
-//! State::save(mark) ─► Step { append at an offset of the journal, head, mark } … until there is a head
-//! load(head, journal) ─► the state, and the mark from which the next save goes on
+//! State::save(mark) ─► Step { bytes to append to the journal, head, mark } … repeat until a step has a head
+//! load(head, journal) ─► the state, and the mark from which the next save continues
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `journal` | blocks with a chain of digests |
-//! | `head` | stamp and checksum |
-//! | `packed` | how fields are written that there are millions of |
+//! | `journal` | hash-chained blocks |
+//! | `head` | the stamp and checksum |
+//! | `packed` | compact encodings for fields with millions of elements |
 //!
 //! # Crash cases
-//! - Before the head is replaced: the old head stands; the journal begins with what it names, and what follows is ignored
-//!   and overwritten by the next save.
-//! - Never replace the head before the journal is synced, nor before the *store* is synced up to the state's size: a head
-//!   that names lost bytes is found by the chain, and one ahead of its store by comparing heads; both cost a full replay.
+//! - After a crash before the head is replaced, the old head is still valid. The journal starts with the bytes that it
+//!   refers to. Anything after them is ignored, and overwritten by the next save.
+//! - Never replace the head until the journal is synced and the *store* is synced up to the state's size. The hash
+//!   chain detects a head that refers to lost bytes, and comparing tree heads detects one that is ahead of its store,
+//!   but either case costs a full replay.
 //!
-//! Anything doubtful is discarded with a reason ([`SavedError`]); the entries are the truth.
+//! The entries are the source of truth, so a doubtful saved state is simply discarded, with a reason ([`SavedError`]).
 //!
-//! # Bytes
-//! All integers little-endian. Head: `TAMGA/ST`, version u32, payload bytes u64, payload (CBOR, not the canonical subset),
-//! BLAKE3 of all before. Journal: blocks without gaps: tag u32, payload bytes u32, payload, chain (32 bytes) = BLAKE3
-//! (context `tamga 2025 saved state journal v1`) of the chain before ‖ tag ‖ payload bytes ‖ payload; the first chain value
-//! is that of the election id. Roll block `TSR1`: station u32, leaves of 16 bytes. Leaves block `TSL1`: first leaf u32,
-//! count u32, that many ids of 16 bytes; then, for stations with voters whom these leaves admitted, ascending: station u32,
-//! count u32, that many of (position on the roll u32, leaf u32).
+//! # Format
+//! All integers are little-endian.
+//!
+//! - Head: `TAMGA/ST`, version u32, payload length u64, payload (CBOR, not the canonical subset), BLAKE3 of all
+//!   preceding bytes.
+//! - Journal: contiguous blocks of tag u32, payload length u32, payload, chain value (32 bytes). The chain value is the
+//!   BLAKE3 hash (context `tamga 2025 saved state journal v1`) of previous chain value ‖ tag ‖ payload length ‖
+//!   payload. The initial chain value is the hash of the election id.
+//! - Roll block `TSR1`: station u32, then 16-byte roll leaves.
+//! - Leaves block `TSL1`: first leaf u32, count u32, and that many 16-byte ids. Then, in ascending order, for each
+//!   station with voters admitted by these leaves: station u32, count u32, and that many pairs of (roll position u32,
+//!   leaf u32).
 
 mod head;
 mod journal;
@@ -57,68 +65,70 @@ use std::io::{self, Read};
 use std::sync::Arc;
 use tamga_platform::disk::{DiskFile, Open};
 
-/// Version of the bytes *and* of what judging keeps: to be raised with any change of a rule's effect on the state.
+/// The version of both the format *and* the state's contents. Increase it whenever a rule's effect on the state
+/// changes.
 const VERSION: u32 = 13;
-/// Read ahead so much of a journal.
+/// The read-ahead size for the journal.
 const READ_BYTES: usize = 1 << 20;
 
-/// What an earlier save has written. A save goes on from it.
+/// Records how much earlier saves have written, so that the next save can continue from there.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Mark {
     journal_bytes: u64,
-    /// Chain value after the last block; none before the first.
+    /// The chain value after the last block, or `None` if there are no blocks.
     chain: Option<Digest>,
-    /// Leaves whose ids and admissions are in the journal.
+    /// The number of leaves whose ids and admissions have been saved.
     leaves: u32,
-    /// Roll leaves in the journal, by station.
+    /// The number of roll leaves in the journal, by station.
     rolls: BTreeMap<u32, u32>,
-    /// Amendments of rolls so far. After one more the leaves stand elsewhere, and the journal begins anew: before
-    /// voting it is short, and after the Roll seal few voters come.
+    /// The number of roll amendments so far. An amendment shifts roll positions, so the journal must be restarted. That
+    /// is affordable: the journal is short before voting, and few voters are added after the Roll seal.
     amendments: u64,
-    /// Number of the shelf behind which the journal begins; 0 for none.
+    /// The generation of the on-disk index that the journal follows, or 0 if there is none.
     shelf: u32,
 }
 
 impl Mark {
-    /// Nothing is saved: the journal begins anew at its first byte, whatever the file holds.
+    /// Creates the mark for an empty journal. The next save starts at offset 0, regardless of the file's contents.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Bytes of the journal that count.
+    /// Returns the valid length of the journal, in bytes.
     #[must_use]
     pub const fn journal_bytes(&self) -> u64 {
         self.journal_bytes
     }
 
-    /// The tree size up to which the journal goes.
+    /// Returns the tree size that the journal covers.
     #[must_use]
     pub fn size(&self) -> TreeSize {
-        // A u32 is far below the largest size.
+        // Any `u32` is far below the maximum tree size.
         TreeSize::new(u64::from(self.leaves)).unwrap_or(TreeSize::ZERO)
     }
 }
 
-/// One step of a save: bytes to write, in this order.
+/// One step of a save. Write `append` first, then `head`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// Where in the journal `append` belongs: always the end of what counts so far.
+    /// The journal offset at which to write `append`. It is always the end of the valid part.
     pub at: u64,
-    /// Bytes for the journal; at most some 16 MB.
+    /// The bytes to write to the journal, at most about 16 MB.
     pub append: Vec<u8>,
-    /// The new head, to be put in place once the journal is durable. None: another step has to come first.
+    /// The new head, to be installed once the journal is durable. `None` means that another step is needed first.
     pub head: Option<Vec<u8>>,
-    /// What is saved once this step is.
+    /// The mark to use once this step has been written.
     pub mark: Mark,
 }
 
 impl State {
-    /// The next step of saving this state after what `mark` says is saved. `position` is the store's, as a stamp.
+    /// Returns the next step of saving this state, continuing from `mark`. `position` is the store's log position,
+    /// which is recorded in the head. If `mark` belongs to a larger state than this one, a new journal is started.
     ///
-    /// Changes nothing and reads no files, so it needs the state for as long as it takes to copy what is new: milliseconds
-    /// for a step in between, tens of milliseconds for one with a head of the nation (measured: `state_cache/tests.rs`). A mark of a larger state
-    /// than this one starts a new journal.
+    /// This modifies nothing and reads no files, so it only borrows the state for as long as it takes to copy the new
+    /// data. That is milliseconds for an intermediate step, and tens of milliseconds for a step with a national
+    /// election's head (measured in `state_cache/tests.rs`).
     #[must_use]
     pub fn save(&self, mark: &Mark, position: Option<LogPosition>) -> Step {
         let fresh = journal::beginning(self);
@@ -142,59 +152,59 @@ impl State {
     }
 }
 
-/// A state as it was saved.
+/// A saved state that has been loaded.
 #[derive(Debug, Clone)]
 pub struct Loaded {
-    /// The state. Its head must be compared with the store's roots at that size before anything relies on it.
+    /// The state. Before relying on it, compare its head with the store's roots at that size.
     pub state: State,
-    /// From where the next save goes on.
+    /// The mark from which the next save continues.
     pub mark: Mark,
     /// The store's position when the state was saved.
     pub position: Option<LogPosition>,
 }
 
-/// Size and roots, position and journal bytes of a saved head, without loading the state.
+/// The metadata of a saved state, which can be read without loading the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Peek {
-    /// The state's head.
+    /// The state's tree size and roots.
     pub head: TreeHead,
     /// The store's position when the state was saved.
     pub position: Option<LogPosition>,
-    /// Bytes of the journal that count.
+    /// The valid length of the journal, in bytes.
     pub journal_bytes: u64,
 }
 
-/// Reads the stamp of a head, with its checksum: what can be compared with the store before the work of loading.
+/// Reads a head's stamp and verifies its checksum. Use this to compare it with the store before the expensive load.
 ///
 /// # Errors
-/// As [`load`].
+/// The same as [`load`].
 pub fn peek(head: &[u8], election: &ElectionId) -> Result<Peek, SavedError> {
     let (stamp, _) = head::open(head, election)?;
     Ok(Peek { head: stamp.head, position: stamp.position, journal_bytes: stamp.journal_bytes })
 }
 
-/// The nodes as a saved head has them.
+/// Reads the node registry from a saved head.
 ///
 /// # Errors
-/// As [`load`].
+/// The same as [`load`].
 pub fn nodes(head: &[u8], election: &ElectionId) -> Result<Arc<Nodes>, SavedError> {
     Ok(head::open(head, election)?.1.nodes)
 }
 
-/// Loads a saved state. Reads `journal` from its first byte as far as the head says, block by block.
+/// Loads a saved state. Reads `journal` block by block, from its start up to the length given in the head.
 ///
-/// Total over arbitrary bytes; memory grows only with bytes that were read and whose digest was right.
+/// This never panics on arbitrary input, and memory use grows only with bytes that have been read and verified.
 ///
 /// # Errors
-/// [`SavedError`]: the cache is of no use, and the reason. Replay the entries.
+/// A [`SavedError`] if the saved state is unusable. The caller should then replay the entries.
 pub fn load(head: &[u8], journal: &mut dyn Read, election: &ElectionId) -> Result<Loaded, SavedError> {
     load_aside(head, journal, election, None)
 }
 
-/// As [`load`], with record ids in a file instead of memory ([`State::keep_ids_aside`]).
+/// Like [`load`], but keeps record ids in a file instead of in memory ([`State::keep_ids_aside`]).
 ///
 /// # Errors
-/// As [`load`].
+/// The same as [`load`].
 pub fn load_aside(
     head: &[u8],
     journal: &mut dyn Read,
@@ -211,10 +221,10 @@ pub fn load_aside(
     fill(state, journal, &stamp)
 }
 
-/// Loads the state that is saved in a folder, with its shelf if it has one.
+/// Loads the state saved in a folder, along with its on-disk index if it has one.
 ///
 /// # Errors
-/// As [`load`]; [`SavedError::Io`] of the kind `NotFound` if nothing is saved there.
+/// The same as [`load`]. If nothing is saved there, the error is [`SavedError::Io`] with kind `NotFound`.
 pub fn load_from(folder: &Arc<Folder>, election: &ElectionId) -> Result<Loaded, SavedError> {
     let (stamp, mut state) = head::open(&folder.disk().read(&folder.head(), HEAD_BYTES_MAX)?, election)?;
     if let Some(shelf) = &stamp.shelf {
@@ -231,7 +241,7 @@ fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Loade
     Ok(Loaded { state, mark, position: stamp.position })
 }
 
-/// What state, stamp and journal say of each other.
+/// Checks that the state, the stamp and the journal agree.
 fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
     let shape = |what: &str| Err(SavedError::Shape(what.to_owned()));
     if state.head() != stamp.head {
@@ -249,48 +259,49 @@ fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
     Ok(())
 }
 
-/// Why a saved state is discarded. Nothing is lost: the entries give the same state, at the price of a full replay.
+/// The reason why a saved state is discarded. No data is lost: a full replay of the entries rebuilds the same state.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SavedError {
-    /// The head is not one, or damaged.
+    /// The head file is malformed or damaged.
     #[error("the head of the saved state is {0}")]
     Head(&'static str),
-    /// Written by software that keeps another state.
+    /// The state was saved by software with a different state format.
     #[error("the saved state has version {found}; this software writes version {VERSION}")]
     Version {
-        /// Its version.
+        /// The version in the file.
         found: u32,
     },
-    /// Judged by other rules.
+    /// The state was judged under an unsupported rules version.
     #[error("the saved state was judged by rules version {found}; this software has versions 1 to {RULES_VERSION}")]
     Rules {
-        /// Its rules version.
+        /// The rules version in the file.
         found: u32,
     },
-    /// Of another election.
+    /// The state belongs to another election.
     #[error("the saved state belongs to election {0}")]
     OtherElection(ElectionId),
     /// The journal ends early.
     #[error("the journal of the saved state ends at byte {at} of {bytes}")]
     JournalShort {
-        /// Where a block begins that is not there as a whole.
+        /// The offset of the incomplete block.
         at: u64,
-        /// Bytes the head names.
+        /// The journal length given in the head.
         bytes: u64,
     },
-    /// The journal is not the one the head names.
+    /// The journal is damaged or does not match the head.
     #[error("the journal of the saved state is damaged in the block at byte {at}: {what}")]
     Journal {
-        /// Where the block begins.
+        /// The offset of the bad block.
         at: u64,
-        /// What is wrong.
+        /// A description of the problem.
         what: &'static str,
     },
-    /// Checksums hold, content does not: a bug, or bytes of another program.
+    /// The checksums are valid but the contents are inconsistent. This means a bug, or a file written by another
+    /// program.
     #[error("the saved state contradicts itself: {0}")]
     Shape(String),
-    /// A file of its shelf is missing or damaged.
+    /// A file of the on-disk index is missing or damaged.
     #[error("the saved state has a shelf: {0}")]
     Shelf(String),
     /// Reading failed.
@@ -298,7 +309,7 @@ pub enum SavedError {
     Io(#[from] io::Error),
 }
 
-/// Reads a file of the `Disk` seam from its beginning: what [`load`] takes.
+/// Adapts a `DiskFile` to `Read`, for use with [`load`].
 #[derive(Debug)]
 pub struct FileReader<'a> {
     file: &'a dyn DiskFile,
@@ -306,7 +317,7 @@ pub struct FileReader<'a> {
 }
 
 impl<'a> FileReader<'a> {
-    /// From the first byte.
+    /// Creates a reader positioned at the start of the file.
     #[must_use]
     pub const fn new(file: &'a dyn DiskFile) -> Self {
         Self { file, at: 0 }

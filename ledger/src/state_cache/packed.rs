@@ -1,11 +1,11 @@
-//! How fields of the state are written that have no CBOR of their own, or that there are millions of. Each module is named by
-//! a field's `#[cbor(with = "…")]`.
+//! Custom encodings for state fields that have no CBOR implementation or have millions of elements. A field selects one
+//! of these modules with `#[cbor(with = "…")]`.
 
 use minicbor::bytes::{ByteArray, ByteSlice};
 use minicbor::decode::{Decode, Decoder, Error as DecodeError};
 use minicbor::encode::{Encode, Encoder, Error, Write};
 
-/// What an `Arc` holds.
+/// Encodes an `Arc` as its contents.
 pub(crate) mod arc {
     use super::*;
     use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(crate) mod arc {
     }
 }
 
-/// What an `Arc` holds, if it is there.
+/// Encodes an optional `Arc` as its optional contents.
 pub(crate) mod optional_arc {
     use super::*;
     use std::sync::Arc;
@@ -47,7 +47,7 @@ pub(crate) mod optional_arc {
     }
 }
 
-/// Leaf indexes: four bytes each. A nation has millions.
+/// Encodes leaf indices at four bytes each. A national election has millions.
 pub(crate) mod leaves {
     use super::*;
 
@@ -68,7 +68,7 @@ pub(crate) mod leaves {
     }
 }
 
-/// A commitment, decoded when it is needed ([`Commitment::recalled`]).
+/// Encodes a commitment as 32 bytes, which are decompressed lazily ([`Commitment::recalled`]).
 pub(crate) mod commitment {
     use super::*;
     use crate::commitment::Commitment;
@@ -86,7 +86,7 @@ pub(crate) mod commitment {
     }
 }
 
-/// Cells of a protocol, by constituency: papers and their commitment.
+/// Encodes a protocol's cells: the number of ballots and their commitment, by constituency.
 pub(crate) mod cells {
     use super::*;
     use crate::commitment::Commitment;
@@ -115,7 +115,7 @@ pub(crate) mod cells {
     }
 }
 
-/// The right edge of both trees, in its canonical form.
+/// Encodes the right edge of both trees in its canonical form.
 pub(crate) mod frontier {
     use super::*;
     use crate::tree::TwinFrontier;
@@ -134,7 +134,7 @@ pub(crate) mod frontier {
     }
 }
 
-/// Sizes with both roots.
+/// Encodes tree heads, each as a size and both roots.
 pub(crate) mod heads {
     use super::*;
     use crate::tree::{Hash, Roots, TreeHead, TreeSize};

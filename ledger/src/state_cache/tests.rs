@@ -1,4 +1,5 @@
-//! States too large to be made by signed records: many steps, and the nation.
+//! Tests with synthetic states that are too large to build from signed records: multi-step saves and a national
+//! election.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -45,7 +46,7 @@ fn state(size: &Size) -> State {
         let mut leaves: Vec<RollLeaf> =
             (0..each).map(|voter| RollLeaf(bytes("voter", station * each + voter))).collect();
         leaves.sort_unstable();
-        // Who voted at which leaf: spread over everything.
+        // Spread the voters' admissions over all the leaves.
         let admitted = (0..each).map(|voter| {
             let leaf = u64::from(station * each + voter) * 7_919 % u64::from(size.voters * 2);
             if leaf < u64::from(size.leaves) { leaf as u32 + 1 } else { 0 }
@@ -114,7 +115,7 @@ fn unit(size: &Size, station: u32) -> (UnitId, UnitState) {
     (UnitId { station, unit: 1 }, unit)
 }
 
-/// Time that this thread has run. The machine may have other work, so this and not the clock is compared with a promise.
+/// Returns this thread's CPU time. Unlike wall-clock time, it is not affected by other work on the machine.
 fn ran() -> Duration {
     let stat = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     let ns = stat.split(' ').next().and_then(|ns| ns.parse().ok());
@@ -159,21 +160,22 @@ fn a_large_state_is_saved_in_steps_that_are_small() {
     assert_eq!((&loaded.rolls, &loaded.units, &loaded.keys), (&state.rolls, &state.units, &state.keys));
     assert_eq!(loaded.checkpoint_candidates, state.checkpoint_candidates);
     assert_eq!(loaded.ids.ids(0, u32::MAX), state.ids.ids(0, u32::MAX));
-    // With ids in a file: the same, and saved from there again as it was.
+    // With the ids kept in a file, the state is the same and saves to the same journal.
     let disk = SimDisk::new(0);
     let file = disk.open(Path::new("/ids"), Open::ReadWrite).unwrap();
     let aside = load_aside(&saved.head, &mut saved.journal.as_slice(), &state.election_id(), Some(file)).unwrap();
     assert!(disk.used_bytes() >= 4 * 65_536 * 16);
     assert_eq!(aside.state.ids.ids(0, u32::MAX), state.ids.ids(0, u32::MAX));
     assert_eq!(save(&aside.state, &mut Mark::new()).journal, saved.journal);
-    // Going on from there writes what is new only.
+    // The next save writes only the new data.
     state.ids.push(Some(bytes("id", u32::MAX)));
     state.frontier.push(LeafHashes::of(b"new")).unwrap();
     let more = save(&state, &mut mark);
     assert_eq!((more.steps, more.journal.len()), (1, 8 + 8 + 16 + 32));
 }
 
-/// The nation on the evening: `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture national`.
+/// Measures a national election at the end of the day:
+/// `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture national`.
 #[test]
 #[ignore = "a measurement; takes a release build"]
 fn national() {
