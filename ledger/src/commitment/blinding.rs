@@ -1,4 +1,4 @@
-//! The secret that hides the counts.
+//! Blinding factors: the secrets that hide committed counts.
 
 use std::fmt;
 
@@ -7,16 +7,16 @@ use zeroize::{Zeroize, Zeroizing};
 
 const CONTEXT: &str = "tamga 2025 commitment blinding v1";
 
-/// Bytes that are not a blinding.
+/// An error from decoding a blinding factor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BlindingError {
-    /// Not below the group order.
+    /// The value is not less than the group order.
     #[error("the 32 bytes are not a canonical scalar of ristretto255")]
     NotCanonical,
 }
 
-/// What a blinding derived from a unit's seed is for. No two commitments may share one, or their difference would show
-/// the difference of the counts; a new use takes a new number.
+/// The purpose of a blinding factor derived from a unit's seed. Two commitments must never share a blinding factor, or
+/// their difference would reveal the difference of their counts. Every new use therefore needs a new variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum BlindingPurpose {
     /// A cell of a ballot batch; `number` is the scanner's batch number.
@@ -34,14 +34,16 @@ impl BlindingPurpose {
     }
 }
 
-/// A scalar modulo the group order. Never printed; wiped when dropped.
+/// A blinding factor: a scalar modulo the group order. It is never printed, and is zeroed on drop.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Blinding(Scalar);
 
 impl Blinding {
-    /// Derives the blinding of one cell from the seed that lies sealed with the unit's paper: BLAKE3 derive_key with context
-    /// `tamga 2025 commitment blinding v1` over seed ‖ purpose (1 byte) ‖ number (8 bytes, big-endian) ‖ constituency (2 bytes,
-    /// big-endian), 64 bytes of output as a little-endian number modulo the group order.
+    /// Derives one cell's blinding factor from the unit's seed, which is kept under seal with the unit's paper ballots.
+    ///
+    /// This is BLAKE3 `derive_key` with context `tamga 2025 commitment blinding v1`, over seed ‖ purpose (1 byte) ‖
+    /// number (8 bytes, big-endian) ‖ constituency (2 bytes, big-endian). 64 bytes of output are read as a
+    /// little-endian integer and reduced modulo the group order.
     #[must_use]
     pub fn derive(unit_seed: &[u8; 32], number: u64, constituency: u16, purpose: BlindingPurpose) -> Self {
         let mut wide = Zeroizing::new([0; 64]);
@@ -52,28 +54,28 @@ impl Blinding {
         Self(Scalar::from_bytes_mod_order_wide(&wide))
     }
 
-    /// Reduces 64 uniformly random bytes: a fresh blinding from the caller's randomness.
+    /// Creates a fresh blinding factor from 64 uniformly random bytes.
     #[must_use]
     pub fn from_uniform_bytes(uniform: &[u8; 64]) -> Self {
         Self(Scalar::from_bytes_mod_order_wide(uniform))
     }
 
-    /// Reads 32 canonical bytes.
+    /// Decodes a blinding factor from its canonical 32-byte encoding.
     ///
     /// # Errors
-    /// [`BlindingError::NotCanonical`] for a number not below the group order.
+    /// [`BlindingError::NotCanonical`] if the value is not less than the group order.
     pub fn from_canonical_bytes(bytes: [u8; 32]) -> Result<Self, BlindingError> {
         let scalar: Option<Scalar> = Scalar::from_canonical_bytes(bytes).into();
         scalar.map(Self).ok_or(BlindingError::NotCanonical)
     }
 
-    /// Gives the secret away: 32 canonical bytes, for an opening.
+    /// Reveals the secret as 32 canonical bytes, for use in an opening.
     #[must_use]
     pub fn reveal(&self) -> [u8; 32] {
         self.0.to_bytes()
     }
 
-    /// The blinding of the sum of two commitments.
+    /// Adds two blinding factors, giving the one for the sum of their commitments.
     #[must_use]
     pub fn add(&self, other: &Self) -> Self {
         Self(self.0 + other.0)

@@ -1,4 +1,4 @@
-//! Committing, adding and opening.
+//! Creating, adding and opening commitments.
 
 use std::fmt;
 
@@ -10,10 +10,10 @@ use super::blinding::{Blinding, BlindingError};
 use super::counts::{Counts, CountsError};
 use super::generators::{g, h};
 
-/// Bytes that are not a commitment.
+/// An error from decoding a commitment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CommitmentError {
-    /// RFC 9496 §4.3.1 refuses them.
+    /// The encoding is invalid under RFC 9496 §4.3.1.
     #[error("the 32 bytes are not the canonical encoding of a ristretto255 element")]
     NotCanonical,
 }
@@ -21,18 +21,19 @@ pub enum CommitmentError {
 /// Why an opening is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum OpeningError {
-    /// The blinding's bytes.
+    /// The blinding factor is malformed.
     #[error(transparent)]
     Blinding(#[from] BlindingError),
-    /// Other counts, or another blinding, were committed to. Carries the commitment's encoding.
+    /// The counts or the blinding factor do not match the commitment, whose encoding is included.
     #[error("the counts and the blinding do not open the commitment {}", hex::encode(.0))]
     DoesNotOpen([u8; 32]),
 }
 
-/// A committed cell: an element of ristretto255 in its one encoding.
+/// A commitment to a cell's counts: a ristretto255 element in its canonical encoding.
 ///
-/// Invariant: the bytes decode. Holds the point too, once it is known, so that adding does not decode again (200 bytes; store
-/// the encoding). Two are equal if their bytes are: every element has one encoding.
+/// Invariant: the bytes decode to a valid element. The decoded point is kept too, when it is known, so that addition
+/// does not have to decode again. That makes the value 200 bytes, so store only the encoding. Equality compares the
+/// bytes, since every element has exactly one encoding.
 #[derive(Clone, Copy)]
 pub struct Commitment {
     encoded: [u8; 32],
@@ -48,16 +49,16 @@ impl PartialEq for Commitment {
 impl Eq for Commitment {}
 
 impl Commitment {
-    /// Decodes (RFC 9496 §4.3.1); every element has exactly one encoding that is taken.
+    /// Decodes a commitment (RFC 9496 §4.3.1). Each element has exactly one accepted encoding.
     ///
     /// # Errors
-    /// [`CommitmentError::NotCanonical`].
+    /// [`CommitmentError::NotCanonical`] for any other bytes.
     pub fn from_bytes(encoded: [u8; 32]) -> Result<Self, CommitmentError> {
         let point = CompressedRistretto(encoded).decompress().ok_or(CommitmentError::NotCanonical)?;
         Ok(Self { encoded, point: Some(point) })
     }
 
-    /// The encoding.
+    /// Returns the canonical encoding.
     #[must_use]
     pub const fn to_bytes(self) -> [u8; 32] {
         self.encoded
@@ -67,15 +68,17 @@ impl Commitment {
         Self { encoded: point.compress().to_bytes(), point: Some(point) }
     }
 
-    /// Bytes that [`to_bytes`](Self::to_bytes) gave and a checksum vouches for. They are decoded when they are needed: a
-    /// square root each, which for all cells of a nation is most of a second that a start would wait for.
+    /// Restores a commitment from the checksummed output of [`to_bytes`](Self::to_bytes), without decoding it until it
+    /// is needed. Each decoding takes a square root, and decoding every cell of a national election would delay
+    /// start-up by most of a second.
     pub(crate) const fn recalled(encoded: [u8; 32]) -> Self {
         Self { encoded, point: None }
     }
 
     fn point(&self) -> RistrettoPoint {
         let decode = || CompressedRistretto(self.encoded).decompress();
-        // By the invariant they decode. Other bytes would add nothing, and this node's roots would differ from all others.
+        // The invariant guarantees that the bytes decode. If they did not, they would count as zero, and this node's
+        // roots would diverge from the other nodes'.
         self.point.or_else(decode).unwrap_or_else(RistrettoPoint::identity)
     }
 }
@@ -92,28 +95,30 @@ impl fmt::Debug for Commitment {
     }
 }
 
-/// C = Σ vᵢ·Gᵢ + r·H.
+/// Commits to `counts`: C = Σ vᵢ·Gᵢ + r·H.
 ///
-/// A position with count 0 costs nothing, so a cell of zeros costs one fixed-base multiplication: a unit commits to one
-/// cell for every constituency of the country and almost all are empty. The price: the time taken tells how many positions
-/// are not zero to a person who times the scanner itself, and that person has the paper before them.
+/// Zero counts are skipped, so an empty cell costs one fixed-base multiplication. This matters because a unit commits
+/// to one cell for every constituency in the country, and almost all are empty. The trade-off is that the running time
+/// reveals how many counts are non-zero. Only someone at the scanner itself can measure that, and they can already see
+/// the ballots.
 #[must_use]
 pub fn commit(counts: &Counts, blinding: &Blinding) -> Commitment {
     let nonzero = counts.as_slice().iter().zip(g()).filter(|(count, _)| **count != 0);
     Commitment::of(nonzero.fold(h() * blinding.scalar(), |sum, (count, g)| sum + Scalar::from(*count) * g))
 }
 
-/// The sum of commitments: it opens with the sums of the counts and of the blindings. Of none: the identity, which opens
-/// with zeros.
+/// Adds commitments. The result opens to the sum of the counts, with the sum of the blinding factors. An empty slice
+/// gives the identity, which opens with zeros.
 #[must_use]
 pub fn sum(commitments: &[Commitment]) -> Commitment {
     Commitment::of(commitments.iter().fold(RistrettoPoint::identity(), |sum, one| sum + one.point()))
 }
 
-/// The opening of the sum of commitments, from their openings. None for no openings: the number of positions is unknown.
+/// Adds openings, giving the opening of the sum of their commitments. Returns `None` for an empty slice, because the
+/// number of positions is unknown.
 ///
 /// # Errors
-/// [`CountsError`] when the counts cannot be added.
+/// A [`CountsError`] if the counts have different lengths or a sum is too large.
 pub fn sum_openings(openings: &[(Counts, Blinding)]) -> Result<Option<(Counts, Blinding)>, CountsError> {
     let Some(((first, _), rest)) = openings.split_first() else { return Ok(None) };
     let counts = rest.iter().try_fold(first.clone(), |sum, (counts, _)| sum.add(counts))?;
@@ -121,10 +126,10 @@ pub fn sum_openings(openings: &[(Counts, Blinding)]) -> Result<Option<(Counts, B
     Ok(Some((counts, blinding)))
 }
 
-/// Checks a published opening. Its numbers are public, so this takes no care to hide them from a clock.
+/// Verifies a published opening. This is not constant-time, because the values are public.
 ///
 /// # Errors
-/// [`OpeningError`].
+/// An [`OpeningError`] if the blinding factor is malformed or the opening does not match.
 pub fn verify_opening(commitment: &Commitment, counts: &Counts, blinding: [u8; 32]) -> Result<(), OpeningError> {
     let blinding = Blinding::from_canonical_bytes(blinding)?;
     let scalars = counts.as_slice().iter().map(|count| Scalar::from(*count));

@@ -1,44 +1,44 @@
-//! The numbers that are committed to.
+//! The vote counts that are committed to.
 
-/// The most positions of a constituency's ballot, "against all" included.
+/// Maximum number of positions on a constituency's ballot, including "against all".
 pub const POSITIONS_MAX: usize = 64;
-/// The largest count: more ballots than people.
+/// Maximum value of a count. It is far more than any electorate.
 pub const COUNT_MAX: u64 = 1 << 32;
 
-/// Numbers that cannot be committed to.
+/// An error from creating or adding counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CountsError {
-    /// More than [`POSITIONS_MAX`].
+    /// There are more than [`POSITIONS_MAX`] positions.
     #[error("{0} positions; at most 64 can be committed to")]
     TooManyPositions(usize),
-    /// More than [`COUNT_MAX`].
+    /// A count exceeds [`COUNT_MAX`].
     #[error("the count {count} of position {position} is above the limit of 2^32")]
     TooLarge {
-        /// Which position, from 0.
+        /// The zero-based position.
         position: usize,
-        /// Its count.
+        /// The count at that position.
         count: u64,
     },
-    /// Vectors of different constituencies.
+    /// The two vectors have different lengths, so they belong to different constituencies.
     #[error("counts of {left} and of {right} positions cannot be added")]
     DifferentPositions {
-        /// Positions of one.
+        /// The length of the left operand.
         left: usize,
-        /// Positions of the other.
+        /// The length of the right operand.
         right: usize,
     },
 }
 
-/// Counts by position. A commitment does not fix how many positions there are (a trailing zero adds nothing): compare
-/// with the constituency.
+/// Vote counts by ballot position. A commitment does not bind the number of positions, because trailing zeros do not
+/// change it, so callers must check the length against the constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub struct Counts(Vec<u64>);
 
 impl Counts {
-    /// Checks the limits.
+    /// Creates counts, checking the limits.
     ///
     /// # Errors
-    /// [`CountsError::TooManyPositions`], [`CountsError::TooLarge`].
+    /// [`CountsError::TooManyPositions`] or [`CountsError::TooLarge`] if a limit is exceeded.
     pub fn new(counts: Vec<u64>) -> Result<Self, CountsError> {
         if counts.len() > POSITIONS_MAX {
             return Err(CountsError::TooManyPositions(counts.len()));
@@ -49,10 +49,10 @@ impl Counts {
         }
     }
 
-    /// Nothing at any position.
+    /// Creates counts that are zero at every position.
     ///
     /// # Errors
-    /// [`CountsError::TooManyPositions`].
+    /// [`CountsError::TooManyPositions`] if there are more than 64 positions.
     pub fn zero(positions: usize) -> Result<Self, CountsError> {
         if positions > POSITIONS_MAX {
             return Err(CountsError::TooManyPositions(positions));
@@ -78,10 +78,11 @@ impl Counts {
         self.0.iter().sum()
     }
 
-    /// Position by position.
+    /// Adds two vectors of counts, position by position.
     ///
     /// # Errors
-    /// [`CountsError::DifferentPositions`], [`CountsError::TooLarge`].
+    /// [`CountsError::DifferentPositions`] if the lengths differ, or [`CountsError::TooLarge`] if a sum exceeds the
+    /// limit.
     pub fn add(&self, other: &Self) -> Result<Self, CountsError> {
         let (left, right) = (self.0.len(), other.0.len());
         if left != right {

@@ -1,8 +1,8 @@
-//! The generators: points whose discrete logarithms to each other are unknown.
+//! The generators: points whose discrete logarithms relative to each other are unknown.
 //!
-//! Point = ristretto255 map of RFC 9496 §4.3.4 (two Elligator halves) over the first 64 bytes of BLAKE3's extendable output
-//! in derive_key mode, context `tamga 2025 commitment generator v1`, over the label: `G` ‖ position as two big-endian bytes,
-//! or `H`.
+//! Each generator is derived from a label, which is either `G` ‖ position (two bytes, big-endian) or `H`. The label is
+//! hashed with BLAKE3 in `derive_key` mode, with context `tamga 2025 commitment generator v1`. The first 64 bytes of
+//! output are mapped to ristretto255 as in RFC 9496 §4.3.4 (two Elligator halves).
 
 use std::sync::LazyLock;
 
@@ -21,7 +21,7 @@ static G: LazyLock<Vec<RistrettoPoint>> = LazyLock::new(|| {
         .collect()
 });
 
-/// Fixed-base multiples of H: every commitment costs one multiplication by H, and most cells cost nothing else.
+/// A precomputed table for H. Every commitment needs one multiplication by H, and most cells need nothing else.
 static H: LazyLock<RistrettoBasepointTable> = LazyLock::new(|| RistrettoBasepointTable::create(&hash_to_group(b"H")));
 
 fn hash_to_group(label: &[u8]) -> RistrettoPoint {
@@ -30,13 +30,14 @@ fn hash_to_group(label: &[u8]) -> RistrettoPoint {
     RistrettoPoint::from_uniform_bytes(&uniform)
 }
 
-/// G of a position, encoded; none from 64 on. For those who write their own checker.
+/// Returns the encoded generator G for a position, or `None` if the position is 64 or more. This is exposed for
+/// independent verifiers.
 #[must_use]
 pub fn generator(position: usize) -> Option<[u8; 32]> {
     G.get(position).map(|point| point.compress().to_bytes())
 }
 
-/// H, encoded.
+/// Returns the encoded blinding generator H.
 #[must_use]
 pub fn blinding_generator() -> [u8; 32] {
     H.basepoint().compress().to_bytes()

@@ -1,16 +1,18 @@
-//! Pedersen vector commitments to counts, on ristretto255.
+//! Pedersen vector commitments to vote counts, on ristretto255.
 //!
-//! A commitment to the counts v of a cell with blinding r is **C = Σ vᵢ·Gᵢ + r·H**. It hides the counts perfectly, for
-//! ever and against any computer; it binds its author as long as discrete logarithms are hard; and it adds up: the
-//! sum of commitments opens with the sums of the counts and of the blindings, so that totals are published and cells are
-//! not.
+//! The commitment to a cell's counts v with blinding factor r is **C = Σ vᵢ·Gᵢ + r·H**. It has three properties:
 //!
-//! No relation between the generators is known, because each is hashed to the group from its label
-//! ([`generator`], [`blinding_generator`]).
+//! - It is perfectly hiding: no amount of computing power can ever recover the counts.
+//! - It is binding as long as discrete logarithms are hard.
+//! - It is additive: a sum of commitments opens with the sums of the counts and of the blinding factors. Totals can
+//!   therefore be published without revealing individual cells.
 //!
-//! Not proven here: that no count inside an unopened cell is negative (SECURITY.md).
+//! No relation between the generators is known, because each is hashed to the group from its label ([`generator`],
+//! [`blinding_generator`]).
 //!
-//! | file | what |
+//! There are no range proofs, so nothing here shows that the counts in an unopened cell are non-negative (SECURITY.md).
+//!
+//! | file | contents |
 //! |---|---|
 //! | `generators` | G₀ … G₆₃ and H |
 //! | `counts` | [`Counts`]: at most 64 numbers of at most 2³² |

@@ -1,11 +1,11 @@
-//! Whether a relation holds, and with which figures.
+//! Evaluates a control relation, and formats it for display.
 
 use super::operand::Operand;
 use crate::kinds::{Relation, Term};
 use std::fmt;
 
 tamga_proof::numbered! {
-    /// How the sides of a relation compare.
+    /// The comparison operator of a relation.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
     pub enum Comparator: u8 {
         /// `=`
@@ -18,7 +18,7 @@ tamga_proof::numbered! {
 }
 
 impl Comparator {
-    /// Whether `left` and `right` compare so.
+    /// Returns whether the two sides satisfy this comparison.
     #[must_use]
     pub const fn holds(self, sides: Sides) -> bool {
         match self {
@@ -39,19 +39,20 @@ impl fmt::Display for Comparator {
     }
 }
 
-/// What both sides of a relation give.
+/// The values of the two sides of a relation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sides {
-    /// The left one.
+    /// The value of the left side.
     pub left: u128,
-    /// The right one.
+    /// The value of the right side.
     pub right: u128,
 }
 
-/// Both sides of a relation; none if `value` does not know one of its operands: it cannot be tested then.
+/// Computes both sides of a relation. Returns `None` if `value` does not know one of the operands, in which case the
+/// relation cannot be tested.
 ///
-/// Cannot overflow: a coefficient has 32 bits and a value 64, so 2³² terms would be needed; a record has room for a few
-/// thousand. Sums saturate nevertheless.
+/// The sums cannot overflow: with 32-bit coefficients and 64-bit values that would take 2³² terms, and a record has
+/// room for only a few thousand. They saturate anyway.
 pub fn sides<'a>(relation: &'a Relation, mut value: impl FnMut(Operand<'a>) -> Option<u64>) -> Option<Sides> {
     let mut sum = |terms: &'a [Term]| {
         terms.iter().try_fold(0_u128, |sum, term| {
@@ -62,13 +63,13 @@ pub fn sides<'a>(relation: &'a Relation, mut value: impl FnMut(Operand<'a>) -> O
     Some(Sides { left: sum(&relation.left)?, right: sum(&relation.right)? })
 }
 
-/// Whether the relation holds for these sides. A comparator that no definition can have never holds.
+/// Returns whether the relation holds for these values. A relation with an invalid comparator never holds.
 #[must_use]
 pub fn holds(relation: &Relation, sides: Sides) -> bool {
     Comparator::from_number(relation.comparator).is_some_and(|comparator| comparator.holds(sides))
 }
 
-/// The relation as people read it, for example `L7 + L8 = L9 + L10`; [`super::parse_relation`] reads it back.
+/// Formats a relation as text, for example `L7 + L8 = L9 + L10`. [`super::parse_relation`] can parse the result.
 #[must_use]
 pub fn in_words(relation: &Relation) -> String {
     let sign = Comparator::from_number(relation.comparator).map_or_else(|| "?".to_owned(), |sign| sign.to_string());

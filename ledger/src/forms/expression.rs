@@ -1,4 +1,4 @@
-//! A relation from its text.
+//! The parser for control relations.
 //!
 //! ```text
 //! relation   = side ( "=" | ">=" | "<=" ) side
@@ -7,49 +7,49 @@
 //! operand    = "L" code | "@valid" | "@invalid" | "@candidates" | "@against_all"
 //! code       = 1 to 16 bytes of Latin and Cyrillic letters, digits, full stops
 //! ```
-//! Blanks mean nothing. What is subtracted is moved to the other side, so that everything stays a sum of what is not
-//! negative: `L2 = L6 - L12` is the relation `L2 + L12 = L6`.
+//! Whitespace between tokens is ignored. Subtracted terms are moved to the other side, so that both sides are sums of
+//! non-negative values: `L2 = L6 - L12` becomes `L2 + L12 = L6`.
 
 use super::evaluate::Comparator;
 use super::operand::{CODE_BYTES_MAX, Operand, in_code, is_code};
 use crate::kinds::{Relation, Term};
 
-/// Most bytes of a relation's text.
+/// Maximum length of a relation's text, in bytes.
 pub const RELATION_TEXT_BYTES_MAX: usize = 2_048;
-/// Most terms of a relation, both sides together.
+/// Maximum number of terms in a relation, counting both sides.
 pub const RELATION_TERMS_MAX: usize = 128;
-/// Largest coefficient.
+/// Maximum value of a coefficient.
 const COEFFICIENT_MAX: u32 = 1_000_000;
 
-/// What is wrong with a relation's text, and where.
+/// A syntax error in a relation, with its position.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("character {}: {what}", .at + 1)]
 pub struct ExpressionError {
-    /// Place in the text, in characters from 0.
+    /// The zero-based position in the text, in characters.
     pub at: usize,
-    /// What is wrong, for people.
+    /// A human-readable description.
     pub what: String,
 }
 
-/// Sides and comparator of a relation, each term positive.
+/// A parsed relation, in which every term is positive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParsedRelation {
     /// Left side.
     pub left: Vec<Term>,
-    /// How they compare.
+    /// The comparison operator.
     pub comparator: Comparator,
     /// Right side.
     pub right: Vec<Term>,
 }
 
 impl ParsedRelation {
-    /// The relation of a form.
+    /// Converts this to a form's relation, which is either hard or soft.
     #[must_use]
     pub fn into_relation(self, hard: bool) -> Relation {
         Relation { left: self.left, comparator: self.comparator as u8, right: self.right, hard: u8::from(hard) }
     }
 
-    /// The lines it names, by code.
+    /// Iterates over the codes of the form lines that the relation refers to.
     pub fn lines(&self) -> impl Iterator<Item = &str> {
         self.left.iter().chain(&self.right).filter_map(|term| match Operand::of(&term.line) {
             Some(Operand::Line(code)) => Some(code),
@@ -58,10 +58,10 @@ impl ParsedRelation {
     }
 }
 
-/// Reads a relation.
+/// Parses a relation.
 ///
 /// # Errors
-/// [`ExpressionError`] with the place of the first fault.
+/// An [`ExpressionError`] with the position of the first error.
 pub fn parse_relation(text: &str) -> Result<ParsedRelation, ExpressionError> {
     if text.len() > RELATION_TEXT_BYTES_MAX {
         return Err(ExpressionError { at: 0, what: format!("longer than {RELATION_TEXT_BYTES_MAX} bytes") });
@@ -95,7 +95,7 @@ impl Parser<'_> {
         Err(ExpressionError { at: self.at, what: what.into() })
     }
 
-    /// The next letter that is no blank.
+    /// Skips whitespace and returns the next character without consuming it.
     fn peek(&mut self) -> Option<char> {
         while matches!(self.letters.get(self.at), Some(' ' | '\t' | '\n' | '\r')) {
             self.at += 1;
@@ -109,7 +109,7 @@ impl Parser<'_> {
         found
     }
 
-    /// Letters from here for as long as they are `wanted`.
+    /// Consumes characters for as long as `wanted` accepts them.
     fn take_while(&mut self, wanted: impl Fn(char) -> bool) -> String {
         let rest = self.letters.get(self.at..).unwrap_or_default();
         let word: String = rest.iter().copied().take_while(|letter| wanted(*letter)).collect();
@@ -117,7 +117,7 @@ impl Parser<'_> {
         word
     }
 
-    /// What is added, and what is subtracted.
+    /// Parses one side, and returns its added terms and its subtracted terms.
     fn side(&mut self) -> Parsed<(Vec<Term>, Vec<Term>)> {
         let (mut plus, mut minus) = (Vec::new(), Vec::new());
         if self.zero() {
@@ -141,7 +141,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A side that is nothing but `0`.
+    /// Consumes the side if it is just `0`, and returns whether it was.
     fn zero(&mut self) -> bool {
         if self.peek() != Some('0') {
             return false;

@@ -1,13 +1,14 @@
-//! Protocol forms: what stands in a relation, how relations are written, and whether they hold. Pure, integers only.
+//! Control relations on protocol forms: their operands, syntax and evaluation. This code is pure and uses only
+//! integers.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `operand` | [`Operand`]: what a term multiplies |
-//! | `expression` | [`parse_relation`]: a relation from the text that people read, faults by character |
-//! | `evaluate` | [`sides`], [`holds`], [`in_words`]: the one place where relations are computed |
+//! | `operand` | [`Operand`]: the value that a term refers to |
+//! | `expression` | [`parse_relation`]: parsing, with errors reported by character position |
+//! | `evaluate` | [`sides`], [`holds`], [`in_words`]: the only code that evaluates relations |
 //!
-//! A device evaluates relations before signing, the ledger at judging, an auditor of old protocols afterwards
-//! (`tamga protocols check`): all of them here.
+//! The same code is used by a device before it signs, by the ledger when it judges, and by an auditor who checks past
+//! protocols (`tamga protocols check`).
 
 mod evaluate;
 mod expression;

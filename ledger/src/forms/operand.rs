@@ -1,26 +1,26 @@
-//! What a term of a relation multiplies.
+//! The operands of control relations.
 
-/// Most bytes of a line's code.
+/// Maximum length of a form line's code, in bytes.
 pub(super) const CODE_BYTES_MAX: usize = 16;
 
-/// What a term of a relation multiplies. In a [`crate::kinds::Term`] it stands as text: a line's code, or one of the words
-/// that begin with `@`.
+/// The value that a term of a relation refers to. A [`crate::kinds::Term`] stores it as text: either a line's code or a
+/// keyword that starts with `@`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Operand<'a> {
     /// A line of the form, by code.
     Line(&'a str),
-    /// `@valid`: all votes, for candidates and against all.
+    /// `@valid`: all valid votes, whether for a candidate or against all.
     Valid,
-    /// `@invalid`: invalid papers.
+    /// `@invalid`: invalid ballots.
     Invalid,
     /// `@candidates`: votes for candidates only.
     Candidates,
-    /// `@against_all`: votes against all.
+    /// `@against_all`: votes for the "against all" option.
     AgainstAll,
 }
 
 impl<'a> Operand<'a> {
-    /// Reads a term's text; none for an unknown word after `@`.
+    /// Parses an operand. Returns `None` for an unknown `@` keyword.
     #[must_use]
     pub fn of(text: &'a str) -> Option<Self> {
         match text {
@@ -33,7 +33,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// Whether it speaks of how papers were filled in, apart from any line of the form.
+    /// Returns whether the operand counts how ballots were marked, rather than referring to a line of the form.
     #[must_use]
     pub const fn is_votes(self) -> bool {
         !matches!(self, Self::Line(_))
@@ -45,7 +45,7 @@ pub(super) fn is_code(code: &str) -> bool {
     !code.is_empty() && code.len() <= CODE_BYTES_MAX && code.chars().all(in_code)
 }
 
-/// Letters by range and not by Unicode tables, which change.
+/// Returns whether a character is allowed in a line's code. This uses fixed ranges because Unicode tables change.
 pub(super) fn in_code(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '.' || ('\u{400}'..='\u{4ff}').contains(&letter)
 }
