@@ -1,4 +1,4 @@
-//! The file.
+//! The file format of a court bundle.
 
 use crate::codec::{self, CodecError};
 use crate::history::{History, HistoryError};
@@ -8,15 +8,15 @@ use crate::tree::{
 };
 use minicbor::{Decode, Encode};
 
-/// Longest file: a constituency of a hundred thousand voters with their bodies, twice.
+/// Maximum file size. It is twice what a constituency of 100,000 voters needs, including confidential bodies.
 pub const COURT_BYTES_MAX: usize = 256 << 20;
-/// Most checkpoints.
+/// Maximum number of checkpoints in a bundle.
 pub const LINKS_MAX: usize = 256;
-/// Longest text of tool and order.
+/// Maximum length of the `tool` and `order` fields.
 pub const TEXT_BYTES_MAX: usize = 1_024;
 const FORMAT: &str = "tamga/court/v1";
 
-/// What the bundle is about.
+/// The subject of a bundle.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Subject {
@@ -24,67 +24,67 @@ pub enum Subject {
     Station(u32),
     /// A constituency with its stations.
     Constituency(u32),
-    /// Single records, ascending by id.
+    /// Individual records, in ascending order of id.
     Records(Vec<RecordId>),
 }
 
-/// A published checkpoint, and the proof that it extends the one in front; the first has an empty one.
+/// A published checkpoint, with the proof that it extends the previous one. The first checkpoint's proof is empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
     /// The signed note.
     pub note: String,
-    /// In both trees.
+    /// The consistency proofs for both trees.
     pub proof: TwinConsistencyProof,
 }
 
-/// An entry.
+/// A ledger entry in a bundle.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Item {
-    /// Where.
+    /// The entry's leaf index.
     pub leaf: LeafIndex,
-    /// It is about the subject; the others stand here because signatures or words of these depend on them.
+    /// Whether the entry concerns the subject. Other entries are included only to verify or interpret those that do.
     pub asked: bool,
-    /// Its bytes.
+    /// The entry's bytes.
     pub entry: Vec<u8>,
-    /// Its confidential body, where a court has ordered that it be handed over; else empty.
+    /// The entry's confidential body if a court ordered its disclosure, and otherwise empty.
     pub body: Vec<u8>,
 }
 
-/// A court's bundle. Not verified.
+/// An unverified court bundle.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CourtBundle {
-    /// Name and version of the program that made it.
+    /// The name and version of the program that created the bundle.
     pub tool: String,
-    /// What it is about.
+    /// The bundle's subject.
     pub subject: Subject,
-    /// The court's order by which bodies are in it; empty: there are none.
+    /// The court order under which confidential bodies are included. If it is empty, there must be none.
     pub order: String,
     /// The organisations' decisions with their proofs.
     pub history: History,
-    /// Published checkpoints, ascending; everything is proven under the last.
+    /// Published checkpoints, in ascending order of size. All entries are proven against the last one.
     pub checkpoints: Vec<Link>,
-    /// Entries, ascending. The first one is entry 0, the genesis record's.
+    /// The entries, in ascending leaf order. The first is entry 0, the genesis record.
     pub items: Vec<Item>,
-    /// Their places in the SHA-256 tree.
+    /// The entries' inclusion proof in the SHA-256 tree.
     pub sha256: MultiProof<Sha256Tree>,
-    /// Their places in the BLAKE3 tree.
+    /// The entries' inclusion proof in the BLAKE3 tree.
     pub blake3: MultiProof<Blake3Tree>,
 }
 
-/// Bytes that are no court's bundle.
+/// An error from decoding a court bundle.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CourtFileError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("not a court's bundle: {0}")]
     Codec(#[from] CodecError),
-    /// A later version, or another file.
+    /// The file has a newer version, or is not a court bundle.
     #[error("not a court's bundle of a version that is known here (tamga/court/v1)")]
     Version,
-    /// Numbers or lengths out of range.
+    /// A number or length is out of range.
     #[error("the court's bundle has {0} out of range")]
     Range(&'static str),
-    /// The history in it.
+    /// The governance history is malformed.
     #[error("the history in the court's bundle: {0}")]
     History(#[from] HistoryError),
 }
@@ -159,7 +159,8 @@ fn hashes(digests: &[Digest]) -> Vec<Hash> {
 }
 
 impl Subject {
-    /// Whether it is about this very record. The ids ascend: a file may name millions, and each entry is asked about.
+    /// Returns whether the subject lists this record by id. This uses binary search, because a file may list millions
+    /// of ids and every entry is looked up.
     #[must_use]
     pub fn names(&self, id: &RecordId) -> bool {
         matches!(self, Self::Records(ids) if ids.binary_search(id).is_ok())
@@ -207,7 +208,7 @@ impl RawItem {
 }
 
 impl CourtBundle {
-    /// Canonical bytes.
+    /// Encodes the bundle canonically.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let link = |link: &Link| RawLink {
@@ -234,17 +235,17 @@ impl CourtBundle {
         })
     }
 
-    /// Whether bytes say that they are a court's bundle, of whatever version.
+    /// Returns whether the bytes start like a court bundle of any version.
     #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
-        // An array of nine, then the text that begins so.
+        // Match the CBOR heads of a 9-element array and a 14-byte string, then the start of the format name.
         bytes.strip_prefix(&[0x89, 0x6e]).is_some_and(|rest| rest.starts_with(b"tamga/court/"))
     }
 
-    /// Reads canonical bytes; verifies nothing.
+    /// Decodes a bundle without verifying it.
     ///
     /// # Errors
-    /// [`CourtFileError`].
+    /// A [`CourtFileError`] if the file is malformed or has an unknown version.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CourtFileError> {
         let raw: Raw = codec::decode(bytes, COURT_BYTES_MAX)?;
         if raw.format != FORMAT {

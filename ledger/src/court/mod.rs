@@ -1,21 +1,22 @@
-//! A court's bundle: one file with everything that is needed to judge, offline and years later, what a ledger says about one station,
-//! one constituency or some records.
+//! Court bundles. A bundle is a single file with everything needed to verify, offline and years later, what the ledger
+//! records about one station, one constituency or a set of records.
 //!
 //! ```text
 //! pinned digest ─► entry 0 ─► history (decisions with proofs) ─► checkpoints, each proven to extend the one before
-//!                                                                          │ the last one's two roots
+//!                                                                          │ the last checkpoint's two roots
 //!                          entries, one shared proof for all of them ◄─────┘
-//!                             └ signatures: keys out of genesis, history and the Key records that stand among the entries
-//!                             └ confidential bodies, only where an order of a court is named
+//!                             └ signatures, by keys from genesis, the history and the bundle's own Key records
+//!                             └ confidential bodies, only if the bundle cites a court order
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `bytes` | the format (FORMAT.md §18) |
-//! | `verify` | verification, all or nothing |
+//! | `bytes` | the file format (FORMAT.md §18) |
+//! | `verify` | all-or-nothing verification |
 //!
-//! Architecture invariant: nothing here can link a voter to a ballot. Bodies that may be carried are those of class V, which speak of
-//! voters and never of ballots; ballots are commitments in the entries themselves and nothing that opens one has a place here.
+//! Architecture invariant: nothing in a bundle can link a voter to a ballot. It may only carry class V bodies, which
+//! describe voters and never ballots. Ballots appear only as commitments in the entries, and the format has no field
+//! for data that would open one.
 
 mod bytes;
 mod verify;

@@ -1,4 +1,4 @@
-//! Verification of a court's bundle, all or nothing: a file of which one thing is false proves nothing.
+//! Verification of a court bundle. It is all or nothing: if any part is invalid, the whole file proves nothing.
 
 use super::{CourtBundle, Subject};
 use crate::definition::Definition;
@@ -17,110 +17,111 @@ use crate::trust::{Trust, TrustError};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 
-/// What a bundle proves.
+/// The verified contents of a court bundle.
 #[derive(Debug, Clone)]
 pub struct VerifiedCourt {
-    /// From the pinned digest, through the history.
+    /// The trust state obtained by replaying the history from the pinned digest.
     pub trust: Trust,
-    /// Checkpoints, ascending, each extending the one before; never empty.
+    /// The checkpoints, each of which extends the previous one. Never empty.
     pub checkpoints: Vec<VerifiedCheckpoint>,
-    /// Entries, ascending.
+    /// The entries, in ascending leaf order.
     pub items: Vec<VerifiedItem>,
-    /// Constituencies and stations, as far as the bundle has their definition.
+    /// The constituencies and stations whose definitions are included in the bundle.
     pub definition: Definition,
 }
 
-/// An entry that is where the bundle says, with every signature verified.
+/// An entry whose position and signatures have been verified.
 #[derive(Debug, Clone)]
 pub struct VerifiedItem {
-    /// Where.
+    /// The entry's leaf index.
     pub leaf: LeafIndex,
-    /// It is about the subject.
+    /// Whether the entry concerns the subject.
     pub asked: bool,
     /// The entry.
     pub entry: Entry,
-    /// The record; none of a stub.
+    /// The record, or `None` if the entry is a stub.
     pub record: Option<Record>,
-    /// Its confidential body was handed over and is the one that was signed for.
+    /// Whether the confidential body was included. If so, it matches the signed digest.
     pub body: bool,
-    /// What became of the registry's attestation in it.
+    /// The result of checking the registry's attestation in the confidential body, if there is one.
     pub attestation: Option<AttestationCheck>,
-    /// The first of the bundle's checkpoints that covers it.
+    /// The size of the first checkpoint in the bundle that covers the entry.
     pub covered_by: TreeSize,
 }
 
-/// Why a bundle proves nothing.
+/// The reason why a bundle failed verification.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CourtError {
-    /// The genesis record.
+    /// The genesis record is invalid or is not the pinned one.
     #[error("genesis: {0}")]
     Trust(#[from] TrustError),
-    /// It is not there.
+    /// The bundle does not start with the genesis entry.
     #[error("the bundle's first entry is not entry 0")]
     NoGenesis,
-    /// The way to the policies.
+    /// The governance history is invalid.
     #[error("the organisations' decisions: {0}")]
     History(#[from] HistoryError),
-    /// A checkpoint.
+    /// A checkpoint failed verification.
     #[error("checkpoint {number} of the bundle: {error}")]
     Checkpoint {
-        /// Its place, from 1.
+        /// The checkpoint's position in the bundle, starting at 1.
         number: usize,
-        /// What is missing.
+        /// Why verification failed.
         error: CheckpointVerifyError,
     },
-    /// Checkpoints that do not follow from each other.
+    /// A checkpoint does not extend the previous one.
     #[error("checkpoint {number} of the bundle does not extend the one before: {error}")]
     NotExtended {
-        /// Its place, from 1.
+        /// The checkpoint's position in the bundle, starting at 1.
         number: usize,
-        /// What does not hold.
+        /// Why the consistency proof is invalid.
         error: TwinProofError,
     },
-    /// Sizes that do not ascend, or a first checkpoint with a proof.
+    /// The checkpoint sizes are not ascending, or the first checkpoint has a non-empty proof.
     #[error("checkpoint {0} of the bundle is out of order")]
     Order(usize),
-    /// The entries are not where they are said to be.
+    /// The entries' inclusion proof is invalid.
     #[error("the entries: {0}")]
     Proof(#[from] MultiProofError),
-    /// Bytes that are no entry.
+    /// An entry cannot be decoded.
     #[error("entry {leaf}: {error}")]
     Entry {
-        /// Where.
+        /// The entry's leaf index.
         leaf: u64,
-        /// What is wrong.
+        /// The decoding error.
         error: EntryError,
     },
-    /// A record that is not authentic by what the bundle has, or a body that is not the one signed for.
+    /// A record cannot be authenticated with the bundle's keys, or its confidential body does not match the signed
+    /// digest.
     #[error("entry {leaf}: {error}")]
     Record {
-        /// Where.
+        /// The entry's leaf index.
         leaf: u64,
-        /// What is wrong.
+        /// Why the record was rejected.
         error: Rejection,
     },
-    /// Bodies without an order.
+    /// A confidential body is included without a court order.
     #[error("entry {0} comes with its confidential body, but the bundle names no court's order for it")]
     NoOrder(u64),
-    /// An entry that the subject does not explain.
+    /// An entry is wrongly marked as concerning, or not concerning, the subject.
     #[error("entry {0} is said to be about the bundle's subject and is not, or the other way round")]
     OtherSubject(u64),
-    /// An entry that is neither about the subject nor of a kind that others need, or the body of one that is not about the subject.
+    /// An entry outside the subject is not of a supporting kind, or includes its confidential body.
     #[error(
         "entry {0} is not about the bundle's subject and has no place in it: beside the subject a bundle has keys, definition, equipment, decisions and seals, and no bodies"
     )]
     NoPlace(u64),
-    /// Nothing is there, or not everything.
+    /// The bundle has no entries about its subject, or lacks some of the records that it lists.
     #[error("the bundle has nothing about its subject, or not all the records that it names")]
     Incomplete,
 }
 
 impl CourtBundle {
-    /// Verifies everything from the pinned genesis digest on. Needs nothing beside the file.
+    /// Verifies the whole bundle, starting from the pinned genesis digest. No other input is needed.
     ///
     /// # Errors
-    /// [`CourtError`] naming the first thing that does not hold.
+    /// A [`CourtError`] for the first check that fails.
     pub fn verify(&self, pinned: &ElectionId) -> Result<VerifiedCourt, CourtError> {
         let genesis = self.items.first().filter(|item| item.leaf.get() == 0).ok_or(CourtError::NoGenesis)?;
         let trust = Trust::from_entry(&genesis.entry, pinned)?.follow(&self.history)?;
@@ -156,7 +157,7 @@ impl CourtBundle {
         Ok(walked)
     }
 
-    /// Entries in order: keys that one registers verify those behind it.
+    /// Authenticates the entries in order. Keys registered by one entry are used to verify later ones.
     fn read_items(
         &self,
         trust: &Trust,
@@ -177,7 +178,8 @@ impl CourtBundle {
                             registration.grants.iter().map(|grant| (grant.key.id(), grant.key)).collect();
                         keys.extend(granted.iter().map(|(id, key)| (id, key)));
                     }
-                    // Parts that lie further ahead may be missing: what is there is said, what is not is not.
+                    // Earlier parts of the definition may be missing from the bundle. Use whatever can be added and
+                    // ignore the rest.
                     Content::DefinitionPart(part) => drop(definition.add(part)),
                     _ => {}
                 }
@@ -185,7 +187,7 @@ impl CourtBundle {
             let (id, record) = (entry.record_id(), authentic.as_ref().map(Authentic::record));
             let about = match record {
                 Some(record) => concerns(&self.subject, record, &id, &definition),
-                // Of a refused record of which only a stub is public nobody can say whose it is, except by its id.
+                // A stub does not reveal the refused record's scope, so it can only be matched by id.
                 None => self.subject.names(&id),
             };
             if about != item.asked {
@@ -226,12 +228,13 @@ impl CourtBundle {
     }
 }
 
-/// What may stand beside the subject: nobody else's identifications, ballots or protocols. An order speaks of the subject.
+/// Returns whether a record may be included as context. Identifications, ballots and protocols from outside the subject
+/// may not, because a court order only covers the subject.
 fn is_context(record: &Record) -> bool {
     Kind::from_number(record.kind).is_some_and(is_background)
 }
 
-/// Every key that genesis record and history name.
+/// Collects the organisations' record keys and the nodes' promise keys, from the genesis record and the history.
 fn known_keys(trust: &Trust) -> KeyRing {
     let mut keys = KeyRing::of_rules(trust.election().rules_version);
     let registry = trust.registry();
@@ -252,7 +255,7 @@ fn authentic(
     leaf: u64,
 ) -> Result<Option<Authentic>, CourtError> {
     let Payload::Full(signed) = &entry.payload else { return Ok(None) };
-    // The genesis record is of no election yet.
+    // The genesis record carries the all-zero election id.
     let election = if leaf == 0 { &ElectionId::ZERO } else { trust.election_id() };
     let submission = Submission { signed: signed.clone(), confidential: body };
     authenticate_submission(submission, election, keys, Confidential::MayBeWithheld)
@@ -260,7 +263,7 @@ fn authentic(
         .map_err(|error| CourtError::Record { leaf, error })
 }
 
-/// Whether a record is about a subject. Acts and cases about the constituency of a station are about the station too.
+/// Returns whether a record concerns a subject. Legal acts and cases about a constituency also concern its stations.
 #[must_use]
 pub fn concerns(subject: &Subject, record: &Record, id: &RecordId, definition: &Definition) -> bool {
     let station = |number: u32| match subject {

@@ -1,4 +1,4 @@
-//! What a proposer must not sign: two batches for one place, or a batch with something unauthentic in it.
+//! Evidence against a proposer: two different batches for the same position, or a batch with an inauthentic item.
 
 use super::EvidenceError;
 use super::holder::Holders;
@@ -62,7 +62,7 @@ pub(super) fn verify_two(
     if one == other {
         return Err(EvidenceError::NoContradiction("it is one batch twice"));
     }
-    // The items carry their confidential bodies: the file is as confidential as they are.
+    // Batch items include their confidential bodies, which makes the evidence file confidential too.
     let confidential = one.items.len() + other.items.len() > 0;
     let statements = vec![first.statement(), second.statement()];
     Ok(VerifiedEvidence::new(EvidenceKind::TwoBatches, statements, first.convicts(), confidential))
@@ -95,7 +95,8 @@ pub(super) fn verify_item(
     Ok(VerifiedEvidence::new(EvidenceKind::UnauthenticItem, statements, consequence, true))
 }
 
-/// What depends on more than the bytes: on keys that are registered, on the place in the ledger, on later software.
+/// Explains why a rejection proves nothing, if it depends on more than the item's bytes: on the registered keys, the
+/// position in the ledger or the software version.
 fn undecided(rejection: &Rejection) -> Option<String> {
     match rejection {
         Rejection::Record(RecordError::UnknownKey(key)) => {

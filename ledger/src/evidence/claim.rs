@@ -1,4 +1,5 @@
-//! What a file claims, and its bytes: `[ "tamga/evidence/v1", election, genesis, [* receipt], kind, content ]`.
+//! The claims that an evidence file can make, and the file's encoding:
+//! `[ "tamga/evidence/v1", election, genesis, [* receipt], kind, content ]`.
 
 use super::{Evidence, EvidenceError};
 use crate::codec;
@@ -9,96 +10,99 @@ use crate::record::SIGNED_RECORD_BYTES_MAX;
 use crate::tree::{Hash, PROOF_HASHES_MAX};
 use minicbor::{Decode, Encode};
 
-/// Longest file.
+/// Maximum size of an evidence file.
 pub const EVIDENCE_BYTES_MAX: usize = 16 << 20;
-/// Most receipts in one: a whole history, since its reader starts from the genesis record. Programs of version 0.1.0 read 64.
+/// Maximum number of receipts in a file. It allows a full history, because the verifier starts from the genesis record.
+/// Version 0.1.0 of the software reads at most 64.
 pub const RECEIPTS_MAX: usize = HISTORY_STEPS_MAX;
-/// Most bytes of entries that are written into a file; of a larger ledger it refers to a copy.
+/// Maximum total size of the entries embedded in a file. For a larger ledger, the file refers to a separate copy.
 pub const INLINE_BYTES_MAX: usize = 8 << 20;
-/// Most keys in a claim about an item: a record has at most 32 signers.
+/// Maximum number of keys in a claim about a batch item, since a record has at most 32 signers.
 const KEYS_MAX: usize = crate::record::SIGNERS_MAX;
-/// Longest message in a claim about a key's use.
+/// Maximum message size in a claim of key misuse.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
 
 const VERSION: &str = "tamga/evidence/v1";
 
-/// What is claimed. Bytes are carried as they were signed.
+/// The misbehaviour that an evidence file alleges. Signed data is included exactly as it was signed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Claim {
-    /// 1: two signed checkpoints that cannot both be true. Of one size: other roots. Of two sizes: with a [`Link`].
+    /// Kind 1: two signed checkpoints that contradict each other. Either they have the same size and different roots,
+    /// or they have different sizes and a [`Link`] shows the conflict.
     Notes {
-        /// The smaller one, or either; a signed note.
+        /// The signed note of the smaller checkpoint, or of either one if the sizes are equal.
         first: String,
-        /// The larger one.
+        /// The signed note of the other checkpoint.
         second: String,
-        /// For two sizes: a proof that the larger tree begins otherwise than the smaller note says.
+        /// If the sizes differ, a proof that the larger tree does not start with the smaller one.
         link: Option<Link>,
     },
-    /// 2: two signed batches for one place.
+    /// Kind 2: two different signed batches for the same epoch, term and batch number.
     Batches {
-        /// Canonical bytes of one.
+        /// The canonical bytes of the first batch.
         first: Vec<u8>,
-        /// And of the other.
+        /// The canonical bytes of the second batch.
         second: Vec<u8>,
     },
-    /// 3: a signed batch with something that no honest proposer signs.
+    /// Kind 3: a signed batch with an item that an honest proposer would have rejected.
     Item {
         /// Canonical bytes of the signed batch.
         batch: Vec<u8>,
-        /// Which item, from 0.
+        /// The item's zero-based index.
         item: u64,
-        /// Public keys of those who should have signed it. They need no registration: a key id is the hash of its key.
+        /// The public keys of the item's required signers. No proof of registration is needed, because a key id is the
+        /// hash of the key.
         keys: Vec<PublicKey>,
     },
-    /// 4: a promise, and a checkpoint behind its deadline that does not cover the record.
+    /// Kind 4: a promise, and a checkpoint from after its deadline that does not include the record.
     Promise {
         /// The signed promise.
         promise: Vec<u8>,
         /// The published checkpoint.
         checkpoint: String,
-        /// All entries that it covers.
+        /// All the entries that the checkpoint covers.
         entries: Entries,
     },
-    /// 5: a promise that names a leaf and a verdict, and what stands there.
+    /// Kind 5: a promise that states a leaf and a verdict, and proof that the ledger has something else there.
     PromisedLeaf {
         /// The signed promise.
         promise: Vec<u8>,
-        /// A receipt of that leaf.
+        /// A receipt for that leaf.
         receipt: Vec<u8>,
     },
-    /// 6: two records with which one author used one number.
+    /// Kind 6: two records by one author with the same sequence number.
     Sequence {
         /// The author's key.
         author: PublicKey,
-        /// A signed record.
+        /// The first signed record.
         first: Vec<u8>,
-        /// Another one.
+        /// The second signed record.
         second: Vec<u8>,
     },
-    /// 7: a signature for a purpose that the key does not have.
+    /// Kind 7: a signature made for a purpose that the key is not meant for.
     Misuse {
         /// The key.
         key: PublicKey,
-        /// What was signed, with the line that says for what.
+        /// The signed bytes, including the domain line.
         message: Vec<u8>,
         /// The signature.
         signature: Signature,
     },
 }
 
-/// Which hash tree a proof is in. One is enough: no honest signer has two trees in either.
+/// Selects the tree that a proof uses. One tree is enough, because an honest signer never signs a fork in either.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhichTree {
-    /// RFC 6962's.
+    /// The SHA-256 tree (RFC 6962).
     Sha256,
-    /// The keyed BLAKE3 one.
+    /// The keyed BLAKE3 tree.
     Blake3,
 }
 
-/// That the larger tree begins with another root than the smaller checkpoint has: a *valid* consistency proof.
+/// A *valid* consistency proof showing that the larger tree's prefix has a different root from the smaller checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
-    /// In which tree.
+    /// The tree that the proof uses.
     pub tree: WhichTree,
     /// The root that the larger tree has at the smaller size.
     pub root: Hash,
@@ -106,12 +110,12 @@ pub struct Link {
     pub path: Vec<Hash>,
 }
 
-/// Where all the entries are.
+/// The source of the entries for a broken-promise claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Entries {
-    /// In the file: at most [`INLINE_BYTES_MAX`].
+    /// The entries are embedded in the file, and total at most [`INLINE_BYTES_MAX`].
     Here(Vec<Vec<u8>>),
-    /// In a copy of the ledger that the verifier brings; its bytes are proven by the checkpoint.
+    /// The verifier supplies a copy of the ledger, which is checked against the checkpoint.
     Copy,
 }
 
@@ -155,7 +159,7 @@ struct LinkBytes {
 }
 
 impl Evidence {
-    /// Canonical bytes.
+    /// Encodes the evidence canonically.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let raw = |bytes: &Vec<u8>| Raw(bytes.clone());
@@ -187,10 +191,11 @@ impl Evidence {
         })
     }
 
-    /// Reads canonical bytes; verifies nothing.
+    /// Decodes an evidence file without verifying it.
     ///
     /// # Errors
-    /// [`EvidenceError::Codec`], [`EvidenceError::Content`].
+    /// [`EvidenceError::Codec`] for non-canonical bytes, or [`EvidenceError::Content`] for an unknown version or kind
+    /// or an exceeded limit.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, EvidenceError> {
         let file: FileBytes = codec::decode(bytes, EVIDENCE_BYTES_MAX).map_err(EvidenceError::Codec)?;
         if file.version != VERSION {
@@ -209,7 +214,7 @@ impl Evidence {
 }
 
 impl Claim {
-    /// The number of the kind.
+    /// Returns the claim's kind number.
     #[must_use]
     pub const fn number(&self) -> u16 {
         match self {
@@ -223,7 +228,7 @@ impl Claim {
         }
     }
 
-    /// A name for files and programs.
+    /// Returns a machine-readable name for the claim's kind, which is also used in file names.
     #[must_use]
     pub const fn slug(&self) -> &'static str {
         match self {

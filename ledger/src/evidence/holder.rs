@@ -1,4 +1,5 @@
-//! Whose a key is: from the genesis record, the trust policy, and receipts of Governance and Key records.
+//! Identifies the holder of a key, using the genesis record, the trust policy, and receipts for Governance and Key
+//! records.
 
 use super::EvidenceError;
 use super::verified::ReplacedKey;
@@ -13,7 +14,7 @@ use crate::trust::Trust;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// What a key is for. Each has one purpose (SECURITY.md).
+/// A key's purpose. Each key has exactly one (SECURITY.md).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyUse {
@@ -29,43 +30,43 @@ pub enum KeyUse {
     Batch,
     /// An organisation's records.
     Record,
-    /// The registry's records, attestations and questions.
+    /// The registry's records, attestations and inquiries.
     Registry,
-    /// A device's records and questions.
+    /// A device's records and inquiries.
     Device,
     /// A scanner's records.
     Scanner,
     /// A commission member's records.
     Member,
-    /// An observer.
+    /// An observer's records.
     Observer,
-    /// A person who answers for equipment.
+    /// The records of a person who is responsible for equipment.
     Custodian,
-    /// Signed by a key of which the file does not show whose it is.
+    /// The evidence file does not identify the key's holder.
     Unknown,
 }
 
-/// A key and who answers for it.
+/// A key and the party responsible for it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Holder {
-    /// The key's short name.
+    /// The key's id.
     pub key: KeyId,
-    /// What it is for.
+    /// The key's purpose.
     #[serde(rename = "use")]
     pub key_use: KeyUse,
-    /// The organisation, where the key is one's.
+    /// The organisation that the key belongs to, if any.
     pub organisation: Option<String>,
-    /// The node, where the key is one's.
+    /// The node that the key belongs to, if any.
     pub node: Option<u32>,
-    /// Where a registered key may sign, for people; empty for others.
+    /// A human-readable description of a registered key's scope. It is empty for other keys.
     pub place: String,
 }
 
-/// All holders that are known.
+/// All known key holders, by public key.
 pub(super) struct Holders(BTreeMap<PublicKey, Holder>);
 
 impl Holders {
-    /// From a verified genesis record with its registry, and from receipts, which are verified here.
+    /// Collects the holders from the trust state and from `receipts`, which are verified here.
     pub(super) fn new(trust: &Trust, receipts: &[Vec<u8>]) -> Result<Self, EvidenceError> {
         let mut known = Self(BTreeMap::new());
         for policy in trust.policies() {
@@ -96,12 +97,13 @@ impl Holders {
         Ok(known)
     }
 
-    /// Later ones say more: a node's key instead of a name in the policy.
+    /// Adds a holder, replacing any earlier one for the key. Later sources are more specific: for example, a node
+    /// rather than a name in the policy.
     fn add(&mut self, key: PublicKey, key_use: KeyUse, organisation: Option<String>, node: Option<u32>, place: String) {
         self.0.insert(key, Holder { key: key.id(), key_use, organisation, node, place });
     }
 
-    /// Keys of an accepted Key record.
+    /// Verifies a receipt and, if it is for an accepted Key record, adds the keys that it registers.
     fn register(&mut self, receipt: &Receipt, trust: &Trust) -> Result<(), EvidenceError> {
         let verified = receipt.verify(trust)?;
         let entry = verified.entry();
@@ -133,7 +135,8 @@ impl Holders {
         Ok(())
     }
 
-    /// That a node or an organisation has another key in its place. The reason stands in the decision, whose receipt the file has.
+    /// Reports whether a node or organisation has replaced this key. The reason is read from the decision's receipt in
+    /// the file.
     pub(super) fn replaced(&self, id: &KeyId, trust: &Trust, receipts: &[Vec<u8>]) -> Option<ReplacedKey> {
         let (key, _) = self.0.iter().find(|(_, holder)| holder.key == *id)?;
         let leaf = trust.registry().replaced_at(key)?;
@@ -149,12 +152,12 @@ impl Holders {
         Some(ReplacedKey { key: *id, leaf, reason })
     }
 
-    /// Whose a key is.
+    /// Looks up a key's holder.
     pub(super) fn find(&self, key: &PublicKey) -> Option<&Holder> {
         self.0.get(key)
     }
 
-    /// Whose a key is; at least its short name.
+    /// Looks up a key's holder, falling back to an unknown holder with only the key id.
     pub(super) fn name(&self, key: &PublicKey) -> Holder {
         self.find(key).cloned().unwrap_or_else(|| Holder {
             key: key.id(),
@@ -176,7 +179,7 @@ fn place(scope: Scope) -> String {
 }
 
 impl KeyUse {
-    /// The use that a signature type of a note stands for.
+    /// Returns whether a key with this purpose may make note signatures of the given type.
     pub(super) const fn of_note(self, role: KeyRole) -> bool {
         match role {
             KeyRole::Log => matches!(self, Self::Log),

@@ -1,4 +1,4 @@
-//! Two records under one number of an author, and keys used for another key's purpose.
+//! Evidence about keys: a sequence number used twice, or a key used for the wrong purpose.
 
 use super::EvidenceError;
 use super::holder::{Holders, KeyUse};
@@ -28,8 +28,8 @@ pub(super) fn verify_sequence(
     }
     let signer = Signer { holder: holders.name(author), time_s: None };
     let statements = vec![first.statement(signer.clone()), second.statement(signer)];
-    // Two people who draft for one organisation at the same time do this, and so does a restored device. The ledger refuses the second
-    // record; nobody has signed anything false.
+    // This also happens when two people draft for one organisation at once, or when a device is restored. The ledger
+    // refuses the second record, and nobody has signed anything false.
     let consequence = Consequence::Convicts { keys: Vec::new(), organisations: Vec::new() };
     Ok(VerifiedEvidence::new(EvidenceKind::NumberTwice, statements, consequence, false))
 }
@@ -40,7 +40,7 @@ struct Numbered {
 }
 
 impl Numbered {
-    /// Reads a record of this election that this author has signed.
+    /// Decodes a record, and checks that it belongs to this election and that `author` signed it.
     fn read(trust: &Trust, author: &PublicKey, bytes: &[u8]) -> Result<Self, EvidenceError> {
         let signed: SignedRecord = codec::decode(bytes, SIGNED_RECORD_BYTES_MAX).map_err(EvidenceError::Codec)?;
         let record = signed.parse()?;
@@ -64,14 +64,14 @@ impl Numbered {
     }
 }
 
-/// What a message is for, by its beginning.
+/// The purpose of a signed message, as determined by its prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Purpose {
     Domain(Domain),
     Note(KeyRole),
 }
 
-/// Purposes that can convict a key's holder. The others cannot.
+/// The domains in which a signature can count as key misuse.
 const DOMAINS: [Domain; 8] = [
     Domain::Record,
     Domain::Possession,
@@ -112,7 +112,7 @@ impl Purpose {
                         | KeyUse::Custodian
                 ) | (Domain::Attestation, KeyUse::Registry)
                     | (Domain::Inquiry, KeyUse::Registry | KeyUse::Device)
-                    // A node signs records too, with what it refused.
+                    // A node also signs records, which summarise its refusals.
                     | (Domain::Record | Domain::Promise | Domain::Refusal | Domain::Answer, KeyUse::Promise)
                     | (Domain::Batch, KeyUse::Batch)
             ),
@@ -150,7 +150,7 @@ pub(super) fn verify_misuse(
 }
 
 impl super::Claim {
-    /// The claim that a proposer signed an item it should not have; `key_of` finds the keys that the item names.
+    /// Builds the claim that a proposer signed an inauthentic item. `key_of` looks up the keys of the item's signers.
     #[must_use]
     pub fn of_item(
         batch: Vec<u8>,

@@ -1,25 +1,25 @@
-//! Evidence: one file that proves offline that a key signed what it must not have signed.
+//! Evidence files, which prove offline that a key signed something that it should not have.
 //!
-//! A file carries the signed genesis record and everything else that its verification needs, so that a court starts from the
-//! genesis digest and from nothing else. What does not verify proves nothing and is refused: above all a consistency proof
-//! that fails, which anybody can make.
+//! A file contains the signed genesis record and everything else needed to verify it, so a court has to trust only the
+//! genesis digest. Anything that fails verification proves nothing and is rejected. In particular, a failing
+//! consistency proof is not evidence, because anyone can produce one.
 //!
 //! ```text
-//! bytes ─► Evidence (nothing verified) ─► trust(pinned digest) ─► verify ─► VerifiedEvidence: who signed what, what follows
+//! bytes ─► Evidence (unverified) ─► trust(pinned digest) ─► verify ─► VerifiedEvidence (signers and conclusion)
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `claim` | what a file claims, and its bytes (FORMAT.md §13) |
-//! | `holder` | whose a key is, and what it is for |
+//! | `claim` | the kinds of claim and the file format (FORMAT.md §13) |
+//! | `holder` | the holder and purpose of each key |
 //! | `notes` | two signed checkpoints that contradict each other |
-//! | `batches` | two batches for one place; an item that no honest proposer signs |
-//! | `promises` | promises that were not kept |
-//! | `keys` | a number used twice by an author, which convicts nobody; a key used for what it is not for |
-//! | `verified` | what a file proves |
+//! | `batches` | two batches for the same position; an item that no honest proposer would sign |
+//! | `promises` | broken promises |
+//! | `keys` | a reused sequence number, which incriminates nobody; a key used for the wrong purpose |
+//! | `verified` | the result of verification |
 //!
-//! Invariants: total over arbitrary bytes, every size bounded before memory is spent; believes nothing but the pinned digest;
-//! says of each finding which keys it convicts, and of no other.
+//! Invariants: no input causes a panic, and every size is checked before memory is allocated. Only the pinned digest is
+//! trusted. Each finding names exactly the keys that it incriminates.
 
 mod batches;
 mod claim;
@@ -49,30 +49,30 @@ pub use self::verified::{Consequence, EvidenceKind, ReplacedKey, Signer, Stateme
 
 use self::holder::Holders;
 
-/// A claim with what its verification starts from. Nothing is verified.
+/// An unverified claim, with the data needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evidence {
     /// The election's id, as claimed.
     pub election: ElectionId,
     /// Canonical bytes of the signed genesis record.
     pub genesis: Vec<u8>,
-    /// Receipts of published Governance and Key records, in the ledger's order: by them nodes that were added later, and the
-    /// holders of registered keys, are known.
+    /// Receipts for published Governance and Key records, in ledger order. They identify nodes that were added after
+    /// genesis, and the holders of registered keys.
     pub receipts: Vec<Vec<u8>>,
-    /// What is claimed.
+    /// The alleged misbehaviour.
     pub claim: Claim,
 }
 
-/// Entries of a ledger from wherever the verifier has them; believed only as far as they hash to the checkpoint.
+/// A source of ledger entries supplied by the verifier. The entries are trusted only if they hash to the checkpoint.
 pub trait LedgerCopy {
-    /// Some entries from leaf `from` on; none at the copy's end.
+    /// Returns a batch of entries starting at leaf `from`, or an empty list at the end of the copy.
     ///
     /// # Errors
-    /// What cannot be read, for people.
+    /// A human-readable message if the copy cannot be read.
     fn entries(&mut self, from: u64) -> Result<Vec<Vec<u8>>, String>;
 }
 
-/// No copy at hand.
+/// A placeholder for when no copy of the ledger is available. Every read fails.
 #[derive(Debug, Clone, Copy)]
 pub struct NoCopy;
 
@@ -83,16 +83,18 @@ impl LedgerCopy for NoCopy {
 }
 
 impl Evidence {
-    /// A file without receipts. `genesis` as [`genesis_of_entry`] or the operator's genesis file gives it.
+    /// Creates evidence with no receipts. `genesis` comes from [`genesis_of_entry`] or from the operator's genesis
+    /// file.
     #[must_use]
     pub const fn new(election: ElectionId, genesis: Vec<u8>, claim: Claim) -> Self {
         Self { election, genesis, receipts: Vec::new(), claim }
     }
 
-    /// What may be trusted, from the pinned digest: the genesis record, and what the receipts add to it.
+    /// Builds the trust state from the pinned digest, using the file's genesis record and receipts.
     ///
     /// # Errors
-    /// [`EvidenceError::Trust`], [`EvidenceError::Receipt`].
+    /// [`EvidenceError::Trust`] if the genesis record is invalid or not the pinned one, or [`EvidenceError::Receipt`]
+    /// if a receipt is invalid.
     pub fn trust(&self, pinned: &ElectionId) -> Result<Trust, EvidenceError> {
         let signed: SignedRecord = crate::codec::decode(&self.genesis, crate::record::SIGNED_RECORD_BYTES_MAX)
             .map_err(EvidenceError::Codec)?;
@@ -107,18 +109,18 @@ impl Evidence {
         Ok(trust)
     }
 
-    /// Verifies the claim under `trust`, which [`trust`](Self::trust) made.
+    /// Verifies the claim. `trust` must come from [`trust`](Self::trust).
     ///
     /// # Errors
-    /// [`EvidenceError`]: the file proves nothing, or a copy of the ledger is needed.
+    /// An [`EvidenceError`] if the file proves nothing, or if verifying it requires a copy of the ledger.
     pub fn verify(&self, trust: &Trust) -> Result<VerifiedEvidence, EvidenceError> {
         self.verify_with(trust, &mut NoCopy)
     }
 
-    /// As [`verify`](Self::verify), with a copy of the ledger for claims that refer to one.
+    /// Like [`verify`](Self::verify), but with a copy of the ledger for claims that need one.
     ///
     /// # Errors
-    /// [`EvidenceError`].
+    /// An [`EvidenceError`] if the file proves nothing or the copy cannot be read.
     pub fn verify_with(&self, trust: &Trust, copy: &mut dyn LedgerCopy) -> Result<VerifiedEvidence, EvidenceError> {
         if self.election != *trust.election_id() {
             return Err(EvidenceError::OtherElection(self.election));
@@ -143,7 +145,8 @@ impl Evidence {
     }
 }
 
-/// The signed genesis record out of entry 0; none if the entry holds none. Verifies nothing.
+/// Extracts the signed genesis record from entry 0, without verifying it. Returns `None` if the entry is malformed or a
+/// stub.
 #[must_use]
 pub fn genesis_of_entry(entry: &[u8]) -> Option<Vec<u8>> {
     match Entry::from_bytes(entry).ok()?.payload {
@@ -152,44 +155,45 @@ pub fn genesis_of_entry(entry: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// Why a file proves nothing, or cannot be verified here.
+/// The reason why an evidence file proves nothing or cannot be verified.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EvidenceError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("not an evidence file: {0}")]
     Codec(CodecError),
-    /// Canonical, but with an unknown version or kind, or more than is allowed.
+    /// The file has an unknown version or kind, or exceeds a limit.
     #[error("not an evidence file: {0}")]
     Content(&'static str),
-    /// Of another election than the trust.
+    /// The file is for an election other than the pinned one.
     #[error("the file is about election {0}, which is not the pinned one")]
     OtherElection(ElectionId),
-    /// The genesis record in it is not the pinned one.
+    /// The file's genesis record is invalid or is not the pinned one.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// A decision in it does not hold.
+    /// A governance decision in the file is invalid.
     #[error("a decision in the file does not hold: {0}")]
     History(#[from] HistoryError),
-    /// A receipt in it does not hold.
+    /// A receipt in the file is invalid.
     #[error("a receipt in the file does not hold: {0}")]
     Receipt(#[from] ReceiptError),
-    /// A note is no checkpoint of this ledger, or does not verify where it has to.
+    /// A note is not a checkpoint of this ledger, or fails a required verification.
     #[error("a checkpoint in the file: {0}")]
     Checkpoint(#[from] CheckpointVerifyError),
-    /// No key of the election signed it.
+    /// A checkpoint is not signed by any of the election's keys.
     #[error("no key of this election has signed the {0} checkpoint: it binds nobody")]
     Unsigned(&'static str),
-    /// Two sizes and nothing that links them.
+    /// The checkpoints have different sizes, and there is no proof that links them.
     #[error("two checkpoints of different sizes without a consistency proof between them prove nothing")]
     NoLink,
-    /// The proof that should show the contradiction fails. An accuser can make a failing proof.
+    /// The proof that should show the contradiction is invalid. That proves nothing, since any accuser could produce
+    /// it.
     #[error("the consistency proof fails, and a failing proof proves nothing: {0}")]
     Proof(ProofError),
-    /// Both can be true.
+    /// The two statements do not contradict each other.
     #[error("no contradiction: {0}")]
     NoContradiction(&'static str),
-    /// A batch without a valid signature.
+    /// A batch is malformed or lacks a valid signature.
     #[error("a batch in the file: {0}")]
     Batch(#[from] BatchError),
     /// The batch has no such item.
@@ -198,38 +202,38 @@ pub enum EvidenceError {
     /// The item is authentic.
     #[error("the item is authentic: its proposer did what it should")]
     Authentic,
-    /// Whether the item is authentic cannot be told from the file.
+    /// The file does not contain enough to decide whether the item is authentic.
     #[error("the file does not show that the item is unauthentic: {0}")]
     Undecided(String),
-    /// A promise that binds nobody.
+    /// The promise is malformed or is not validly signed.
     #[error("the promise: {0}")]
     Promise(#[from] PromiseError),
-    /// The promise is not due by what the checkpoint states.
+    /// The checkpoint does not show that the promise's deadline has passed.
     #[error(
         "the checkpoint does not show that the deadline has passed: it takes cosignatures of a quorum, the promising \
          organisation {organisation} among them, dated after {deadline_ms} ms"
     )]
     NotDue {
-        /// Who promised.
+        /// The organisation that made the promise.
         organisation: String,
-        /// Until when, ms UTC.
+        /// The deadline, in Unix milliseconds.
         deadline_ms: u64,
     },
-    /// The record is there.
+    /// The promise was kept: the record is in the ledger.
     #[error("the promise was kept: the record is leaf {0}")]
     Kept(LeafIndex),
-    /// A promise without a verdict promises no leaf.
+    /// The promise states no leaf or verdict, so there is nothing to compare.
     #[error("the promise names no leaf and no verdict")]
     NothingPromised,
     /// The receipt shows what was promised.
     #[error("the ledger has at leaf {0} what was promised")]
     AsPromised(LeafIndex),
-    /// The receipt is of another leaf.
+    /// The receipt is for a different leaf than the one promised.
     #[error("the receipt is of leaf {found}, but leaf {promised} was promised")]
     OtherLeaf {
-        /// In the receipt.
+        /// The leaf in the receipt.
         found: LeafIndex,
-        /// In the promise.
+        /// The leaf in the promise.
         promised: LeafIndex,
     },
     /// The entries are not those that the checkpoint covers.
@@ -238,10 +242,10 @@ pub enum EvidenceError {
     /// The copy has too few entries, or cannot be read.
     #[error("the copy of the ledger: {0}")]
     Copy(String),
-    /// A record that is none.
+    /// A record is malformed.
     #[error("a record in the file: {0}")]
     Record(#[from] RecordError),
-    /// A key that is not the one named.
+    /// The supplied key is not the record's author.
     #[error("the key in the file is not the one that the record names")]
     OtherKey,
     /// A signature that does not verify.
@@ -250,16 +254,16 @@ pub enum EvidenceError {
     /// The holder of the key is not known.
     #[error("nothing in the file shows whose the key is")]
     UnknownKey,
-    /// The message is of no known purpose.
+    /// The message has no recognised purpose.
     #[error("the message begins with no known purpose")]
     UnknownPurpose,
-    /// What the key is for.
+    /// The key was used for its intended purpose.
     #[error("the key was used for what it is for")]
     RightfulUse,
 }
 
 impl EvidenceError {
-    /// Whether nothing was found out about the claim, rather than that it proves nothing.
+    /// Returns whether the claim could not be checked, as opposed to having been checked and found to prove nothing.
     #[must_use]
     pub const fn is_unchecked(&self) -> bool {
         matches!(self, Self::Copy(_) | Self::Undecided(_))

@@ -9,8 +9,8 @@ use crate::tree::{Blake3Tree, ConsistencyProof, Hash, Roots, Sha256Tree, TreeHas
 use crate::trust::Trust;
 use std::collections::BTreeSet;
 
-/// The keys of the trust policy, and of nodes, that have verifiably signed a note, each with the time it states. Lines by
-/// others, and lines that do not verify, are passed over: they bind nobody.
+/// Returns the policy and node keys that have validly signed a note, each with its stated time. Signatures that are
+/// invalid or by unknown keys are ignored, since they prove nothing about anyone.
 #[must_use]
 pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierKey, Option<u64>)> {
     let verified = |key: &'t VerifierKey| {
@@ -21,7 +21,7 @@ pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierK
     trust.verifier_keys().into_iter().filter_map(verified).collect()
 }
 
-/// One side.
+/// One of the two conflicting checkpoints, with its verified signers.
 struct Side {
     size: TreeSize,
     roots: Roots,
@@ -96,8 +96,8 @@ pub(super) fn verify(
     Ok(VerifiedEvidence::new(kind, statements, consequence(&first, &second), false))
 }
 
-/// Whether the larger tree begins otherwise than the smaller checkpoint says. The proof must hold: it binds the root it
-/// starts from to what was signed.
+/// Returns whether the larger tree's prefix has a different root from the smaller checkpoint. The proof must be valid,
+/// because it is what ties the prefix root to the signed root.
 fn differs<H: TreeHash>(
     link: &Link,
     first: &Side,

@@ -1,90 +1,90 @@
-//! What a file proves: who signed what, and what follows. Only this module's neighbours make these.
+//! The result of verifying evidence: who signed what, and the conclusion. Only the `evidence` module can construct it.
 
 use super::holder::Holder;
 use crate::ids::{KeyId, RecordId};
 use crate::kinds::RotationReason;
 use serde::Serialize;
 
-/// What was found to be wrong.
+/// The kind of misbehaviour that was proven.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum EvidenceKind {
-    /// Two checkpoints of one size with other roots.
+    /// Two checkpoints have the same size but different roots.
     OtherRoots,
-    /// Two checkpoints of which the larger does not extend the smaller.
+    /// The larger of two checkpoints does not extend the smaller.
     OtherHistory,
-    /// Two batches for one place.
+    /// Two different batches were signed for the same epoch, term and batch number.
     TwoBatches,
-    /// A batch with something unauthentic in it.
+    /// A batch contains an inauthentic item.
     UnauthenticItem,
     /// A record is missing after the deadline by which it was promised.
     BrokenPromise,
-    /// At the promised leaf stands something else.
+    /// The promised leaf contains something other than what was promised.
     FalsePromise,
-    /// One author's number used for two records. Convicts nobody: it happens to honest authors.
+    /// An author used one sequence number for two records. This incriminates nobody, because honest authors do it too.
     NumberTwice,
-    /// A key used for another purpose than its own.
+    /// A key was used for a purpose other than its own.
     KeyMisuse,
 }
 
-/// One thing that was signed or is shown.
+/// A statement that was signed, or a fact that was computed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Statement {
-    /// What.
+    /// The content of the statement.
     pub what: What,
-    /// Whose signatures under it verified; empty for what is shown by computation.
+    /// The verified signers. The list is empty for a computed fact.
     pub signers: Vec<Signer>,
 }
 
 /// A signature that verified.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Signer {
-    /// Whose.
+    /// The holder of the signing key.
     #[serde(flatten)]
     pub holder: Holder,
-    /// The time it states, seconds since 1970; cosignatures only.
+    /// The stated time in Unix seconds. Only cosignatures have one.
     pub time_s: Option<u64>,
 }
 
-/// What was said. Times are ms UTC.
+/// The content of a statement. Times are in Unix milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "is", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named as in FORMAT.md")]
 pub enum What {
-    /// So many entries have these roots.
+    /// The first `size` entries have these roots.
     Checkpoint { size: u64, sha256: String, blake3: String, published: bool },
-    /// A proposal for one place; `blake3` is over the signed bytes.
+    /// A proposed batch. `blake3` is the hash of its signed bytes.
     Batch { epoch: u32, term: u64, number: u64, time_ms: u64, items: u64, blake3: String },
-    /// An item of the batch is unauthentic.
+    /// An item in the batch is not authentic.
     Item { number: u64, code: String, why: String },
-    /// The record will be there, or is.
+    /// A promise that the record is, or will be, in the ledger.
     Promise { record: RecordId, deadline_ms: u64, leaf: Option<u64>, verdict: Option<String> },
-    /// The record is not among the first entries.
+    /// The record is not among the first `size` entries.
     Absent { record: RecordId, size: u64 },
-    /// What the published ledger has at a leaf.
+    /// The published ledger's entry at a leaf.
     Entry { leaf: u64, record: RecordId, verdict: String, time_ms: u64 },
-    /// A record with its author's number.
+    /// A record and its author's sequence number.
     Record { record: RecordId, kind: u16, sequence: u64 },
-    /// A message for a purpose.
+    /// A signed message, with its purpose and length.
     Message { purpose: String, bytes: u64 },
 }
 
-/// What follows.
+/// The conclusion that the evidence supports.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "follows", rename_all = "kebab-case")]
 pub enum Consequence {
-    /// Each of these keys has by itself signed what no honest holder signs.
+    /// Each of these keys has, on its own, signed something that no honest holder would sign.
     Convicts {
-        /// The keys; none where honest holders sign such things too.
+        /// The keys. The list is empty if an honest holder could have signed the same thing.
         keys: Vec<Holder>,
-        /// The organisations that answer for them, or of which different keys signed both sides.
+        /// The organisations responsible for those keys, or that signed both sides with different keys.
         organisations: Vec<String>,
     },
-    /// These keys have signed what contradicts the published ledger. Either they lie, or a whole quorum does.
+    /// These keys signed something that contradicts the published ledger. Either they or a whole quorum are dishonest.
     AgainstPublished {
         /// The keys.
         keys: Vec<Holder>,
-        /// Organisations of which other keys signed the published side.
+        /// The organisations that also signed the published side, with other keys.
         organisations: Vec<String>,
     },
     /// At least one side is false; the file does not say which.
@@ -99,7 +99,7 @@ pub enum Consequence {
 }
 
 impl Consequence {
-    /// All keys that the file speaks against.
+    /// Iterates over all the keys that the evidence implicates.
     pub(super) fn keys(&self) -> impl Iterator<Item = &Holder> {
         let (some, others): (&[Holder], &[Holder]) = match self {
             Self::Convicts { keys, .. } | Self::AgainstPublished { keys, .. } => (keys.as_slice(), &[]),
@@ -109,18 +109,19 @@ impl Consequence {
     }
 }
 
-/// That another key took the place of one that a file speaks against.
+/// Notes that a key implicated by the evidence has been replaced.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ReplacedKey {
-    /// The short name of the one that was replaced.
+    /// The id of the replaced key.
     pub key: KeyId,
     /// The leaf of the decision.
     pub leaf: u64,
-    /// Why. None if the file does not have the decision, or this version does not know its reason.
+    /// The reason for the replacement, or `None` if the file lacks the decision or this version does not know the
+    /// reason.
     pub reason: Option<RotationReason>,
 }
 
-/// Evidence whose every signature and proof verified. Only [`super::Evidence::verify`] makes one.
+/// Evidence whose signatures and proofs have all been verified. Only [`super::Evidence::verify`] can construct it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct VerifiedEvidence {
     pub(super) kind: EvidenceKind,
@@ -141,25 +142,25 @@ impl VerifiedEvidence {
         Self { kind, statements, consequence, confidential, replaced: Vec::new() }
     }
 
-    /// What is wrong.
+    /// Returns the kind of misbehaviour.
     #[must_use]
     pub const fn kind(&self) -> EvidenceKind {
         self.kind
     }
 
-    /// What was signed by whom, and what was computed from it.
+    /// Returns the signed statements with their signers, and the facts computed from them.
     #[must_use]
     pub fn statements(&self) -> &[Statement] {
         &self.statements
     }
 
-    /// What follows.
+    /// Returns the conclusion.
     #[must_use]
     pub const fn consequence(&self) -> &Consequence {
         &self.consequence
     }
 
-    /// The keys that have each by themselves signed what no honest holder signs.
+    /// Returns the keys that have each, on their own, signed something that no honest holder would sign.
     #[must_use]
     pub fn convicted(&self) -> &[Holder] {
         match &self.consequence {
@@ -168,13 +169,13 @@ impl VerifiedEvidence {
         }
     }
 
-    /// Which of the keys that the file speaks against were replaced, as far as it shows the ledger: they may have been in other hands.
+    /// Returns the implicated keys that the file shows to have been replaced. Someone else may have had those keys.
     #[must_use]
     pub fn replaced(&self) -> &[ReplacedKey] {
         &self.replaced
     }
 
-    /// Whether the file holds confidential bodies (class V): it may be shown only to those who may see such bodies.
+    /// Returns whether the file contains confidential bodies (class V). If so, show it only to people who may see them.
     #[must_use]
     pub const fn is_confidential(&self) -> bool {
         self.confidential
