@@ -1,22 +1,22 @@
-//! Work that blocks or computes for long, kept off the async runtime's threads.
+//! Runs blocking or CPU-heavy work away from the async runtime's threads.
 
 use std::fmt::Debug;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// A future that owns everything it needs.
+/// A boxed, sendable future that borrows nothing.
 pub type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send + 'static>>;
 
-/// Runs closures that block (disk) or compute (signatures).
+/// An executor for closures that block (disk I/O) or are CPU-heavy (signatures).
 ///
-/// [`run`](BlockingExt::run) on the trait object is what callers use.
+/// Callers normally use [`run`](BlockingExt::run) on the trait object.
 pub trait Blocking: Debug + Send + Sync + 'static {
-    /// Runs `work` to its end; the future resolves afterwards. If the future is dropped the work still finishes.
+    /// Runs `work` to completion, then resolves the future. The work finishes even if the future is dropped.
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()>;
 }
 
-/// The typed call on top of [`Blocking`].
+/// Adds a typed interface to [`Blocking`].
 pub trait BlockingExt {
     /// Runs `work` and returns its result.
     fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<T>;
@@ -24,7 +24,8 @@ pub trait BlockingExt {
 
 impl BlockingExt for dyn Blocking {
     fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<T> {
-        // A place and not a channel: each type of a result would have compiled a channel of its own, an eighth of the node.
+        // Use a shared slot instead of a channel. A channel was monomorphised for every result type, which made up an
+        // eighth of the node's compiled code.
         let place = Arc::new(Mutex::new(None));
         let result = Arc::clone(&place);
         let done = self.execute(Box::new(move || {
@@ -36,15 +37,15 @@ impl BlockingExt for dyn Blocking {
             let made = result.lock().unwrap_or_else(PoisonError::into_inner).take();
             match made {
                 Some(made) => made,
-                // The work is done before `done` resolves, and its panic is ours. So it was never run: the process ends
-                // and its runtime lets go of what waits, which includes this future. There is nothing to go on with.
+                // `done` resolves only after the work has finished, and it propagates panics. So the work never ran,
+                // which means that the runtime is shutting down and will drop this future too.
                 None => std::future::pending().await,
             }
         })
     }
 }
 
-/// Runs the work at once, on the caller's thread: the simulator's executor, and good enough for unit tests.
+/// Runs the work on the caller's thread. The simulator uses this, and it is sufficient for unit tests.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Inline;
 
@@ -54,7 +55,7 @@ impl Blocking for Inline {
     }
 }
 
-/// tokio's pool of blocking threads.
+/// Runs the work on tokio's blocking thread pool.
 #[cfg(feature = "tokio")]
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ThreadPool;

@@ -1,8 +1,9 @@
-//! Instants as people write and read them. The calendar is the crate `time`'s; no time zone names, no leap seconds.
+//! Formats and parses human-readable timestamps, using the `time` crate. Named time zones and leap seconds are not
+//! supported.
 
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time};
 
-/// `2025-01-26T10:00:00.123Z` for milliseconds since 1970. Behind the year 9999 the number itself.
+/// Formats Unix milliseconds like `2025-01-26T10:00:00.123Z`. Times after the year 9999 are shown as a plain number.
 #[must_use]
 pub fn iso_utc(ms: u64) -> String {
     match OffsetDateTime::from_unix_timestamp_nanos(i128::from(ms) * 1_000_000) {
@@ -16,7 +17,7 @@ pub fn iso_utc(ms: u64) -> String {
     }
 }
 
-/// Milliseconds since 1970 of `2025-01-26T10:00Z`, `2025-01-26T10:00:00Z` or a bare number of milliseconds.
+/// Parses `2025-01-26T10:00Z`, `2025-01-26T10:00:00Z` or a plain number into Unix milliseconds.
 #[must_use]
 pub fn parse_utc(text: &str) -> Option<u64> {
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -37,8 +38,8 @@ fn number(text: &str, digits: usize) -> Option<u16> {
     if fits { text.parse().ok() } else { None }
 }
 
-/// Milliseconds since 1970 of a date and time of a place whose clocks are so many minutes ahead of UTC; none of what is no date, no
-/// time, or before 1970. In order: year, month, day, hour, minute, second.
+/// Converts a local (year, month, day, hour, minute, second) to Unix milliseconds, for a time zone `offset_minutes`
+/// ahead of UTC. Returns `None` if the date or time is invalid or before 1970.
 #[must_use]
 pub fn instant(at: (u16, u16, u16, u16, u16, u16), offset_minutes: i64) -> Option<u64> {
     let (year, month, day, hour, minute, second) = at;

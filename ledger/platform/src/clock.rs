@@ -6,8 +6,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 /// A source of wall-clock time.
 pub trait Clock: Debug + Send + Sync + 'static {
-    /// Milliseconds of UTC since 1970-01-01T00:00:00Z. May jump in either direction; no caller may rely on it
-    /// being monotonic.
+    /// Returns the milliseconds since 1970-01-01T00:00:00Z. The value may jump in either direction, so callers must not
+    /// assume that it is monotonic.
     fn now_ms(&self) -> u64;
 }
 
@@ -22,7 +22,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// A clock that stands where it was put; for tests.
+/// A clock for tests, which only changes when it is set or advanced.
 #[derive(Debug, Default)]
 pub struct ManualClock(AtomicU64);
 
@@ -33,7 +33,7 @@ impl ManualClock {
         Self(AtomicU64::new(now_ms))
     }
 
-    /// Puts the clock to `now_ms`, forwards or backwards.
+    /// Sets the clock to `now_ms`, which may be earlier or later.
     pub fn set(&self, now_ms: u64) {
         self.0.store(now_ms, Ordering::SeqCst);
     }

@@ -1,10 +1,11 @@
-//! Disk: the few operations Tamga needs, chosen so that a simulated disk can be faithful.
+//! The file system interface. It has only the few operations that Tamga needs, so that it can be simulated faithfully.
 //!
-//! Contract of every implementation:
-//! - Written bytes are *durable* only after `sync_data` on the same file returned `Ok`; a created, renamed or removed
-//!   name only after `sync_dir` on its folder did. Folders are durable as soon as `create_dir_all` returned `Ok`.
-//! - After any `Err` from `sync_data` or `sync_dir` the caller must stop the process (fail-stop): the kernel may have
-//!   dropped the pages, and a retry could report success for data that is gone (Rebello et al., ATC 2020).
+//! Every implementation follows this contract:
+//! - Written bytes are *durable* only after `sync_data` on the same file returns `Ok`. Creating, renaming or removing a
+//!   file is durable only after `sync_dir` on its folder returns `Ok`. Folders are durable as soon as `create_dir_all`
+//!   returns `Ok`.
+//! - After any error from `sync_data` or `sync_dir`, the caller must stop the process (fail-stop). The kernel may have
+//!   dropped the dirty pages, so a retry could report success for data that is gone (Rebello et al., ATC 2020).
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -13,7 +14,7 @@ use std::io;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-/// What [`Disk::open`] may do.
+/// The access mode for [`Disk::open`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Open {
     /// Read an existing file.
@@ -29,43 +30,44 @@ pub trait Disk: Debug + Send + Sync + 'static {
     /// Opens a file. New files get mode 0600.
     ///
     /// # Errors
-    /// As the operating system gives them; `NotFound` and `AlreadyExists` are dependable.
+    /// Any operating system error. Callers can rely on the kinds `NotFound` and `AlreadyExists`.
     fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>>;
-    /// Names (not paths) in a folder, sorted; files and folders alike.
+    /// Returns the sorted names (not paths) of the files and folders in a folder.
     ///
     /// # Errors
-    /// `NotFound` when the folder is absent.
+    /// `NotFound` if the folder does not exist.
     fn list(&self, folder: &Path) -> io::Result<Vec<String>>;
-    /// Creates a folder and its parents where they are absent, and makes their names durable.
+    /// Creates a folder and any missing parents, and makes them durable.
     ///
     /// # Errors
-    /// As the operating system gives them; any error is fatal for the caller (see the module's contract).
+    /// Any operating system error. The caller must treat it as fatal (see the module's contract).
     fn create_dir_all(&self, folder: &Path) -> io::Result<()>;
     /// Renames a file, replacing the target atomically.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any operating system error.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     /// Removes a file.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any operating system error.
     fn remove(&self, path: &Path) -> io::Result<()>;
     /// Makes creations, renames and removals in `folder` durable.
     ///
     /// # Errors
     /// Any error is fatal for the caller (see the module's contract).
     fn sync_dir(&self, folder: &Path) -> io::Result<()>;
-    /// Bytes still free for this process on the file system that holds `folder`.
+    /// Returns the free space, in bytes, available to this process on the file system that holds `folder`.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any operating system error.
     fn free_bytes(&self, folder: &Path) -> io::Result<u64>;
 
-    /// Takes the lock on `path` (created if absent) for this process, until the guard is dropped or the process ends.
+    /// Locks `path` exclusively, creating the file if necessary. The lock is held until the guard is dropped or the
+    /// process exits.
     ///
     /// # Errors
-    /// `WouldBlock` when another process holds it; `Unsupported` where there is nothing to lock.
+    /// `WouldBlock` if another process holds the lock, or `Unsupported` if this disk has no locking.
     fn lock(&self, path: &Path) -> io::Result<LockGuard> {
         let _ = path;
         Err(io::ErrorKind::Unsupported.into())
@@ -99,7 +101,7 @@ pub trait Disk: Debug + Send + Sync + 'static {
         file.set_len(0)?;
         file.write_all_at(bytes, 0)?;
         file.sync_data()?;
-        // Crash here: the old content stands, `.new` is overwritten by the next attempt.
+        // After a crash here, the old content is intact and the next attempt overwrites `.new`.
         self.rename(&staged, path)?;
         // The parent of a bare file name is empty, and means the current folder.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -107,7 +109,7 @@ pub trait Disk: Debug + Send + Sync + 'static {
     }
 }
 
-/// Whether something failed only because there is no room for it.
+/// Returns whether an error was caused by a full disk or an exceeded quota.
 #[must_use]
 pub fn lacks_room(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
@@ -116,31 +118,31 @@ pub fn lacks_room(error: &io::Error) -> bool {
 /// Holds a lock of [`Disk::lock`] until it is dropped.
 pub type LockGuard = Box<dyn Any + Send + Sync>;
 
-/// Bytes that [`DiskFile::write_again`] holds in memory.
+/// The buffer size used by [`DiskFile::write_again`].
 const REWRITE_BYTES: u64 = 1 << 20;
 
 /// An open file. Offsets are absolute: there is no cursor.
 #[expect(clippy::len_without_is_empty, reason = "a length on disk, fallible; nobody asks whether a file is empty")]
 pub trait DiskFile: Debug + Send + Sync + 'static {
-    /// Length in bytes.
+    /// Returns the file's length in bytes.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any operating system error.
     fn len(&self) -> io::Result<u64>;
-    /// Reads up to `buf.len()` bytes; fewer only at the end of the file.
+    /// Reads up to `buf.len()` bytes. It reads fewer only at the end of the file.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any operating system error.
     fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize>;
-    /// Writes all of `bytes`, growing the file where needed.
+    /// Writes all of `bytes`, extending the file if necessary.
     ///
     /// # Errors
-    /// As the operating system gives them; the bytes on disk are then unknown.
+    /// Any operating system error. The bytes on disk are then unknown.
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
-    /// Cuts or zero-extends the file.
+    /// Truncates the file or extends it with zeros.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any operating system error.
     fn set_len(&self, len: u64) -> io::Result<()>;
     /// Makes all bytes written so far, and the length, durable.
     ///
@@ -148,12 +150,14 @@ pub trait DiskFile: Debug + Send + Sync + 'static {
     /// Any error is fatal for the caller (see the module's contract).
     fn sync_data(&self) -> io::Result<()>;
 
-    /// Writes the bytes of `from..to` again as they are read. For what an earlier process left: after a sync that failed
-    /// its bytes may stand in the page cache, marked as written, and on no platter; a sync alone would then report
-    /// success for bytes that the next power cut takes away. Written again they are due again.
+    /// Reads the range `from..to` and writes it back, so that the next sync flushes it.
+    ///
+    /// Use this on data left by an earlier process. After a failed sync, pages may remain in the page cache, marked
+    /// clean, without ever having reached the disk. A sync alone would then report success for data that the next power
+    /// cut would lose. Rewriting the pages marks them dirty again.
     ///
     /// # Errors
-    /// As reading and writing.
+    /// Any error from reading or writing.
     fn write_again(&self, from: u64, to: u64) -> io::Result<()> {
         let mut at = from;
         while at < to {
@@ -185,8 +189,8 @@ pub trait DiskFile: Debug + Send + Sync + 'static {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct OsDisk;
 
-/// The operating system's file system, where what is written is for everybody: new files get mode 0644, as far as the umask lets
-/// them. For copies that a web server publishes under another user; everything else as [`OsDisk`].
+/// Like [`OsDisk`], but new files are world-readable (mode 0644, subject to the umask). Use it for copies that a web
+/// server running as another user will publish.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct PublicDisk;
 
@@ -258,7 +262,7 @@ impl Disk for OsDisk {
 
     fn create_dir_all(&self, folder: &Path) -> io::Result<()> {
         let missing: Vec<&Path> = folder.ancestors().take_while(|path| is_missing(path)).collect();
-        // A folder that is there may not be durable yet: its creator may have crashed before the sync below.
+        // An existing folder may not be durable yet, because its creator may have crashed before syncing it.
         if let Some(there) = folder.ancestors().nth(missing.len()) {
             sync_name(there)?;
         }
@@ -295,12 +299,12 @@ impl Disk for OsDisk {
     }
 }
 
-/// The lock belongs to the open file: it ends when the last handle is closed, also by SIGKILL.
+/// A lock that belongs to an open file. It is released when the last handle is closed, even after SIGKILL.
 struct OsLock(fs::File);
 
 impl Drop for OsLock {
-    /// A program that this process is just starting holds a copy of the handle until it runs. Without this line the
-    /// lock would outlive its guard by that moment.
+    /// Unlocks explicitly. A child process that is being spawned holds a copy of the handle until it calls exec, so the
+    /// lock would otherwise briefly outlive its guard.
     fn drop(&mut self) {
         let _ = rustix::fs::flock(&self.0, rustix::fs::FlockOperation::Unlock);
     }
@@ -311,7 +315,7 @@ fn is_missing(path: &Path) -> bool {
         && fs::symlink_metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
-/// Makes a folder's own name durable. A parent that may not be read was not changed by this process either.
+/// Makes a folder's entry in its parent durable. If the parent is unreadable, this process did not change it either.
 fn sync_name(folder: &Path) -> io::Result<()> {
     let Some(parent) = folder.parent() else { return Ok(()) };
     let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
@@ -343,7 +347,7 @@ impl DiskFile for OsFile {
     }
 }
 
-/// The disk of unit tests: a [`SimDisk`](crate::sim_disk::SimDisk), by default one on which all folders exist.
+/// The disk for unit tests: a [`SimDisk`](crate::sim_disk::SimDisk), on which all folders exist by default.
 #[cfg(any(test, feature = "testing"))]
 pub type MemDisk = crate::sim_disk::SimDisk;
 

@@ -3,12 +3,13 @@
 use std::fmt::Debug;
 use std::sync::Mutex;
 
-/// A source of random bytes, fit for keys and nonces unless its documentation says otherwise.
+/// A source of random bytes. It is suitable for keys and nonces unless its documentation says otherwise.
 pub trait Entropy: Debug + Send + Sync + 'static {
     /// Fills `out` with random bytes.
     ///
     /// # Panics
-    /// The real source panics if the operating system has no randomness to give: no key may be made then.
+    /// The real implementation panics if the operating system cannot provide randomness, since no key may be generated
+    /// without it.
     fn fill(&self, out: &mut [u8]);
 }
 
@@ -33,7 +34,7 @@ impl Entropy for OsEntropy {
     }
 }
 
-/// SplitMix64: the next number from the last one. Reproducible, **not** fit for keys.
+/// The SplitMix64 generator. It is reproducible and **not** suitable for keys.
 #[derive(Debug, Clone)]
 pub(crate) struct SplitMix(u64);
 
@@ -51,12 +52,12 @@ impl SplitMix {
     }
 }
 
-/// SplitMix64 from a seed: reproducible, **not** fit for keys; for simulations and tests.
+/// A seeded SplitMix64 source for simulations and tests. It is reproducible and **not** suitable for keys.
 #[derive(Debug)]
 pub struct SeededEntropy(Mutex<SplitMix>);
 
 impl SeededEntropy {
-    /// The sequence that belongs to `seed`.
+    /// Creates a source whose output is determined by `seed`.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self(Mutex::new(SplitMix::new(seed)))

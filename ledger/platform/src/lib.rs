@@ -1,17 +1,19 @@
-//! What enters Tamga from outside: disk, wall clock, randomness and blocking work.
+//! Tamga's interfaces to the operating system: disk, wall clock, randomness and blocking work.
 //!
-//! Product code takes these as trait objects from the first line on, so that a deterministic simulation can replace
-//! every one of them (ARCHITECTURE.md). Nothing here knows of records or of Raft.
+//! Production code always receives these as trait objects, so that a deterministic simulation can replace all of them
+//! (ARCHITECTURE.md). This crate knows nothing about records or Raft.
 //!
-//! | module | trait | the real one | the one for tests |
+//! | module | trait | real implementation | test implementation |
 //! |---|---|---|---|
-//! | [`disk`] | [`disk::Disk`], [`disk::DiskFile`] | [`disk::OsDisk`] | `sim_disk::SimDisk` (feature `testing`): live against durable bytes, faults, a journal |
+//! | [`disk`] | [`disk::Disk`], [`disk::DiskFile`] | [`disk::OsDisk`] | `sim_disk::SimDisk` (feature `testing`) |
 //! | [`clock`] | [`clock::Clock`] | [`clock::SystemClock`] | [`clock::ManualClock`] |
 //! | [`entropy`] | [`entropy::Entropy`] | [`entropy::OsEntropy`] | [`entropy::SeededEntropy`] |
 //! | [`blocking`] | [`blocking::Blocking`] | `ThreadPool` (feature `tokio`) | [`blocking::Inline`] |
 //!
-//! [`calendar`] writes and reads instants for people. [`open_files`] is for programs that serve many connections.
-//! [`port`] keeps a port for a server that a rehearsal or a test starts later.
+//! `SimDisk` distinguishes cached from durable bytes, injects faults and can record a journal of operations.
+//!
+//! [`calendar`] formats and parses timestamps. [`open_files`] raises the open-file limit for programs that serve many
+//! connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
@@ -29,7 +31,7 @@ pub mod sim_disk;
 #[cfg(any(test, feature = "testing"))]
 pub mod tight_disk;
 
-/// What a panic says.
+/// Extracts the message from a panic payload.
 #[must_use]
 pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> &str {
     let text = panic.downcast_ref::<String>().map(String::as_str);

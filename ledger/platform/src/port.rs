@@ -1,17 +1,19 @@
-//! A port on loopback that is kept for a server which starts later, or starts again.
+//! Reserves a loopback port for a server that will start, or restart, later.
 //!
-//! A port that was only found free is soon given to another program that asks for any port, and the server then ends with
-//! "address already in use". Rehearsals and tests write their nodes' addresses down long before the nodes listen.
+//! A port that was merely found to be free may soon be assigned to another program that binds to port 0, and the server
+//! would then fail with "address already in use". Rehearsals and tests choose their nodes' addresses long before the
+//! nodes listen.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 
-/// While this lives, the system gives the port to no program that asks for any port. A server that names it with
-/// `SO_REUSEADDR`, as nodes do, can listen there. Until one does, callers are refused.
+/// A reserved port. While this value exists, the system does not assign the port to programs that bind to port 0. A
+/// server can still bind to it explicitly with `SO_REUSEADDR`, as nodes do. Until then, connections are refused.
 #[derive(Debug)]
 pub struct ReservedPort {
     address: SocketAddr,
-    /// Both ends of a connection to the port, which keeps it in use. A listener would keep the server out as well.
+    /// Both ends of a connection to the port, which keeps it in use. Keeping a listener instead would block the server
+    /// too.
     _connection: [TcpStream; 2],
 }
 
@@ -19,20 +21,20 @@ impl ReservedPort {
     /// Reserves any free port.
     ///
     /// # Errors
-    /// If the system has no port or no file handle left.
+    /// Fails if the system has run out of ports or file handles.
     pub fn new() -> io::Result<Self> {
         Self::at((Ipv4Addr::LOCALHOST, 0).into())
     }
 
-    /// Reserves the port of a server that has ended and will start again.
+    /// Reserves the port of a server that has stopped and will restart.
     ///
     /// # Errors
-    /// If a program listens there.
+    /// Fails if a program is listening on that address.
     pub fn at(address: SocketAddr) -> io::Result<Self> {
         let listener = TcpListener::bind(address)?;
         let address = listener.local_addr()?;
         let caller = TcpStream::connect(address)?;
-        // The server's clients may still be calling. They are turned away, or they would wait for an answer.
+        // The server's clients may still be connecting. Drop their connections, or they would wait for a response.
         loop {
             let (called, from) = listener.accept()?;
             if from == caller.local_addr()? {
@@ -41,15 +43,15 @@ impl ReservedPort {
         }
     }
 
-    /// Reserves so many different ports.
+    /// Reserves `count` different ports.
     ///
     /// # Errors
-    /// As [`new`](Self::new).
+    /// The same as [`new`](Self::new).
     pub fn several(count: usize) -> io::Result<Vec<Self>> {
         (0..count).map(|_| Self::new()).collect()
     }
 
-    /// Where the server is to listen.
+    /// Returns the address that the server should listen on.
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
@@ -66,7 +68,7 @@ mod tests {
         let reserved = ReservedPort::several(50).unwrap();
         let addresses: BTreeSet<_> = reserved.iter().map(ReservedPort::address).collect();
         assert_eq!(addresses.len(), 50);
-        // Linux draws from about 7,000 ports: some 35 draws would hit ports that were only found free.
+        // Linux picks from about 7,000 ports, so without the reservation about 35 of these binds would collide.
         let given_away = || {
             let drawn = (0..5_000).map(|_| TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap());
             drawn.filter(|address| addresses.contains(address)).count()

@@ -1,4 +1,4 @@
-//! The system's files with as much room as a test says: for disks that fill up under real replicas.
+//! The real file system with a test-controlled amount of free space, for simulating a full disk under real replicas.
 
 use std::io;
 use std::path::Path;
@@ -7,21 +7,21 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::disk::{Disk, DiskFile, LockGuard, Open, OsDisk};
 
-/// See the module; clones are the same disk.
+/// An `OsDisk` that reports whatever free space the test sets. Clones share the setting.
 #[derive(Debug, Clone)]
 pub struct TightDisk {
     free_bytes: Arc<AtomicU64>,
 }
 
 impl Default for TightDisk {
-    /// With more room than any test needs.
+    /// Creates a disk that reports unlimited free space.
     fn default() -> Self {
         Self { free_bytes: Arc::new(AtomicU64::new(u64::MAX)) }
     }
 }
 
 impl TightDisk {
-    /// From now on so many bytes are free, whatever is written.
+    /// Sets the reported free space. It stays the same regardless of what is written.
     pub fn has(&self, bytes: u64) {
         self.free_bytes.store(bytes, Ordering::SeqCst);
     }

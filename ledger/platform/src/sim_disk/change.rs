@@ -1,16 +1,16 @@
-//! Changes: what is done to a volume, in order; and what of it waits for a sync.
+//! The operations that modify a volume, and the changes that are pending until a sync.
 
 use std::sync::Arc;
 
 use super::content::{SECTOR_BYTES, Sector};
 
-/// Number of a file or folder; never reused.
+/// The inode number of a file or folder. It is never reused.
 pub(super) type Ino = u64;
 
-/// A step that changes a volume. Applied in order to the same beginning, the same steps give the same volume.
+/// An operation on a volume. Applying the same operations in order to the same initial volume gives the same result.
 #[derive(Debug, Clone)]
 pub(super) enum Action {
-    /// `durable`: it was always there.
+    /// Creates a folder. If `durable` is set, it behaves as if it had always existed.
     MakeFolder {
         parent: Ino,
         name: String,
@@ -44,34 +44,34 @@ pub(super) enum Action {
     Sync {
         file: Ino,
     },
-    /// The sync that reported an error: of each waiting sector, as `seed` says, it did or did not reach the platter; none
-    /// waits any longer.
+    /// A sync that reported an error. `seed` decides which pending sectors reached the disk. None are pending
+    /// afterwards.
     FailSync {
         file: Ino,
         seed: u64,
     },
-    /// A bit of the platter flips.
+    /// Flips bits in the durable data.
     Rot {
         file: Ino,
         offset: u64,
         mask: u8,
     },
-    /// What is clean in the page cache is forgotten: from now on reads show the platter.
+    /// Drops the clean pages from the page cache, so that reads show the durable data.
     Evict,
 }
 
-/// Where the bytes of a write end up on the platter, whatever the page cache shows.
+/// Where a write ends up on the disk, regardless of what the page cache shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// Where they belong.
+    /// The write lands at the correct location.
     Good,
-    /// Sectors `from..to` of the file never arrive.
+    /// The file's sectors `from..to` never reach the disk.
     Lost { from: u64, to: u64 },
-    /// All of it lands in another place.
+    /// The whole write lands at another location.
     Misdirected { file: Ino, offset: u64 },
 }
 
-/// A change of a file that was not synced yet.
+/// An unsynced change to a file.
 #[derive(Debug, Clone)]
 pub(super) struct Waiting {
     pub(super) stamp: u64,
@@ -85,7 +85,7 @@ pub(super) enum FileChange {
 }
 
 impl FileChange {
-    /// Sectors whose bytes on the platter it changes, where it belongs.
+    /// Returns the sectors that this change modifies at its intended location.
     pub(super) fn sectors(&self) -> std::ops::Range<u64> {
         match self {
             Self::Write { fate: Fate::Misdirected { .. }, .. } => 0..0,
@@ -101,7 +101,7 @@ impl FileChange {
         !lost && self.sectors().contains(&sector)
     }
 
-    /// The file's length after it, if it was `len` before.
+    /// Returns the file's length after this change, given its previous length.
     pub(super) fn length(&self, len: u64) -> u64 {
         match self {
             Self::Write { offset, bytes, .. } => len.max(offset + bytes.len() as u64),
@@ -109,7 +109,7 @@ impl FileChange {
         }
     }
 
-    /// Makes the change in one sector.
+    /// Applies the change to one sector.
     pub(super) fn apply(&self, number: u64, sector: &mut Sector) {
         let start = number * SECTOR_BYTES;
         match self {
@@ -125,7 +125,7 @@ impl FileChange {
     }
 }
 
-/// A change of a folder's names that was not synced yet.
+/// An unsynced change to a folder's entries.
 #[derive(Debug, Clone)]
 pub(super) struct WaitingName {
     pub(super) stamp: u64,

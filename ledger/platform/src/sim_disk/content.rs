@@ -1,10 +1,10 @@
-//! The bytes of a file: sparse pages, shared between copies until they are written to.
+//! File contents, stored as sparse copy-on-write pages.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) const PAGE_BYTES: u64 = 4_096;
-/// What a disk writes whole or not at all.
+/// The unit that a disk writes atomically.
 pub(super) const SECTOR_BYTES: u64 = 512;
 const PAGE: usize = PAGE_BYTES as usize;
 const SECTOR: usize = SECTOR_BYTES as usize;
@@ -14,8 +14,10 @@ static ZEROS: [u8; PAGE] = [0; PAGE];
 /// One sector's bytes.
 pub(super) type Sector = [u8; SECTOR];
 
-/// Invariant: bytes at and behind `len` are zero; so are those that a page does not have, and pages that are absent. Thousands of
-/// devices in one simulation keep small files, which take no whole page each.
+/// The contents of a file.
+///
+/// Invariant: bytes at or beyond `len` are zero, as are missing pages and the missing ends of short pages. Pages may be
+/// short because a simulation can have thousands of devices with small files.
 #[derive(Debug, Clone, Default, Hash)]
 pub(super) struct Content {
     len: u64,
@@ -39,7 +41,7 @@ impl Content {
         count
     }
 
-    /// Writes, growing where needed.
+    /// Writes bytes, extending the file if necessary.
     pub(super) fn write(&mut self, bytes: &[u8], offset: u64) {
         self.len = self.len.max(offset + bytes.len() as u64);
         for (page, within, piece) in pieces(offset, bytes.len()) {
@@ -57,7 +59,7 @@ impl Content {
         }
     }
 
-    /// Cuts or zero-extends.
+    /// Truncates the file or extends it with zeros.
     pub(super) fn set_len(&mut self, len: u64) {
         if len < self.len {
             self.pages.retain(|page, _| page * PAGE_BYTES < len);
@@ -71,7 +73,7 @@ impl Content {
         self.len = len;
     }
 
-    /// The sector's bytes; zeros behind the end.
+    /// Returns a sector's bytes, padded with zeros beyond the end of the file.
     pub(super) fn sector(&self, number: u64) -> Sector {
         let mut bytes = [0; SECTOR];
         self.read(&mut bytes, number * SECTOR_BYTES);
@@ -84,7 +86,7 @@ impl Content {
         bytes
     }
 
-    /// Flips bits of a byte, if it is there.
+    /// Flips the bits in `mask` of the byte at `offset`, if it exists.
     pub(super) fn flip(&mut self, offset: u64, mask: u8) {
         let mut byte = [0];
         if self.read(&mut byte, offset) == 1 {
@@ -93,7 +95,7 @@ impl Content {
     }
 }
 
-/// Splits a range of bytes at page borders: (page, offset in it, range of the bytes).
+/// Splits a byte range at page boundaries, yielding (page, offset in the page, range in the caller's buffer).
 fn pieces(offset: u64, count: usize) -> impl Iterator<Item = (u64, usize, std::ops::Range<usize>)> {
     let mut done = 0;
     std::iter::from_fn(move || {
@@ -106,17 +108,17 @@ fn pieces(offset: u64, count: usize) -> impl Iterator<Item = (u64, usize, std::o
     })
 }
 
-/// Which pages of a file take room, as ranges `start → end`.
+/// The allocated pages of a file, as ranges `start → end`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Extents(BTreeMap<u64, u64>);
 
 impl Extents {
-    /// Pages taken.
+    /// Returns the number of allocated pages.
     pub(super) fn pages(&self) -> u64 {
         self.0.iter().map(|(start, end)| end - start).sum()
     }
 
-    /// Takes the pages of a range of bytes.
+    /// Allocates the pages that cover a byte range.
     pub(super) fn add(&mut self, offset: u64, count: u64) {
         if count == 0 {
             return;
@@ -130,7 +132,7 @@ impl Extents {
         self.0.insert(start, end);
     }
 
-    /// Gives back what lies behind `len` bytes.
+    /// Frees the pages beyond the first `len` bytes.
     pub(super) fn cut(&mut self, len: u64) {
         let limit = len.div_ceil(PAGE_BYTES);
         self.0.retain(|start, _| *start < limit);
@@ -139,7 +141,7 @@ impl Extents {
         }
     }
 
-    /// How many pages a write would newly take.
+    /// Returns how many new pages a write would allocate.
     pub(super) fn missing(&self, offset: u64, count: u64) -> u64 {
         let mut more = self.clone();
         more.add(offset, count);

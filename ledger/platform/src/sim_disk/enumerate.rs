@@ -1,4 +1,5 @@
-//! Every crash of a journal: at each operation, at each byte of each write, with each or many outcomes of what waited.
+//! Enumerates the possible crashes in a journal: at each operation and each byte of each write, with all or many of the
+//! outcomes for unsynced data.
 
 use std::collections::BTreeSet;
 use std::collections::hash_map::DefaultHasher;
@@ -9,14 +10,15 @@ use super::SimDisk;
 use super::journal::{Journal, Replay};
 use super::loss::Loss;
 
-/// How thoroughly.
+/// Controls how thoroughly crashes are enumerated.
 #[derive(Debug, Clone)]
 pub struct Plan {
-    /// Cuts within one write: at every byte if it has no more, else so many, evenly spread, beginning and end included.
+    /// Maximum number of crash points within one write. A short write is cut at every byte, and a longer one at this
+    /// many evenly spaced points.
     pub cuts_max: usize,
-    /// With no more than so many sectors, lengths and names unsynced, all combinations of them are made.
+    /// If at most this many sectors, lengths and names are unsynced, every combination of them is tried.
     pub combined_max: u32,
-    /// Otherwise so many random outcomes, half of them in order.
+    /// Otherwise, this many random outcomes are tried. Half of them preserve the order of the changes.
     pub outcomes: u64,
 }
 
@@ -26,14 +28,14 @@ impl Default for Plan {
     }
 }
 
-/// Where and how the machine or the process died.
+/// The point at which the machine or process crashed, and what was lost.
 #[derive(Debug, Clone, Copy)]
 pub struct Crash<'a> {
-    /// Operations that were done.
+    /// The number of completed operations.
     pub operations: usize,
-    /// Bytes of the next one, a write, that were made too.
+    /// If the crash interrupted a write, the number of its bytes that were written.
     pub bytes: Option<usize>,
-    /// What became of the rest.
+    /// The fate of the unsynced data.
     pub loss: Loss,
     next: Option<&'a super::Operation>,
 }
@@ -51,8 +53,10 @@ impl fmt::Display for Crash<'_> {
 }
 
 impl Journal {
-    /// Hands every crash of the plan to `check`, except those that leave the same disk as an earlier one since the last of
-    /// `promises`: places in the journal ([`SimDisk::recorded`]) at which something was promised. Returns how many.
+    /// Calls `check` for every crash in the plan, and returns the number of calls.
+    ///
+    /// `promises` lists the journal positions ([`SimDisk::recorded`]) at which the code under test made a guarantee. A
+    /// crash is skipped if it leaves the same disk as an earlier crash since the last such position.
     pub fn each_crash(&self, plan: &Plan, promises: &[usize], mut check: impl FnMut(&Crash<'_>, SimDisk)) -> usize {
         let (mut replay, mut checked, mut seen) = (self.replay(), 0, BTreeSet::new());
         loop {
@@ -90,7 +94,7 @@ fn outcomes(replay: &Replay<'_>, plan: &Plan) -> Vec<(Option<usize>, Loss)> {
     for cut in 1..=cuts {
         let bytes = cut * count / (cuts + 1);
         all.push((Some(bytes), Loss::Nothing));
-        // The machine dies while the process writes: what came before may be lost, or this.
+        // Also simulate a power loss during the write, which may lose this write or earlier unsynced ones.
         if cut % (cuts / 4).max(1) == 0 {
             all.push((Some(bytes), Loss::Arbitrary(seed + 500 + cut as u64)));
         }
@@ -98,7 +102,7 @@ fn outcomes(replay: &Replay<'_>, plan: &Plan) -> Vec<(Option<usize>, Loss)> {
     all
 }
 
-/// Of everything a reader can see, now and after a power cut.
+/// Hashes everything that a reader could observe, either now or after a power cut.
 fn fingerprint(disk: &SimDisk) -> u64 {
     let state = disk.state();
     let mut hasher = DefaultHasher::new();

@@ -1,4 +1,4 @@
-//! The fault plan: what the disk does wrong from now on, and the account of what it did.
+//! Fault injection: the configuration, and counters for the faults injected so far.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -9,68 +9,68 @@ use super::content::SECTOR_BYTES;
 use super::volume::Volume;
 use crate::entropy::SplitMix;
 
-/// What the disk does wrong. Chances are in millionths of the operations they speak of; zero is never.
+/// The faults to inject. Probabilities are in parts per million of the relevant operations, and zero means never.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Faults {
-    /// Writes reported done of which some sectors, or all, never reach the platter. Reads show them while they are in the
-    /// page cache: until power is lost or [`SimDisk::evict`](super::SimDisk::evict).
+    /// Writes that report success although some or all sectors never reach the disk. Reads still return the data from
+    /// the page cache until power is lost or [`SimDisk::evict`](super::SimDisk::evict) is called.
     pub lost_writes: u32,
-    /// Writes reported done that land at another offset or in another file.
+    /// Writes that report success but land at another offset or in another file.
     pub misdirected_writes: u32,
-    /// Writes that report an error; a part of the bytes may be there.
+    /// Writes that report an error. Some of the bytes may have been written.
     pub failed_writes: u32,
-    /// Syncs that report an error: some of what waited reached the platter, the rest never will, and a later sync reports
-    /// success without it (as Linux does).
+    /// Syncs that report an error. Some pending data reaches the disk and the rest never will. As on Linux, a later
+    /// sync reports success without it.
     pub failed_syncs: u32,
     /// Reads that hit a sector which cannot be read until it is written again.
     pub failed_reads: u32,
     /// Syncs of a file after which one bit of its durable bytes flips.
     pub rot: u32,
-    /// Faults strike only below these folders; empty: everywhere.
+    /// Restricts faults to paths under these folders. If the list is empty, they can occur anywhere.
     pub only_below: Vec<PathBuf>,
-    /// How slow it is.
+    /// The simulated latency.
     pub delays: Delays,
 }
 
-/// How long operations take, beyond nothing. Each takes between none and twice its figure.
+/// The mean latency of operations. Each delay is random, between zero and twice the mean.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Delays {
-    /// Each read, write, or change of a name.
+    /// Microseconds per read, write or change of a name.
     pub operation_us: u64,
-    /// Each sync of a file or folder.
+    /// Microseconds per sync of a file or folder.
     pub sync_us: u64,
-    /// Each mebibyte written.
+    /// Additional microseconds per mebibyte written.
     pub mebibyte_us: u64,
-    /// Chance (millionths) that an operation stalls, and for how long.
+    /// The probability that an operation stalls, in parts per million.
     pub stalls: u32,
-    /// Length of a stall.
+    /// The duration of a stall, in microseconds.
     pub stall_us: u64,
 }
 
-/// What was injected so far.
+/// Counts of the faults injected so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Injected {
-    /// Writes of which something never arrived.
+    /// Writes that were partly or wholly lost.
     pub lost_writes: u64,
     /// Writes that landed elsewhere.
     pub misdirected_writes: u64,
-    /// Writes refused with an error.
+    /// Writes that returned an error.
     pub failed_writes: u64,
-    /// Syncs refused with an error.
+    /// Syncs that returned an error.
     pub failed_syncs: u64,
-    /// Reads refused with an error.
+    /// Reads that returned an error.
     pub failed_reads: u64,
     /// Bits flipped.
     pub rot: u64,
-    /// Writes and creations refused for want of room.
+    /// Operations that failed because the disk was full.
     pub full: u64,
-    /// Stalls.
+    /// Operations that stalled.
     pub stalls: u64,
-    /// Files whose durable bytes are silently not what was written, or cannot be read: this disk is damaged.
+    /// Files whose durable data is silently corrupt or unreadable. If there are any, the disk is damaged.
     pub damaged: BTreeSet<PathBuf>,
 }
 
-/// Kinds of operation, by what they cost.
+/// The kind of an operation, for computing its latency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cost {
     Operation,
@@ -78,7 +78,7 @@ pub(super) enum Cost {
     Sync,
 }
 
-/// The plan at work.
+/// Injects faults and delays according to the configuration.
 #[derive(Debug)]
 pub(super) struct Injector {
     pub(super) plan: Faults,
@@ -101,8 +101,8 @@ impl Injector {
         self.dice.next() % limit.max(1)
     }
 
-    /// Whether a fault of this chance strikes at `path` now. No chance, no throw: a plan without a fault leaves the
-    /// sequence of the others alone.
+    /// Decides whether a fault with this probability occurs at `path`. A zero probability draws no random number, so a
+    /// disabled fault does not affect the sequence of the others.
     pub(super) fn strikes(&mut self, chance: impl Fn(&Faults) -> u32, path: &Path) -> bool {
         let chance = chance(&self.plan);
         let below = &self.plan.only_below;
@@ -110,7 +110,7 @@ impl Injector {
         chance > 0 && !spared && self.below(1_000_000) < u64::from(chance)
     }
 
-    /// Adds what an operation takes.
+    /// Adds an operation's latency to the accumulated delay.
     pub(super) fn spend(&mut self, cost: Cost) {
         let Delays { operation_us, sync_us, mebibyte_us, stalls, stall_us } = self.plan.delays;
         let mean = match cost {
@@ -128,7 +128,7 @@ impl Injector {
         }
     }
 
-    /// Where the bytes of a write end up.
+    /// Decides where a write ends up.
     pub(super) fn fate(&mut self, volume: &Volume, path: &Path, file: Ino, offset: u64, count: u64) -> Fate {
         if self.strikes(|plan| plan.lost_writes, path) {
             self.injected.lost_writes += 1;
@@ -146,7 +146,7 @@ impl Injector {
         Fate::Good
     }
 
-    /// All of it, or a run of its sectors.
+    /// Chooses which sectors of a write are lost: all of them, or a contiguous range.
     fn lost(&mut self, offset: u64, count: u64) -> Fate {
         let (from, to) = (offset / SECTOR_BYTES, (offset + count).div_ceil(SECTOR_BYTES));
         if self.below(2) == 0 {
@@ -156,7 +156,7 @@ impl Injector {
         Fate::Lost { from: start, to: start + 1 + self.below(to - start) }
     }
 
-    /// Another sector of the same file, or one of another file.
+    /// Chooses the target of a misdirected write: another sector of the same file, or a sector of another file.
     fn stray(&mut self, volume: &Volume, file: Ino, offset: u64) -> Option<(Ino, u64)> {
         let candidates: Vec<(Ino, u64)> = volume
             .files
@@ -166,7 +166,7 @@ impl Injector {
             .collect();
         let (ino, sectors) = *candidates.get(usize::try_from(self.below(candidates.len() as u64)).ok()?)?;
         let at = self.below(sectors) * SECTOR_BYTES + offset % SECTOR_BYTES;
-        // A write that strays onto its own place strays no further than the next sector.
+        // If the random target is the write's own location, use the next sector instead.
         let at = if (ino, at) == (file, offset) { at + SECTOR_BYTES } else { at };
         Some((ino, at))
     }

@@ -1,4 +1,4 @@
-//! The traits of [`crate::disk`] over a simulated disk.
+//! Implements the traits in [`crate::disk`] for the simulated disk.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ struct SimFile {
     writable: bool,
 }
 
-/// A lock, given back when dropped, unless its process died before.
+/// A lock that is released on drop, unless its process has already crashed.
 #[derive(Debug)]
 struct SimLock {
     disk: Arc<Mutex<State>>,

@@ -1,4 +1,4 @@
-//! The journal: every operation with its bytes, in order; and the disk after any crash at any point of it.
+//! A recording of disk operations, which can reproduce the disk's state after a crash at any point.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -21,13 +21,13 @@ impl Operation {
         Self { path, action }
     }
 
-    /// The file or folder it was done to.
+    /// Returns the path of the affected file or folder.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// How many bytes it writes; zero for everything that is no write.
+    /// Returns the number of bytes written, or zero if the operation is not a write.
     #[must_use]
     pub fn bytes(&self) -> usize {
         match &self.action {
@@ -36,7 +36,7 @@ impl Operation {
         }
     }
 
-    /// Whether it makes something durable.
+    /// Returns whether the operation is a sync of a file or folder.
     #[must_use]
     pub const fn is_sync(&self) -> bool {
         matches!(self.action, Action::Sync { .. } | Action::SyncFolder { .. })
@@ -62,7 +62,7 @@ impl fmt::Display for Operation {
     }
 }
 
-/// Operations from where [`SimDisk::record`] was called.
+/// The operations performed since [`SimDisk::record`] was called.
 #[derive(Debug, Clone)]
 pub struct Journal {
     pub(super) base: Volume,
@@ -76,14 +76,14 @@ impl Journal {
         &self.operations
     }
 
-    /// A cursor at the beginning.
+    /// Returns a cursor at the start of the journal.
     #[must_use]
     pub fn replay(&self) -> Replay<'_> {
         Replay { journal: self, volume: self.base.clone(), done: 0 }
     }
 }
 
-/// A cursor in a journal: the disk as it was after so many operations.
+/// A cursor in a journal, which holds the disk's state after the operations replayed so far.
 #[derive(Debug, Clone)]
 pub struct Replay<'a> {
     journal: &'a Journal,
@@ -92,7 +92,7 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// How many operations are done.
+    /// Returns the number of operations replayed so far.
     #[must_use]
     pub const fn done(&self) -> usize {
         self.done
@@ -104,7 +104,7 @@ impl<'a> Replay<'a> {
         self.journal.operations.get(self.done)
     }
 
-    /// Does the next operation; false at the end.
+    /// Replays the next operation. Returns `false` at the end of the journal.
     pub fn step(&mut self) -> bool {
         let Some(next) = self.next() else { return false };
         self.volume.apply(&next.action);
@@ -112,7 +112,8 @@ impl<'a> Replay<'a> {
         true
     }
 
-    /// How many sectors, lengths and names wait for a sync: as many bits of [`Loss::Chosen`] mean something.
+    /// Returns the number of unsynced sectors, lengths and names, which is the number of meaningful bits in
+    /// [`Loss::Chosen`].
     #[must_use]
     pub fn unsynced(&self) -> u32 {
         let mut judge = Judge::new(Loss::Everything, &[]);
@@ -126,13 +127,13 @@ impl<'a> Replay<'a> {
         judge.decided()
     }
 
-    /// The disk that a crash at this point leaves.
+    /// Returns the disk as it would be after a crash at this point.
     #[must_use]
     pub fn crash(&self, loss: Loss) -> SimDisk {
         self.after(self.volume.clone(), loss)
     }
 
-    /// The disk that a crash leaves when the next operation is a write and `bytes` bytes of it were made.
+    /// Returns the disk as it would be after a crash `bytes` bytes into the next operation, if that is a write.
     #[must_use]
     pub fn crash_within(&self, bytes: usize, loss: Loss) -> SimDisk {
         let mut volume = self.volume.clone();

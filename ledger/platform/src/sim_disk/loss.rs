@@ -1,4 +1,4 @@
-//! What a crash does to everything that was not synced.
+//! The effect of a crash on unsynced data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,36 +8,37 @@ use super::content::{Content, SECTOR_BYTES};
 use super::volume::{File, Folder};
 use crate::entropy::SplitMix;
 
-/// What becomes of writes, lengths and names that were not synced when the machine or the process died.
+/// The fate of unsynced writes, lengths and names when the machine or process crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {
-    /// Only the process died: the page cache keeps everything, and it is still not durable.
+    /// Only the process crashes. The page cache keeps everything, but it is still not durable.
     Nothing,
-    /// Power is lost and with it all that was not synced.
+    /// Power is lost, along with everything that was not synced.
     Everything,
-    /// Power is lost; each unsynced sector has any of the contents it had since its last sync, each length and each name
-    /// change is kept or lost, from this seed. A name change is kept only with the earlier ones of the same names.
+    /// Power is lost, and this seed decides the outcome. Each unsynced sector keeps any one of the contents that it has
+    /// had since its last sync, and each length and name change is kept or lost. A name change is kept only if all
+    /// earlier changes to the same names are.
     Arbitrary(u64),
-    /// Power is lost; changes were on their way in the order in which they were made, up to a point that comes from this
-    /// seed; of the one at that point any sectors may have arrived.
+    /// Power is lost while changes are reaching the disk in order. This seed picks the change that was in progress:
+    /// earlier ones are kept, later ones are lost, and any subset of its own sectors may be kept.
     Prefix(u64),
-    /// Power is lost; of the unsynced sectors, lengths and names, counted in a fixed order, those are kept (in their
-    /// newest version) whose bit is set. Sixty-four of them at most; the rest is lost.
+    /// Power is lost, and this bit mask selects which unsynced sectors, lengths and names are kept, in their newest
+    /// version. They are numbered in a fixed order, and any beyond the first 64 are lost.
     Chosen(u64),
 }
 
-/// Decides, in a fixed order, for one crash.
+/// Decides, in a fixed order, which unsynced changes survive one crash.
 pub(super) struct Judge {
     loss: Loss,
     dice: SplitMix,
-    /// Of `Prefix`: the stamp of the change that was under way.
+    /// For `Prefix`: the stamp of the change that was in progress.
     under_way: u64,
-    /// Of `Chosen`: decisions so far.
+    /// For `Chosen`: the number of decisions made so far.
     decided: u32,
 }
 
 impl Judge {
-    /// `stamps` are those of all changes that wait, ascending.
+    /// Creates a judge. `stamps` must be the stamps of all pending changes, in ascending order.
     pub(super) fn new(loss: Loss, stamps: &[u64]) -> Self {
         let mut judge = Self::of(loss, 0);
         if !stamps.is_empty() {
@@ -54,12 +55,12 @@ impl Judge {
         Self { loss, dice: SplitMix::new(seed), under_way, decided: 0 }
     }
 
-    /// How many decisions were taken.
+    /// Returns the number of decisions made so far.
     pub(super) const fn decided(&self) -> u32 {
         self.decided
     }
 
-    /// Of changes with these stamps, ascending: how many have reached the platter.
+    /// Decides how many of the changes with these ascending stamps reached the disk.
     fn arrived(&mut self, stamps: &[u64]) -> usize {
         self.decided += 1;
         match self.loss {
@@ -78,7 +79,7 @@ impl Judge {
         }
     }
 
-    /// The file's content on the platter.
+    /// Returns the file's durable contents after the crash.
     pub(super) fn file(&mut self, file: &File) -> Content {
         let mut content = file.durable.clone();
         if file.waiting.is_empty() {
@@ -116,7 +117,7 @@ impl Judge {
         if stamps.is_empty() { lengths[0] } else { lengths[self.arrived(&stamps)] }
     }
 
-    /// Misdirected writes of the file that landed.
+    /// Returns the file's misdirected writes that reached the disk.
     pub(super) fn strays(&mut self, file: &File) -> Vec<(Ino, u64, Arc<[u8]>)> {
         let mut landed = Vec::new();
         for waiting in &file.waiting {
@@ -129,7 +130,7 @@ impl Judge {
         landed
     }
 
-    /// The folder's names on the platter.
+    /// Returns the folder's durable entries after the crash.
     pub(super) fn names(&mut self, folder: &Folder) -> BTreeMap<String, Ino> {
         let mut names = folder.durable.clone();
         let mut lost: Vec<&str> = Vec::new();

@@ -1,18 +1,19 @@
-//! A disk in memory that is faithful to the contract of [`crate::disk`], and as unkind as that contract allows.
+//! An in-memory disk that follows the contract of [`crate::disk`], and behaves as badly as that contract allows.
 //!
 //! ```text
-//! SimDisk ── state.rs: handles, locks, room, fault plan ──► volume.rs: files and folders, live and durable
+//! SimDisk ── state.rs: handles, locks, capacity, faults ──► volume.rs: files and folders, cached and durable
 //!    │           │                                                │
-//!    │       faults.rs: what goes wrong, and the account     change.rs: one step; loss.rs: what a crash leaves of it
-//!    └── journal.rs: all steps in order ──► the disk after a crash at any of them (enumerate.rs: at all of them)
+//!    │       faults.rs: fault injection and counters         change.rs: one operation; loss.rs: its fate in a crash
+//!    └── journal.rs: all operations in order ──► the disk after a crash at any one (enumerate.rs: at every one)
 //! ```
-//! What is written is live at once and durable after a sync. In between it *waits*, sector by sector (512 bytes), length by
-//! length, name by name, and a crash decides over each ([`Loss`]). Files are found by number, so a handle stays good
-//! when its file is renamed or removed; handles and locks of a process that died are dead.
+//! A write is visible immediately but durable only after a sync. Until then each 512-byte sector, each length and each
+//! name is *pending*, and a crash decides the fate of each separately ([`Loss`]). Files are identified by inode number,
+//! so a handle remains valid when its file is renamed or removed. A crash invalidates all handles and locks.
 //!
-//! The same seed and the same calls give the same disk: no clock, no hash maps, no randomness from outside.
+//! The same seed and the same calls always give the same disk: there is no clock, hash map or outside randomness.
 //!
-//! Not modelled: access rights, hard links, renamed or removed folders, and blocks that show their former owner's bytes.
+//! The simulation does not model permissions, hard links, renaming or removing folders, or blocks that expose a
+//! previous file's data.
 
 mod change;
 mod content;
@@ -42,9 +43,10 @@ use change::Action;
 use state::State;
 use volume::Volume;
 
-/// The disk; its clones are the same disk.
+/// A simulated disk. Clones refer to the same disk.
 ///
-/// The default disk takes every folder for present, for tests that are not about folders; [`SimDisk::new`] is strict.
+/// The default disk behaves as if every folder existed, for tests that do not care about folders. With
+/// [`SimDisk::new`], folders must be created first.
 #[derive(Debug, Clone)]
 pub struct SimDisk(Arc<Mutex<State>>);
 
@@ -57,7 +59,7 @@ impl Default for SimDisk {
 }
 
 impl SimDisk {
-    /// An empty disk whose faults come from `seed`.
+    /// Creates an empty disk whose random faults are determined by `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self::of(Volume::default(), seed)
@@ -71,7 +73,7 @@ impl SimDisk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Another disk with the same content, live and durable; without faults.
+    /// Creates an independent disk with the same cached and durable contents, and no fault injection.
     #[must_use]
     pub fn fork(&self, seed: u64) -> Self {
         let state = self.state();
@@ -80,8 +82,8 @@ impl SimDisk {
         other
     }
 
-    /// The process dies, or the machine: handles and locks are gone, and of what was not synced remains what `loss` says.
-    /// Ends [`cut_after`](Self::cut_after).
+    /// Simulates a crash of the process or machine. Handles and locks become invalid, and `loss` decides which unsynced
+    /// data survives. This also ends [`cut_after`](Self::cut_after).
     pub fn crash(&self, loss: Loss) {
         self.state().crash(loss);
     }
@@ -91,84 +93,87 @@ impl SimDisk {
         self.crash(Loss::Everything);
     }
 
-    /// From now on every write, change of a name and sync fails, as on a disk that died; reading goes on.
+    /// Makes every write, name change and sync fail from now on, as on a failed disk. Reads still work.
     pub fn break_down(&self) {
         self.state().broken = true;
     }
 
-    /// The end of [`break_down`](Self::break_down).
+    /// Undoes [`break_down`](Self::break_down).
     pub fn repair(&self) {
         self.state().broken = false;
     }
 
-    /// After so many more changes (writes, lengths, names, syncs) everything fails until [`crash`](Self::crash): the
-    /// machine stops in the middle of what it does. Of the write it stops at, a part is done.
+    /// Allows `changes` more changes (writes, lengths, names, syncs), then fails all further ones until
+    /// [`crash`](Self::crash). This simulates a machine that stops mid-operation: the write that it stops at is partly
+    /// done.
     pub fn cut_after(&self, changes: u64) {
         self.state().changes_left = Some(changes);
     }
 
-    /// Whether the point of [`cut_after`](Self::cut_after) was reached: the time to [`crash`](Self::crash) the process.
+    /// Returns whether the limit set by [`cut_after`](Self::cut_after) has been hit, so that it is time to call
+    /// [`crash`](Self::crash).
     #[must_use]
     pub fn is_cut(&self) -> bool {
         self.state().is_cut
     }
 
-    /// Changes that reached the disk since it exists.
+    /// Returns the number of changes made since the disk was created.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.state().changes
     }
 
-    /// Sets how much fits; `None`: no limit. What is there already stays.
+    /// Sets the capacity in bytes, or removes the limit if `None`. Existing data is kept.
     pub fn set_capacity(&self, bytes: Option<u64>) {
         self.state().capacity = bytes;
     }
 
-    /// Room taken by files that are named or open, in whole pages of 4 KiB.
+    /// Returns the space used by linked or open files, rounded up to whole 4 KiB pages.
     #[must_use]
     pub fn used_bytes(&self) -> u64 {
         self.state().used_bytes()
     }
 
-    /// The fault plan.
+    /// Returns the fault configuration.
     #[must_use]
     pub fn faults(&self) -> Faults {
         self.state().injector.plan.clone()
     }
 
-    /// Changes the fault plan, from the next operation on.
+    /// Sets the fault configuration, starting with the next operation.
     pub fn set_faults(&self, faults: Faults) {
         self.state().injector.plan = faults;
     }
 
-    /// What was injected so far.
+    /// Returns counts of the faults injected so far.
     #[must_use]
     pub fn injected(&self) -> Injected {
         self.state().injector.injected.clone()
     }
 
-    /// Flips the bits of `mask` in the durable byte at `offset`; shown at once unless newer bytes wait for a sync there.
-    /// False if there is no such byte.
+    /// Flips the bits of `mask` in the durable byte at `offset`. Reads see this immediately, unless the sector has
+    /// unsynced changes. Returns `false` if there is no such byte.
     pub fn rot(&self, path: &Path, offset: u64, mask: u8) -> bool {
         self.state().rot(path, offset, mask)
     }
 
-    /// Flips one bit of one durable file below `folder`, chosen by the seed. Says where.
+    /// Flips a random durable bit in a random file under `folder`, and returns its path and offset.
     pub fn rot_somewhere(&self, folder: &Path) -> Option<(PathBuf, u64)> {
         self.state().rot_somewhere(folder)
     }
 
-    /// Makes the sector that holds `offset` unreadable until it is written whole. False if the file is absent.
+    /// Makes the sector that contains `offset` unreadable until it is completely overwritten. Returns `false` if the
+    /// file does not exist.
     pub fn spoil(&self, path: &Path, offset: u64) -> bool {
         self.state().spoil(path, offset)
     }
 
-    /// Forgets the clean part of the page cache: reads then show the platter, with every write that was lost or strayed.
+    /// Drops the clean pages from the page cache, so that reads reveal any lost or misdirected writes.
     pub fn evict(&self) {
         self.state().make("/".into(), Action::Evict);
     }
 
-    /// The durable bytes of a file that is named now.
+    /// Returns the durable contents of the file that is currently at `path`.
     #[must_use]
     pub fn durable(&self, path: &Path) -> Option<Vec<u8>> {
         let state = self.state();
@@ -176,25 +181,26 @@ impl SimDisk {
         Some(state.volume.files.get(&ino)?.durable.bytes())
     }
 
-    /// Paths of all files below `folder`, ascending.
+    /// Returns the sorted paths of all files under `folder`.
     #[must_use]
     pub fn files_below(&self, folder: &Path) -> Vec<PathBuf> {
         self.state().files_below(folder)
     }
 
-    /// Begins the journal anew from the disk as it is.
+    /// Starts recording a new journal from the disk's current state.
     pub fn record(&self) {
         let mut state = self.state();
         state.journal = Some(Journal { base: state.volume.clone(), operations: Vec::new() });
     }
 
-    /// Length of the journal: the place of whatever happens now among the operations.
+    /// Returns the journal's length, which is the current position in the sequence of operations.
     #[must_use]
     pub fn recorded(&self) -> usize {
         self.state().journal.as_ref().map_or(0, |journal| journal.operations.len())
     }
 
-    /// The journal since [`record`](Self::record), which goes on; empty if there is none.
+    /// Returns a copy of the journal since [`record`](Self::record), or an empty one if nothing is being recorded.
+    /// Recording continues.
     #[must_use]
     pub fn journal(&self) -> Journal {
         let state = self.state();
@@ -202,8 +208,8 @@ impl SimDisk {
         state.journal.clone().unwrap_or_else(empty)
     }
 
-    /// How long the operations since the last call took, by the plan's [`Delays`]. The trait is synchronous, so whoever
-    /// calls it has to wait afterwards: [`SlowInline`] does.
+    /// Returns and resets the latency accumulated under the configured [`Delays`]. The disk trait is synchronous, so
+    /// the caller must do the waiting afterwards, as [`SlowInline`] does.
     #[must_use]
     pub fn take_delay(&self) -> Duration {
         std::mem::take(&mut self.state().injector.delay)

@@ -1,4 +1,4 @@
-//! Where a slow disk is waited for.
+//! An executor that makes callers wait for the simulated disk's latency.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,8 +9,8 @@ use crate::blocking::{Blocking, BoxFuture};
 
 type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<()> + Send + Sync>;
 
-/// Runs blocking work at once and then waits as long as the disk says that it took. There is at least one point where the
-/// caller can be stopped between the work and its answer, even if it took no time: `sleep` is called always.
+/// Runs blocking work inline, then sleeps for the disk latency that it incurred. `sleep` is called even for a zero
+/// delay, so the caller can always be stopped between the work and its result.
 #[derive(Clone)]
 pub struct SlowInline {
     disk: SimDisk,
@@ -18,7 +18,7 @@ pub struct SlowInline {
 }
 
 impl SlowInline {
-    /// `sleep` waits in the simulation's time.
+    /// Creates an executor for `disk`. `sleep` must wait in simulated time.
     #[must_use]
     pub fn new(disk: SimDisk, sleep: impl Fn(Duration) -> BoxFuture<()> + Send + Sync + 'static) -> Self {
         Self { disk, sleep: Arc::new(sleep) }
@@ -35,7 +35,7 @@ impl Blocking for SlowInline {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let Self { disk, sleep } = self.clone();
         Box::pin(async move {
-            // What was done outside of blocking work is not this work's.
+            // Discard latency that was incurred outside this work.
             let _ = disk.take_delay();
             work();
             sleep(disk.take_delay()).await;

@@ -1,4 +1,4 @@
-//! What the clones of a disk share: the volume, who has what open, how much fits, what goes wrong.
+//! The state shared by all clones of a disk: the volume, open handles, capacity and fault injection.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,11 +15,11 @@ use super::volume::{PathTarget, Volume};
 #[derive(Debug)]
 pub(super) struct State {
     pub(super) volume: Volume,
-    /// Folders need not be made.
+    /// Whether folders are created automatically on first use.
     pub(super) implicit_folders: bool,
-    /// Grows with each crash; handles of an earlier one are dead.
+    /// Incremented by each crash. Handles from an earlier epoch are invalid.
     pub(super) epoch: u64,
-    /// Open handles of each file.
+    /// The number of open handles for each file.
     pub(super) handles: BTreeMap<Ino, u32>,
     pub(super) locks: BTreeSet<PathBuf>,
     pub(super) capacity: Option<u64>,
@@ -49,7 +49,7 @@ impl State {
         }
     }
 
-    /// Whether a change may be made now; counts it.
+    /// Counts a change, or fails if the disk is broken or the machine has stopped.
     pub(super) fn permit(&mut self, cost: Cost) -> io::Result<()> {
         self.injector.spend(cost);
         if self.broken {
@@ -66,7 +66,7 @@ impl State {
         Ok(())
     }
 
-    /// Makes a change and notes it down.
+    /// Applies a change, and records it if a journal is active.
     pub(super) fn make(&mut self, path: PathBuf, action: Action) {
         self.volume.apply(&action);
         if let Some(journal) = &mut self.journal {
@@ -81,7 +81,7 @@ impl State {
         (self.is_cut, self.changes_left) = (false, None);
         self.volume.lose(loss);
         self.volume.collect(&self.handles);
-        // A journal tells one life; what follows a crash is another one.
+        // A journal covers a single run, so it ends at a crash.
         self.journal = None;
     }
 
@@ -93,7 +93,7 @@ impl State {
         self.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(self.used_bytes()))
     }
 
-    /// How many of the bytes of a write fit: all, or those in pages that are there or free.
+    /// Returns how many bytes of a write fit, using the file's existing pages and the free ones.
     pub(super) fn room(&self, file: Ino, offset: u64, count: u64) -> u64 {
         let Some(extents) = self.volume.files.get(&file).map(|file| &file.extents) else { return count };
         if self.capacity.is_none() {
@@ -102,7 +102,7 @@ impl State {
         let free = self.free_bytes() / PAGE_BYTES;
         let mut fits = count;
         while extents.missing(offset, fits) > free {
-            // Back to the last page border: the page behind it has no room.
+            // There is no space for the last page, so shorten the write to the previous page boundary.
             fits = ((offset + fits - 1) / PAGE_BYTES * PAGE_BYTES).saturating_sub(offset);
         }
         fits
@@ -124,7 +124,7 @@ impl State {
         }
     }
 
-    /// Where a path leads. Makes its folders if they need not be made.
+    /// Resolves a path, first creating its parent folders if folders are implicit.
     pub(super) fn place(&mut self, path: &Path) -> io::Result<PathTarget> {
         if self.implicit_folders
             && let Some(folder) = path.parent()
@@ -141,7 +141,7 @@ impl State {
         self.volume.folder(path)
     }
 
-    /// Makes a folder and those it stands in, each durable before the next.
+    /// Creates a folder and its missing parents, making each durable before creating the next.
     pub(super) fn make_folders(&mut self, path: &Path) -> io::Result<()> {
         let mut missing: Vec<&Path> = Vec::new();
         for folder in path.ancestors() {
@@ -154,13 +154,13 @@ impl State {
         if self.implicit_folders {
             return missing.into_iter().rev().try_for_each(|folder| self.make_folder(folder, true).map(drop));
         }
-        // A folder that is there may not be durable yet: its creator may have crashed before the sync.
+        // An existing folder may not be durable yet, because its creator may have crashed before syncing it.
         let there = path.ancestors().nth(missing.len()).and_then(Path::parent);
         there.map_or(Ok(()), |parent| self.sync_folder(parent))?;
         for folder in missing.into_iter().rev() {
             self.permit(Cost::Operation)?;
             self.make_folder(folder, false)?;
-            // Crash here: the folder is there or not, and nothing is in it.
+            // After a crash here, the folder is either missing or empty.
             self.sync_folder(folder.parent().unwrap_or(folder))?;
         }
         Ok(())
@@ -226,7 +226,7 @@ impl State {
         found
     }
 
-    /// The write at which the machine stopped, or which the disk refused: a part of it is there.
+    /// Writes a random prefix of `bytes`, to simulate a write that was interrupted or failed.
     pub(super) fn write_part(&mut self, path: &Path, file: Ino, offset: u64, bytes: &[u8]) {
         let part = usize::try_from(self.injector.below(bytes.len() as u64)).unwrap_or_default();
         if part > 0 {

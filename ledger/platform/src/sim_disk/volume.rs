@@ -1,6 +1,6 @@
-//! A volume: files and folders by number, each with what is live (page cache) and what is durable (platter).
+//! A volume: files and folders by inode number, each with a live state (the page cache) and a durable state (the disk).
 //!
-//! Everything that changes goes through [`Volume::apply`], so that a journal of actions replays to the same state.
+//! Every change goes through [`Volume::apply`], so replaying a journal of actions reproduces the same state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -19,7 +19,7 @@ pub(super) struct Volume {
     pub(super) folders: BTreeMap<Ino, Folder>,
     next: Ino,
     stamp: u64,
-    /// A file lost its last name since files were collected.
+    /// Whether a file may have lost its last link since the last garbage collection.
     has_orphans: bool,
 }
 
@@ -31,9 +31,9 @@ pub(super) struct File {
     pub(super) extents: Extents,
     /// Sectors that cannot be read until they are written again.
     pub(super) unreadable: BTreeSet<u64>,
-    /// Names that lead here, as seen now.
+    /// The number of live directory entries that refer to this file.
     pub(super) links: u32,
-    /// The last name it had, for people.
+    /// The file's most recent path, for diagnostics.
     pub(super) path: PathBuf,
 }
 
@@ -45,12 +45,12 @@ pub(super) struct Folder {
     pub(super) path: PathBuf,
 }
 
-/// Where a path leads.
+/// A resolved path: the parent folder, the name, and what it refers to.
 #[derive(Debug, Clone)]
 pub(super) struct PathTarget {
     pub(super) folder: Ino,
     pub(super) name: String,
-    /// What is there.
+    /// The existing file or folder, if any.
     pub(super) ino: Option<Ino>,
 }
 
@@ -80,7 +80,7 @@ impl Volume {
         Ok(at)
     }
 
-    /// Where a file's path leads; its folder must exist.
+    /// Resolves a file's path. Its parent folder must exist.
     pub(super) fn place(&self, path: &Path) -> io::Result<PathTarget> {
         let mut names = names(path)?;
         let name = names.pop().ok_or(io::ErrorKind::IsADirectory)?;
@@ -89,18 +89,18 @@ impl Volume {
         Ok(PathTarget { folder, name, ino })
     }
 
-    /// The number that the next file or folder gets.
+    /// Returns the inode number that the next file or folder will get.
     pub(super) const fn next(&self) -> Ino {
         self.next
     }
 
-    /// Room that the files take which are named or open.
+    /// Returns the space used by linked or open files.
     pub(super) fn used_bytes(&self, open: &BTreeMap<Ino, u32>) -> u64 {
         let counted = self.files.iter().filter(|(ino, file)| file.links > 0 || open.contains_key(ino));
         counted.map(|(_, file)| file.extents.pages() * PAGE_BYTES).sum()
     }
 
-    /// Makes a change. What it names exists; a file that is gone meanwhile is left alone.
+    /// Applies an action. Actions on a file that has since been garbage-collected are ignored.
     pub(super) fn apply(&mut self, action: &Action) {
         self.stamp += 1;
         match action {
@@ -126,7 +126,8 @@ impl Volume {
             Action::Remove { folder, name } => self.unlink(*folder, name),
             Action::SyncFolder { folder } => {
                 if let Some(folder) = self.folders.get_mut(folder) {
-                    // In order, these changes lead from what is durable to what is live; a copy would cost all names.
+                    // Replaying the pending changes turns the durable state into the live one, without copying every
+                    // name.
                     for waiting in std::mem::take(&mut folder.waiting) {
                         waiting.what.apply(&mut folder.durable);
                     }
@@ -210,7 +211,7 @@ impl Volume {
         if from.0 == to.0 {
             self.change_names(from.0, NameChange::Rename { from: from.1.clone(), to: to.1.clone(), ino });
         } else {
-            // Two folders, two syncs: nothing here makes it one step on the platter.
+            // The two folders are synced separately, so a rename between them is not atomic on disk.
             self.change_names(to.0, NameChange::Link { name: to.1.clone(), ino });
             self.change_names(from.0, NameChange::Unlink { name: from.1.clone() });
         }
@@ -238,7 +239,7 @@ impl Volume {
                     }
                 }
                 FileChange::Write { offset, bytes, fate: Fate::Misdirected { file: other, offset: at } } => {
-                    // The length is right, the place keeps what it had.
+                    // The file grows as it should, but the intended location keeps its old contents.
                     file.durable.set_len(file.durable.len().max(offset + bytes.len() as u64));
                     strays.push((other, at, bytes));
                 }
@@ -247,7 +248,7 @@ impl Volume {
         strays.iter().for_each(|(other, at, bytes)| self.stray(*other, *at, bytes));
     }
 
-    /// Bytes land where they do not belong; no length changes.
+    /// Applies a misdirected write to its wrong location, without changing that file's length.
     pub(super) fn stray(&mut self, ino: Ino, offset: u64, bytes: &[u8]) {
         if let Some(file) = self.files.get_mut(&ino) {
             let room = file.durable.len().saturating_sub(offset).min(bytes.len() as u64);
@@ -255,8 +256,8 @@ impl Volume {
         }
     }
 
-    /// What a crash leaves: of everything that waits for a sync, what `loss` says. Nothing waits afterwards, except when
-    /// only the process died.
+    /// Applies a crash: `loss` decides which pending changes survive. Nothing is pending afterwards, unless only the
+    /// process crashed.
     pub(super) fn lose(&mut self, loss: Loss) {
         if loss == Loss::Nothing {
             return;
@@ -288,7 +289,7 @@ impl Volume {
         self.count_links();
     }
 
-    /// Forgets what no name, waiting name or open handle leads to, if there can be any.
+    /// Frees files and folders that no name, pending name or open handle refers to.
     pub(super) fn collect(&mut self, open: &BTreeMap<Ino, u32>) {
         if !self.has_orphans {
             return;
@@ -327,7 +328,7 @@ impl Volume {
 }
 
 impl File {
-    /// Clean pages are read from the platter again; what waits for a sync stays.
+    /// Reloads the live contents from the durable ones, then reapplies the pending changes.
     fn evict(&mut self) {
         self.live = self.durable.clone();
         for waiting in &self.waiting {
@@ -339,7 +340,7 @@ impl File {
     }
 }
 
-/// The names of a path, from the root down. Relative paths start at the root too.
+/// Splits a path into its components. Relative paths are resolved from the root.
 fn names(path: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for component in path.components() {

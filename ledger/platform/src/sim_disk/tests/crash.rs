@@ -1,10 +1,10 @@
-//! What a crash leaves.
+//! Tests of which data survives a crash.
 
 use std::collections::BTreeSet;
 
 use super::*;
 
-/// Content of `FILE` after a crash, for many seeds.
+/// Returns the distinct contents of `FILE` after a crash, over many seeds.
 fn outcomes(disk: &SimDisk, loss: impl Fn(u64) -> Loss) -> BTreeSet<Option<Vec<u8>>> {
     let after = |seed| {
         let copy = disk.fork(seed);

@@ -1,4 +1,4 @@
-//! Without faults the simulated disk and the real one answer the same to the same calls.
+//! Checks that, without faults, the simulated disk and the real one give the same results for the same calls.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -57,7 +57,7 @@ struct Side {
     slots: BTreeMap<usize, Box<dyn DiskFile>>,
 }
 
-/// What a call answered: bytes or names, or a kind of error.
+/// The result of a call: bytes or names, or an error kind.
 type Answer = Result<Vec<u8>, ErrorKind>;
 
 impl Side {
@@ -104,13 +104,13 @@ impl Side {
     }
 }
 
-/// Whether the two disks need to agree on this call: not on what Tamga never does.
+/// Returns whether the two disks must agree on this call. They may differ on things that Tamga never does.
 fn in_contract(call: &Call, answers: (&Answer, &Answer)) -> bool {
     let both_refuse = answers.0.is_err() && answers.1.is_err();
     match call {
-        // A sync of a file's path as if it were a folder, a folder opened as a file.
+        // This syncs a file's path as if it were a folder.
         Call::SyncFolder { folder } if FOLDERS[*folder] == "a" => false,
-        // Which error it is, is dependable for `NotFound` and `AlreadyExists` in `open` only.
+        // Error kinds are only guaranteed for `open` (`NotFound` and `AlreadyExists`).
         Call::Open { .. } => true,
         _ => !both_refuse,
     }

@@ -1,4 +1,4 @@
-//! Faults: each does what it says, is counted, and leaves the rest alone.
+//! Checks that each kind of fault behaves as documented, is counted, and has no other effect.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Files in life: handles, names, lengths, locks, room.
+//! Tests of normal file behaviour: handles, names, lengths, locks and capacity.
 
 use std::io::ErrorKind;
 
@@ -79,7 +79,7 @@ fn a_full_disk_takes_what_fits_overwrites_in_place_and_gives_room_back() {
     file.write_all_at(&[3; 16_384], 0).unwrap();
     let other = open(&disk, "/d/other");
     assert_eq!(other.write_all_at(b"x", 0).unwrap_err().kind(), ErrorKind::StorageFull);
-    // A removed file keeps its room as long as it is open.
+    // A removed file keeps its space for as long as it is open.
     disk.remove(Path::new(FILE)).unwrap();
     assert!(other.write_all_at(b"x", 0).is_err());
     drop(file);

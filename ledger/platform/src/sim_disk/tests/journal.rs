@@ -1,4 +1,4 @@
-//! The journal: the disk after a crash at any point of it.
+//! Tests of replaying a journal and crashing at any point in it.
 
 use super::*;
 

@@ -14,7 +14,7 @@ use crate::disk::{Disk, DiskFile, Open};
 const FOLDER: &str = "/d";
 const FILE: &str = "/d/file";
 
-/// A strict disk with one folder.
+/// Creates a disk with one folder and no implicit folders.
 fn disk() -> SimDisk {
     let disk = SimDisk::new(1);
     disk.create_dir_all(Path::new(FOLDER)).unwrap();
@@ -25,7 +25,7 @@ fn open(disk: &SimDisk, path: &str) -> Box<dyn DiskFile> {
     disk.open(Path::new(path), Open::ReadWrite).unwrap()
 }
 
-/// A file with these bytes, all durable.
+/// Creates a file with these contents and makes it fully durable.
 fn durable(disk: &SimDisk, path: &str, bytes: &[u8]) -> Box<dyn DiskFile> {
     let file = open(disk, path);
     file.set_len(0).unwrap();
