@@ -386,6 +386,8 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
     seal.code = 2;
     let refused = reader.does(&seal).await.unwrap();
     assert!(refused.err.contains("does not open what unit 5/1 has committed for constituency 1"), "{refused:?}");
+    reader.follows(page, "A station installs the holders").await;
+    reader.follows(page, "Each holder inspects the files").await;
     reader.follows(page, "Two holders open").await;
     reader
 }

@@ -14,6 +14,8 @@ mod interrupted;
 mod node;
 #[path = "station/registry.rs"]
 mod registry;
+#[path = "station/sealing.rs"]
+mod sealing;
 #[path = "station/town.rs"]
 mod town;
 

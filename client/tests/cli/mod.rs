@@ -21,9 +21,11 @@ use tamga_ledger::tree::decode_bundle;
 use tamga_platform::disk::OsDisk;
 use tempfile::TempDir;
 
+mod acts;
 mod batches;
 mod damaged;
 mod embargo;
+mod holders;
 mod pinned;
 mod protocols;
 mod roll;
