@@ -1,5 +1,5 @@
-//! What a unit reports of its voters and papers, compared with what the ledger has of them; and which differences are explained
-//! by voters whom another unit had identified already.
+//! Reconciles the voter and ballot counters that a unit reports with the ledger's own figures, and finds the
+//! differences that are explained by voters whom another unit had already identified.
 
 use crate::record::UnitId;
 use crate::rules::phases::Counters;
@@ -9,37 +9,37 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// When a report is made.
+/// The point in the voting day at which a report is made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Moment {
-    /// Voting goes on.
+    /// Polls are open.
     Running,
-    /// The final report: ledger and station have to agree.
+    /// The final report, in which the station's figures must match the ledger's.
     Close,
 }
 
-/// What does not add up.
+/// The reconciliation check that failed. Each variant says what `reported` and `due` hold in a [`Discrepancy`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Term {
-    /// `reported`: ballots printed less those spoiled. `due`: voters identified less those without a ballot.
+    /// `reported`: ballots printed minus ballots spoiled. `due`: voters identified minus those who got no ballot.
     Ballots,
-    /// `reported`: slips kept. `due`: voters identified; as many fewer as went without a ballot are in order.
+    /// `reported`: slips kept. `due`: voters identified. One slip may be missing for each voter who got no ballot.
     Slips,
-    /// `reported`: papers scanned. `due`: at most so many, the voters identified less those without a ballot.
+    /// `reported`: ballots scanned. `due`: the upper limit, which is voters identified minus those who got no ballot.
     Papers,
-    /// `reported`: voters identified with the own constituency's ballot. `due`: those whom the ledger admitted.
+    /// `reported`: voters identified for the station's own constituency. `due`: how many the ledger admitted.
     IdentifiedLocal,
-    /// `reported`: voters identified with another constituency's ballot. `due`: those whom the ledger admitted.
+    /// `reported`: voters identified for another constituency. `due`: how many the ledger admitted.
     IdentifiedRemote,
-    /// `reported`: papers scanned. `due`: papers in the ballot batches.
+    /// `reported`: ballots scanned. `due`: ballots in the unit's ballot batches.
     Scanned,
-    /// `reported`: the sum of all counters that fell. `due`: what it was in the report before.
+    /// `reported`: the sum of all counters that decreased. `due`: their sum in the previous report.
     Fell,
 }
 
 impl Term {
-    /// The flag that a report gets for it.
+    /// Returns the flag that a report gets when this check fails.
     #[must_use]
     pub const fn flag(self) -> FlagCode {
         match self {
@@ -51,18 +51,18 @@ impl Term {
     }
 }
 
-/// One discrepancy with its two figures.
+/// A failed reconciliation check, with the reported and the expected figure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancy {
-    /// What does not add up.
+    /// The check that failed.
     pub term: Term,
-    /// What the station reports.
+    /// The figure that the station reported.
     pub reported: u64,
-    /// What it should be, as the term says.
+    /// The expected figure, as defined by `term`.
     pub due: u64,
 }
 
-/// Everything that does not add up in these counters of this unit, in the order of [`Term`].
+/// Checks a unit's reported counters and returns all discrepancies, in the order of [`Term`].
 #[must_use]
 pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> Vec<Discrepancy> {
     let c = counters;
@@ -101,7 +101,7 @@ pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> V
 }
 
 impl UnitState {
-    /// What does not add up in the last balance or final report, compared with the ledger as it is now.
+    /// Returns the discrepancies between the unit's latest balance or final report and the current ledger state.
     #[must_use]
     pub fn reported_discrepancies(&self) -> Vec<Discrepancy> {
         let moment = if self.closing.is_some() { Moment::Close } else { Moment::Running };
@@ -110,11 +110,11 @@ impl UnitState {
 }
 
 impl State {
-    /// Which of these terms of a unit's last report are explained by voters whom another unit had identified already,
-    /// with the leaves of the second identifications.
+    /// Returns the failed checks in a unit's latest report that are explained by voters whom another unit had already
+    /// identified, each with the leaves of the second identifications.
     ///
-    /// Such a voter got a paper here and stands in the station's counters, but the ledger counts them where they came
-    /// first.
+    /// Such a voter received a ballot here and is included in the station's counters, but the ledger counts them at the
+    /// unit they visited first.
     #[must_use]
     pub fn explained_by_collisions(&self, id: UnitId) -> BTreeMap<Term, Vec<u64>> {
         let found = self.unit(id).map_or_else(Vec::new, UnitState::reported_discrepancies);
@@ -132,15 +132,15 @@ impl State {
         explained.collect()
     }
 
-    /// Second identifications by this unit of voters whom another unit had admitted. A voter whom the unit itself admitted twice
-    /// got two ballots there, and explains nothing.
+    /// Returns this unit's identifications of voters whom another unit had already admitted. Voters whom this unit
+    /// identified twice are excluded: they got two ballots here, which is an error rather than an explanation.
     fn admitted_elsewhere(&self, id: UnitId) -> impl Iterator<Item = &Collision> {
         let elsewhere = move |one: &&Collision| one.unit == id && one.first_unit.is_some_and(|first| first != id);
         self.collisions().iter().filter(elsewhere)
     }
 
-    /// Leaves of the collisions that explain why reports or batches of a unit have this flag; none if something else is
-    /// wrong as well.
+    /// Returns the leaves of the collisions that explain why a unit's reports or batches have this flag. The result is
+    /// empty if collisions do not fully explain it.
     #[must_use]
     pub fn flag_explained_by_collisions(&self, id: UnitId, code: FlagCode) -> Vec<u64> {
         let Some(unit) = self.unit(id) else { return Vec::new() };
@@ -163,7 +163,7 @@ impl State {
 }
 
 impl Counters {
-    /// All eight, in the format's order.
+    /// Returns all eight counters in the order of the wire format.
     #[must_use]
     pub const fn each(&self) -> [u32; 8] {
         let Self {
@@ -180,38 +180,39 @@ impl Counters {
     }
 }
 
-/// Most collisions that are remembered; more are counted only. Each costs room in the state of every node.
+/// Maximum number of collisions stored, since each takes space in every node's state. Further ones are only counted.
 const COLLISIONS_MAX: usize = 65_536;
 
-/// One voter, identified twice.
+/// A voter who was identified twice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 pub struct Collision {
     /// Leaf of the second identification, which the ledger does not count.
     #[n(0)]
     pub leaf: u64,
-    /// The unit that made it.
+    /// The unit that made the second identification.
     #[n(1)]
     pub unit: UnitId,
-    /// The voter got another constituency's ballot there.
+    /// Whether the voter got another constituency's ballot at the second unit.
     #[n(2)]
     pub remote: bool,
     /// Leaf of the first identification, which admitted the voter.
     #[n(3)]
     pub first_leaf: u64,
-    /// The unit that made that one; none if no unit has it, in a ledger that states what is not so.
+    /// The unit that made the first identification. `None` if no unit has that admission, which only happens in a
+    /// ledger that contains false statements.
     #[n(4)]
     pub first_unit: Option<UnitId>,
 }
 
 impl State {
-    /// Collisions in the order of recording.
+    /// Returns the collisions in the order they were recorded.
     #[must_use]
     pub fn collisions(&self) -> &[Collision] {
         &self.collisions
     }
 
-    /// Collisions in which this unit identified the voter, first or second.
+    /// Returns the collisions in which this unit made either the first or the second identification.
     pub fn collisions_of(&self, unit: UnitId) -> impl Iterator<Item = &Collision> {
         self.collisions.iter().filter(move |one| one.unit == unit || one.first_unit == Some(unit))
     }

@@ -1,7 +1,8 @@
-//! A batch: what the leader proposes to consensus. It is signed, so two batches for one place convict their proposer.
+//! Batches of submissions, which the leader proposes to consensus. A batch is signed, so two different batches for the
+//! same position prove that their proposer misbehaved.
 //!
-//! The place of a batch is (cluster epoch, term, number). Batches are not hashed into the ledger: leaves come from the
-//! records in committed batches, and a replay needs only the entries.
+//! A batch's position is (cluster epoch, term, number). Batches are not hashed into the ledger: leaves are made from
+//! the records in committed batches, and a replay needs only the entries.
 
 use crate::codec::{self, CodecError};
 use crate::ids::{ElectionId, PublicKey};
@@ -10,18 +11,18 @@ use crate::sign::{self, Domain, Signed, Signer, SignerError};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-/// Most bytes of submissions in a batch.
+/// Maximum total size of the submissions in a batch, in bytes.
 pub const BATCH_ITEM_BYTES_MAX: usize = 1 << 20;
-/// Longest encoded batch.
+/// Maximum size of an encoded batch, in bytes.
 pub const BATCH_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX + crate::submission::SUBMISSION_BYTES_MAX + 4_096;
-/// Most submissions in a batch.
+/// Maximum number of submissions in a batch.
 pub const BATCH_ITEMS_MAX: usize = 4_096;
 
-/// What a batch asks for.
+/// The contents of a batch, without its signature.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Batch {
-    /// 1.
+    /// Format version; always 1.
     #[n(0)]
     pub version: u64,
     /// The election.
@@ -30,19 +31,19 @@ pub struct Batch {
     /// Cluster epoch (docs/WHY-NODES.md).
     #[n(2)]
     pub epoch: u32,
-    /// Raft term in which the proposer led.
+    /// The Raft term in which the proposer was leader.
     #[n(3)]
     pub term: u64,
-    /// The proposer's number for it within the term, from 1.
+    /// The batch's sequence number within the term, starting at 1.
     #[n(4)]
     pub number: u64,
-    /// The proposer's clock, ms UTC.
+    /// The proposer's clock, in milliseconds (UTC).
     #[n(5)]
     pub time_ms: u64,
     /// Node id of the proposer.
     #[n(6)]
     pub proposer: u32,
-    /// 1 to cut a checkpoint after the items: asked for when nothing more comes.
+    /// 1 to cut a checkpoint after the items, otherwise 0. The leader sets this when no more submissions arrive.
     #[n(7)]
     pub cut: u8,
     /// Submissions, in order.
@@ -50,7 +51,7 @@ pub struct Batch {
     pub items: Vec<Item>,
 }
 
-/// Canonical bytes of one [`crate::submission::Submission`], unread.
+/// The canonical bytes of one [`crate::submission::Submission`], not yet parsed.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct Item(
@@ -59,7 +60,8 @@ pub struct Item(
     pub Vec<u8>,
 );
 
-/// A batch whose proposer's signature verified. Only [`SignedBatch::verify`] and [`Batch::sign`] make one.
+/// A batch with a valid signature by its proposer. It can only be created by verifying ([`SignedBatch::verify`]) or
+/// signing ([`Batch::sign`]).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedBatch {
     batch: Batch,
@@ -67,23 +69,25 @@ pub struct SignedBatch {
 }
 
 impl Batch {
-    /// The time that a signed batch states. Nothing else of it is read or verified: enough to refuse it early. `None`
-    /// where no time stands in its place.
+    /// Reads the timestamp of a signed batch without decoding or verifying the rest, so that the batch can be rejected
+    /// early. Returns `None` if the timestamp cannot be decoded.
     #[must_use]
     pub fn stated_time_ms(signed: &[u8]) -> Option<u64> {
         let mut signed = minicbor::Decoder::new(signed);
         signed.array().ok()?;
         let mut batch = minicbor::Decoder::new(signed.bytes().ok()?);
         batch.array().ok()?;
-        // Version, election, epoch, term, number.
+        // Skip the version, election, epoch, term and number.
         for _ in 0..5 {
             batch.skip().ok()?;
         }
         batch.u64().ok()
     }
 
-    /// Signs with the proposer's batch key. Ed25519 signs a BLAKE3 digest of the batch (context `tamga 2025 batch v1`), so
-    /// that a megabyte is not hashed twice with SHA-512.
+    /// Signs the batch with the proposer's batch key.
+    ///
+    /// Ed25519 signs a BLAKE3 digest of the batch (context `tamga 2025 batch v1`), which avoids hashing a megabyte
+    /// twice with SHA-512.
     #[must_use]
     pub fn sign(self, key: &SigningKey) -> SignedBatch {
         let message = codec::encode(&self);
@@ -91,10 +95,10 @@ impl Batch {
         SignedBatch { batch: self, bytes: codec::encode(&Signed { message, signature }) }
     }
 
-    /// As [`sign`](Self::sign), with a key that may be in a device.
+    /// Like [`sign`](Self::sign), but the key may be held in a hardware device.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// Returns [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(self, signer: &dyn Signer) -> Result<SignedBatch, SignerError> {
         let message = codec::encode(&self);
         let signature = sign::sign_with(signer, Domain::Batch, &digest(&message))?;
@@ -103,14 +107,15 @@ impl Batch {
 }
 
 impl SignedBatch {
-    /// Reads and verifies with the batch key of the proposer it names ([`Nodes::batch_key`]).
+    /// Decodes a batch and verifies it with the batch key of the proposer it names ([`Nodes::batch_key`]).
     ///
-    /// Depends on the bytes and on which nodes are known, never on when it is computed: it may run early, and is repeated
-    /// only where the proposer was not known yet ([`BatchError::wants_node`]). Whether the proposer is a member at the
-    /// batch's place is [`check_member`](Self::check_member).
+    /// The result depends only on the bytes and on which nodes are known. Verification can therefore run early, and
+    /// only has to be repeated if the proposer was not yet known ([`BatchError::wants_node`]). Use
+    /// [`check_member`](Self::check_member) to check that the proposer is a member at the batch's position.
     ///
     /// # Errors
-    /// [`BatchError`].
+    /// Returns [`BatchError`] if the batch is malformed, belongs to another election, names an unknown proposer or has
+    /// an invalid signature.
     pub fn verify(
         bytes: &[u8],
         election: &ElectionId,
@@ -131,10 +136,11 @@ impl SignedBatch {
         Ok(Self { batch, bytes: bytes.to_vec() })
     }
 
-    /// Checks that the proposer is a member, by the registry as it is where the batch begins.
+    /// Checks that the proposer is a member. `nodes` must be the node registry as of the start of the batch.
     ///
     /// # Errors
-    /// [`BatchError::UnknownProposer`], [`BatchError::RemovedProposer`]: the batch is void and yields no leaf.
+    /// Returns [`BatchError::UnknownProposer`] or [`BatchError::RemovedProposer`] if it is not. The batch is then void
+    /// and produces no leaves.
     pub fn check_member(&self, nodes: &Nodes) -> Result<(), BatchError> {
         let proposer = self.batch.proposer;
         match nodes.get(proposer).ok_or(BatchError::UnknownProposer(proposer))?.removed {
@@ -143,25 +149,25 @@ impl SignedBatch {
         }
     }
 
-    /// The batch.
+    /// Returns the batch's contents.
     #[must_use]
     pub const fn batch(&self) -> &Batch {
         &self.batch
     }
 
-    /// Takes the items out, for those who check them apart: copying them costs as much as hashing them.
+    /// Moves the items out so that they can be checked separately. Copying them would cost as much as hashing them.
     #[must_use]
     pub fn take_items(&mut self) -> Vec<Item> {
         std::mem::take(&mut self.batch.items)
     }
 
-    /// Consumes into the batch.
+    /// Returns the batch's contents, discarding the signature.
     #[must_use]
     pub fn into_batch(self) -> Batch {
         self.batch
     }
 
-    /// Canonical bytes with the signature.
+    /// Returns the canonical encoding, including the signature.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
@@ -172,37 +178,37 @@ fn digest(batch: &[u8]) -> [u8; 32] {
     *blake3::Hasher::new_derive_key("tamga 2025 batch v1").update(batch).finalize().as_bytes()
 }
 
-/// Why bytes are no batch.
+/// The reason a batch is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BatchError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("the batch is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// Out of range.
+    /// The version is unknown, `cut` is neither 0 nor 1, or there are too many items.
     #[error("the batch has an unknown version or too many items")]
     Content,
-    /// Another election.
+    /// The batch belongs to another election.
     #[error("the batch belongs to election {0}")]
     OtherElection(ElectionId),
-    /// A proposer that nothing registered.
+    /// The proposer is not a registered node.
     #[error("node {0} is not one of the election's")]
     UnknownProposer(u32),
-    /// A proposer that was removed before.
+    /// The proposer had already been removed from the cluster.
     #[error("node {node} was removed by leaf {leaf}; what it proposes after that is void")]
     RemovedProposer {
         /// The proposer.
         node: u32,
-        /// What removed it.
+        /// The leaf of the decision that removed it.
         leaf: u64,
     },
-    /// Not signed by its proposer.
+    /// The proposer's signature is invalid.
     #[error("the signature of node {0} on the batch does not verify")]
     Signature(u32),
 }
 
 impl BatchError {
-    /// Whether it may be different once a node is registered: verify again where the batch is applied.
+    /// Returns whether registering a node could resolve this error. If so, verify the batch again when applying it.
     #[must_use]
     pub const fn wants_node(&self) -> bool {
         matches!(self, Self::UnknownProposer(_))

@@ -1,21 +1,23 @@
-//! Has this voter been admitted? A question to one node, and its signed answer.
+//! Inquiries, which ask one node whether a voter has been admitted, and the node's signed answers.
 //!
 //! ```text
 //! inquiry = [ 1, election, node, key id, at ms, nonce, home station, tag, [? [[station, unit], method, attestation]] ]
 //! answer  = [ 1, election, node, digest of the inquiry as sent, at ms, size, listed 0/1, [? leaf] ]
 //! ```
 //!
-//! Until the Voting seal nobody may learn from the public side whether a voter has come, so the question is signed, bound to
-//! one node and to a minute, and there are two who may ask:
-//! - the registry, about any voter of its rolls: it made the tags, and answers for voters who ask about themselves;
-//! - the device of a unit, about a voter whom the registry has attested to that very device: the voter stands before it,
-//!   and submitting the identification would tell the same, but would be on record.
+//! Until the Voting seal, the public API must not reveal whether a voter has voted. An inquiry is therefore signed,
+//! addressed to one node and valid for one minute. Only two parties may ask:
+//! - The registry may ask about any voter on its rolls. It created the tags, and it answers voters who ask about their
+//!   own status.
+//! - A unit's device may ask about a voter whom the registry has attested to that same device. The voter is present,
+//!   and submitting the identification would reveal the same information, although it would leave a record.
 //!
-//! A thief of a device learns nothing of voters who do not stand there; a recorded inquiry gives nothing away by
-//! sending it to another node, or later.
+//! A stolen device therefore reveals nothing about absent voters, and a captured inquiry cannot be replayed to another
+//! node or after it expires.
 //!
-//! The answer holds for everything that was decided before it was asked for (linearizable): the node asks a quorum first.
-//! It is a node's word, as a promise is, signed with the same key; the receipt of the leaf it names is the proof.
+//! Answers are linearizable: the node consults a quorum first, so the answer reflects everything committed before the
+//! inquiry was made. Like a promise, an answer is only the node's assertion, and it is signed with the same key. For
+//! proof, fetch the receipt of the leaf it names.
 
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, KeyId, Nonce, PublicKey, RollLeaf, Tag};
@@ -27,22 +29,22 @@ use crate::tree::{LeafIndex, TreeSize};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-/// Longest encoded inquiry or answer.
+/// Maximum size of an encoded inquiry or answer, in bytes.
 pub const INQUIRY_BYTES_MAX: usize = 4_096;
-/// How far the time of an inquiry may be from the clock of the node that is asked, ms.
+/// Maximum difference between an inquiry's timestamp and the receiving node's clock, in milliseconds.
 pub const INQUIRY_VALIDITY_MS: u64 = 60_000;
 
-/// Why a device may ask: the registry's word that the voter stands before it.
+/// The registry's attestation that a voter is present at a device, which authorises that device to ask about them.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct VoterPresence {
-    /// Where.
+    /// The unit where the voter is present.
     #[n(0)]
     pub unit: UnitId,
-    /// How the voter was recognised.
+    /// How the voter was identified.
     #[n(1)]
     pub method: u8,
-    /// The registry's word. It is not used up by asking.
+    /// The registry's attestation. An inquiry does not consume it.
     #[n(2)]
     pub attestation: Attestation,
 }
@@ -50,90 +52,90 @@ pub struct VoterPresence {
 #[doc(hidden)]
 pub use self::VoterPresence as Standing;
 
-/// What is asked.
+/// A request for one voter's admission status.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Inquiry {
-    /// 1.
+    /// Format version; always 1.
     #[n(0)]
     pub version: u64,
     /// The election.
     #[n(1)]
     pub election: ElectionId,
-    /// The node that is asked; no other answers.
+    /// The node that is asked. Other nodes refuse the inquiry.
     #[n(2)]
     pub node: u32,
-    /// Who asks.
+    /// The sender's key.
     #[n(3)]
     pub key: KeyId,
-    /// When, by the clock of the device that asks, ms UTC.
+    /// The sender's clock, in milliseconds (UTC).
     #[n(4)]
     pub at_ms: u64,
-    /// So that no two inquiries are alike, and neither are their answers.
+    /// Makes each inquiry, and therefore each answer, unique.
     #[n(5)]
     pub nonce: Nonce,
-    /// Whose roll the voter is on.
+    /// The station on whose roll the voter is listed.
     #[n(6)]
     pub home_station: u32,
-    /// The voter.
+    /// The voter's tag.
     #[n(7)]
     pub tag: Tag,
-    /// Why a device may ask; empty for the registry.
+    /// Proof of the voter's presence: one element if a device asks, empty if the registry asks.
     #[n(8)]
     pub standing: Vec<VoterPresence>,
 }
 
-/// Why an inquiry is not answered. The text is for the device that asked; it says nothing about the voter.
+/// The reason an inquiry was refused. The message is meant for the sender and reveals nothing about the voter.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InquiryError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("the inquiry is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// An unknown version, or more than one standing.
+    /// The version is unknown, or `standing` has more than one element.
     #[error("the inquiry has an unknown version, or content that cannot be")]
     Content,
-    /// Another election, or another node.
+    /// The inquiry is addressed to another election or node.
     #[error("the inquiry is for another election or another node")]
     NotForHere,
-    /// Too old, or from the future.
+    /// The timestamp is too far in the past or the future.
     #[error(
         "the inquiry's time is {off_ms} ms away from this node's clock; {INQUIRY_VALIDITY_MS} are allowed: check the clock and ask anew"
     )]
     Stale {
-        /// How far.
+        /// The difference from the node's clock, in milliseconds.
         off_ms: u64,
     },
-    /// A key that may not ask.
+    /// The key is not authorised to make inquiries.
     #[error("the key is not registered, not valid now, or is neither a registry's nor a device's")]
     Key,
-    /// Not signed by that key.
+    /// The signature is invalid.
     #[error("the signature on the inquiry does not verify")]
     Signature,
-    /// A device that asks about a voter whom the registry has not attested to it.
+    /// A device asked about a voter without a valid attestation from the registry for that device.
     #[error("the registry's attestation of this voter for this device is missing, expired, or does not verify")]
     Attestation,
 }
 
 impl Inquiry {
-    /// Signs with the key it names. The bytes are what is sent.
+    /// Signs the inquiry and returns the bytes to send. `key` must be the key that the inquiry names.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
         Signed::seal(key, Domain::Inquiry, codec::encode(self))
     }
 
-    /// As [`sign`](Self::sign), with a key that may be in a device.
+    /// Like [`sign`](Self::sign), but the key may be held in a hardware device.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// Returns [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
         Signed::seal_with(signer, Domain::Inquiry, codec::encode(self))
     }
 
-    /// Reads an inquiry and checks that its sender may ask: by the keys registered in `state`, at this node's clock.
+    /// Decodes an inquiry and checks that its sender may ask, using the keys in `state` and this node's clock.
     ///
     /// # Errors
-    /// [`InquiryError`].
+    /// Returns [`InquiryError`] if the inquiry is malformed, misaddressed, stale or unauthorised.
     pub fn admit(bytes: &[u8], state: &State, node: u32, now_ms: u64) -> Result<Self, InquiryError> {
         let signed: Signed = codec::decode(bytes, INQUIRY_BYTES_MAX)?;
         let inquiry: Self = codec::decode(&signed.message, INQUIRY_BYTES_MAX)?;
@@ -165,7 +167,7 @@ impl Inquiry {
     fn attested(&self, standing: &VoterPresence, state: &State, now_ms: u64) -> bool {
         let Attestation { registry, at_ms, nonce, signature } = &standing.attestation;
         let validity_ms = state.election().map_or(0, |election| election.attestation_validity_ms);
-        // As the judge does: a device that may not identify voters may not ask about them either.
+        // Same check as in judging: a device that cannot identify a voter must not ask about them either.
         let registry = state.key(registry).filter(|key| key.class == HolderClass::Registry && is_valid(key, now_ms));
         let voter = AttestedVoter {
             unit: standing.unit,
@@ -179,7 +181,7 @@ impl Inquiry {
             && registry.is_some_and(|key| sign::verify(&key.key, Domain::Attestation, &message, signature))
     }
 
-    /// The answer by the judging state, which the caller has brought up to date.
+    /// Computes the answer from the judging state. The caller must bring `state` up to date first.
     #[must_use]
     pub fn answer(&self, sent: &[u8], state: &State, now_ms: u64) -> Answer {
         let leaf: RollLeaf = self.tag.roll_leaf();
@@ -197,22 +199,22 @@ impl Inquiry {
     }
 }
 
-/// What a node says about one voter.
+/// A node's answer about one voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     /// The election.
     pub election: ElectionId,
     /// The node that answers.
     pub node: u32,
-    /// BLAKE3 of the inquiry as it was sent.
+    /// BLAKE3 digest of the inquiry as it was sent.
     pub inquiry: Digest,
-    /// The node's clock, ms UTC.
+    /// The node's clock, in milliseconds (UTC).
     pub at_ms: u64,
-    /// Size of the ledger at which it answers. Everything decided before it was asked lies below.
+    /// The ledger size at the time of the answer. It includes everything committed before the inquiry was made.
     pub size: TreeSize,
-    /// Whether the voter stands on the roll of the home station that the inquiry names.
+    /// Whether the voter is on the roll of the home station named in the inquiry.
     pub listed: bool,
-    /// The leaf of the voter's admission; none if the voter has not been admitted.
+    /// The leaf of the voter's admission, or `None` if the voter has not been admitted.
     pub admitted: Option<LeafIndex>,
 }
 
@@ -237,35 +239,35 @@ struct AnswerBytes {
     admitted: Vec<u64>,
 }
 
-/// Why bytes are no answer to rely on.
+/// The reason an answer is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AnswerError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("the answer is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// Numbers out of range.
+    /// The version is unknown, or the fields are out of range or inconsistent.
     #[error("the answer has an unknown version, or content that cannot be")]
     Content,
-    /// Another question, election or node.
+    /// The answer is for a different inquiry, election or node.
     #[error("the answer is to another inquiry, or of another node")]
     OtherInquiry,
-    /// Not signed by that node.
+    /// The node's signature is invalid.
     #[error("the node's signature on the answer does not verify")]
     Signature,
 }
 
 impl Answer {
-    /// Signs with the node's promise key.
+    /// Signs the answer with the node's promise key.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
         Signed::seal(key, Domain::Answer, self.message())
     }
 
-    /// As [`sign`](Self::sign), with a key that may be in a device.
+    /// Like [`sign`](Self::sign), but the key may be held in a hardware device.
     ///
     /// # Errors
-    /// [`SignerError`]; never with a key in memory.
+    /// Returns [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
         Signed::seal_with(signer, Domain::Answer, self.message())
     }
@@ -283,10 +285,10 @@ impl Answer {
         })
     }
 
-    /// Reads the answer to `asked`, which went out as `sent`, and verifies it with the promise key of the node asked.
+    /// Decodes the answer to `asked` and verifies it with the node's promise key. `sent` is the inquiry's signed bytes.
     ///
     /// # Errors
-    /// [`AnswerError`].
+    /// Returns [`AnswerError`] if the answer is malformed, has an invalid signature or belongs to another inquiry.
     pub fn verify(bytes: &[u8], asked: &Inquiry, sent: &[u8], promise_key: &PublicKey) -> Result<Self, AnswerError> {
         let signed: Signed = codec::decode(bytes, INQUIRY_BYTES_MAX)?;
         let raw: AnswerBytes = codec::decode(&signed.message, INQUIRY_BYTES_MAX)?;

@@ -1,7 +1,7 @@
-//! The bodies of records by kind (FORMAT.md §5), and what stands in them. Their rules are in [`crate::rules`].
+//! The body type of each record kind (FORMAT.md §5), and the types of their fields. The rules are in [`crate::rules`].
 //!
-//! What a verifier has to understand is in the crate `tamga-proof`: [`Kind`], [`Body`] and [`Title`], the genesis record
-//! ([`Election`]) and decisions about the cluster ([`Governance`]).
+//! The types that a verifier needs are defined in the `tamga-proof` crate: [`Kind`], [`Body`], [`Title`], the genesis
+//! record ([`Election`]) and decisions about the cluster ([`Governance`]).
 
 pub use crate::rules::acts::{ACT_NUMBER_BYTES_MAX, ACTS_MAX, ActEffect, Issuer, LegalAct};
 pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};

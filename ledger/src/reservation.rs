@@ -1,12 +1,12 @@
-//! May this author have numbers for records that are being drafted? Signed by one of those who will sign the record.
+//! Signed requests to reserve sequence numbers for draft records. One of the record's future signers signs the request.
 //!
 //! ```text
 //! reservation = [ 1, election, key id, at ms, record id, how many numbers ]
 //! ```
 //!
-//! Drafts are also numbered for callers that do not sign: a clerk who writes a record seldom has a key of it. But a
-//! stranger who asks without end uses such numbers up. Numbers that are asked for with a signature come out of a
-//! reserve that strangers cannot reach.
+//! Nodes also number drafts for unauthenticated callers, because the clerk who writes a record rarely holds one of its
+//! keys. An outsider can exhaust those numbers with repeated requests, so signed requests draw on a separate reserve
+//! that outsiders cannot use.
 
 use crate::codec;
 use crate::ids::{ElectionId, KeyId, RecordId};
@@ -16,7 +16,7 @@ use crate::sign::{Domain, Signed, Signer, SignerError};
 use crate::state::State;
 use minicbor::{Decode, Encode};
 
-/// What is signed.
+/// The signed part of a reservation request.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 struct Message {
@@ -34,10 +34,10 @@ struct Message {
     numbers: u32,
 }
 
-/// Signs the request for so many numbers, of which the first is for this record; `now_ms` is the caller's clock.
+/// Signs a request for `numbers` sequence numbers, the first of which is for `record`. `now_ms` is the caller's clock.
 ///
 /// # Errors
-/// [`SignerError`]; never with a key in memory.
+/// Returns [`SignerError`] if the signing device fails. An in-memory key never fails.
 pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
     let key = signer.public_key().id();
     let (election, record) = (record.election, RecordId::of(&record.to_bytes()));
@@ -45,8 +45,8 @@ pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> 
     Signed::seal_with(signer, Domain::Reservation, message)
 }
 
-/// Whether these bytes are such a request: for this record and as many numbers, of the last minute, signed with a
-/// valid key of one of the record's signers.
+/// Returns whether `bytes` is a valid request for `record` and `numbers`. Its timestamp must be within a minute of
+/// `now_ms`, and it must be signed with a currently valid key of one of the record's signers.
 #[must_use]
 pub fn verify(bytes: &[u8], record: &Record, numbers: u32, state: &State, now_ms: u64) -> bool {
     let Ok(signed) = codec::decode::<Signed>(bytes, INQUIRY_BYTES_MAX) else { return false };

@@ -1,8 +1,8 @@
-//! From bytes to an authentic record: parse, check, verify. What this refuses never becomes a leaf.
+//! Parses and authenticates submitted records. Input that is rejected here never becomes a leaf.
 //!
-//! [`Authentic`] is made here only, so judging cannot be reached with unverified bytes. Since a key id is a hash of the key,
-//! the result depends on the bytes and on *which keys are known*, never on when it is computed: it may run early and in
-//! parallel, and is repeated only where a key was not known yet.
+//! Only this module can create an [`Authentic`], so unverified bytes cannot reach the judge. A key id is a hash of the
+//! key, so the result depends only on the bytes and on *which keys are known*. Authentication can therefore run early
+//! and in parallel, and only has to be repeated if a key was not yet known.
 
 use crate::codec;
 use crate::entry::{Entry, Payload};
@@ -20,21 +20,21 @@ pub use tamga_proof::submission::{
     Rejection, SUBMISSION_BYTES_MAX, Submission, confidential_digest, submission_digest,
 };
 
-/// Public keys by id.
+/// Looks up public keys by id.
 pub trait KeySource {
-    /// The key with this id, if it is registered.
+    /// Returns the key with this id, if it is registered.
     fn find(&self, id: &KeyId) -> Option<VerificationKey>;
 
-    /// The version of the rules that the genesis record names. Forms of a later version are no records of this ledger.
+    /// Returns the rules version named in the genesis record. Kinds and body versions from later rules are rejected.
     ///
-    /// A node that took a record for authentic which the others refuse would have another history. So a source that
-    /// says nothing has the oldest version: it refuses too much, and never too little.
+    /// A node that accepted a record which the other nodes reject would fork the history. The default is therefore the
+    /// oldest version, which may reject too much but never accepts too much.
     fn rules(&self) -> u32 {
         1
     }
 }
 
-/// No keys: enough for the genesis record, which brings its own.
+/// An empty key source. It is sufficient for the genesis record, which contains its own keys.
 #[derive(Debug, Clone, Copy)]
 pub struct NoKeys;
 
@@ -54,28 +54,29 @@ impl<T: KeySource + ?Sized> KeySource for &T {
     }
 }
 
-/// Keys known at one moment, with their points at hand: for verifying many records while the state goes on.
+/// A snapshot of the registered keys, with their curve points already decoded. Use it to verify many records while the
+/// state continues to change.
 #[derive(Debug, Clone, Default)]
 pub struct KeyRing {
     keys: hashbrown::HashMap<KeyId, VerificationKey>,
-    /// 0 for a ring that was not told: the oldest.
+    /// The rules version. 0 means unset and is treated as version 1.
     rules: u32,
 }
 
 impl KeyRing {
-    /// An empty ring for a ledger judged by this version of the rules. One made by `default` is for version 1.
+    /// Creates an empty key ring for this version of the rules. `default` creates one for version 1.
     #[must_use]
     pub fn of_rules(rules: u32) -> Self {
         Self { rules, ..Self::default() }
     }
 
-    /// How many keys it holds.
+    /// Returns the number of keys.
     #[must_use]
     pub fn len(&self) -> usize {
         self.keys.len()
     }
 
-    /// Whether it holds none.
+    /// Returns whether the ring has no keys.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty()
@@ -86,7 +87,7 @@ impl KeyRing {
         self.keys.entry(id).or_insert(key);
     }
 
-    /// Adds the keys that are not there yet. A key id is the hash of its key, so that none ever changes.
+    /// Adds the keys that are not yet in the ring. Existing entries never need updating: a key id is the key's hash.
     pub fn extend<'k>(&mut self, keys: impl IntoIterator<Item = (&'k KeyId, &'k PublicKey)>) {
         for (id, key) in keys {
             self.keys.entry(*id).or_insert_with(|| VerificationKey::new(key).for_many());
@@ -104,8 +105,8 @@ impl KeySource for KeyRing {
     }
 }
 
-/// A record whose bytes are canonical and whose every signature verified. Made only by [`authenticate`],
-/// [`authenticate_submission`] and [`authenticate_all`].
+/// A canonically encoded record whose signatures have all been verified. Only [`authenticate`],
+/// [`authenticate_submission`] and [`authenticate_all`] create one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Authentic {
     signed: SignedRecord,
@@ -140,43 +141,43 @@ impl Authentic {
         &self.content
     }
 
-    /// The confidential body's bytes; empty for none.
+    /// Returns the bytes of the confidential body, or an empty slice if there is none.
     #[must_use]
     pub fn confidential(&self) -> &[u8] {
         &self.confidential
     }
 
-    /// Whether a key was missing that may be registered by the time of judging.
+    /// Returns whether the attestation names an unknown key, which may be registered by the time the record is judged.
     #[must_use]
     pub const fn wants_key(&self) -> bool {
         matches!(&self.content, Content::Identification(_, Secret::Known(_, AttestationCheck::UnknownKey(_))))
     }
 }
 
-/// Whether confidential bodies have to be there.
+/// Whether a record's confidential body must be present.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Confidential {
-    /// A node: no record without its confidential body.
+    /// For nodes: a record is rejected if its confidential body is missing.
     Required,
-    /// An auditor: a missing one is [`Secret::Withheld`].
+    /// For auditors: a missing body is reported as [`Secret::Withheld`].
     MayBeWithheld,
 }
 
-/// Parses and verifies a submission for the election `election` ([`ElectionId::ZERO`] before the genesis record).
+/// Parses and verifies a submission for `election`. Pass [`ElectionId::ZERO`] before the genesis record exists.
 ///
-/// Total over arbitrary bytes.
+/// Never panics, whatever the input.
 ///
 /// # Errors
-/// [`Rejection`] naming the first rule that is broken.
+/// Returns a [`Rejection`] for the first check that fails.
 pub fn authenticate(bytes: &[u8], election: &ElectionId, keys: &impl KeySource) -> Result<Authentic, Rejection> {
     let submission = Submission::from_bytes(bytes).map_err(Rejection::Submission)?;
     authenticate_submission(submission, election, keys, Confidential::Required)
 }
 
-/// As [`authenticate`], for parts that were read apart.
+/// Like [`authenticate`], for a submission that is already split into its signed record and confidential body.
 ///
 /// # Errors
-/// [`Rejection`] naming the first rule that is broken.
+/// Returns a [`Rejection`] for the first check that fails.
 pub fn authenticate_submission(
     submission: Submission,
     election: &ElectionId,
@@ -188,11 +189,11 @@ pub fn authenticate_submission(
     Ok(authentic)
 }
 
-/// What [`authenticate_all`] gives: each item with the result for its submission, or nothing for one without.
+/// The output of [`authenticate_all`]: each item with its result, or with `None` if the item had no submission.
 pub type Authenticated<T> = Vec<(T, Option<Result<Authentic, Rejection>>)>;
 
-/// As [`authenticate_submission`] for the submissions of many items, each for its election: with the same results, and in
-/// half the time.
+/// Authenticates many submissions, each against its own election id. The results are the same as those of
+/// [`authenticate_submission`], but batch verification takes half the time.
 pub fn authenticate_all<T>(
     items: impl IntoIterator<Item = (T, Option<(Submission, ElectionId)>)>,
     keys: &impl KeySource,
@@ -203,7 +204,7 @@ pub fn authenticate_all<T>(
     let mut all: Authenticated<T> = items.into_iter().map(|(item, due)| (item, due.map(parse))).collect();
     let parsed = all.iter_mut().filter_map(|(_, parsed)| parsed.as_mut()?.as_mut().ok());
     let mut parsed: Vec<&mut Authentic> = parsed.collect();
-    // Identifications have one more, in their confidential body.
+    // An identification has one more signature, in its confidential body.
     let signatures: usize = parsed.iter().map(|one| one.signed.signatures.len() + 1).sum();
     let mut verify_each = |holds: &mut SignatureCheck<'_>| -> Vec<Result<(), Rejection>> {
         parsed.iter_mut().map(|authentic| verify(authentic, keys, holds)).collect()
@@ -227,7 +228,7 @@ pub fn authenticate_all<T>(
     all
 }
 
-/// The signatures of what was parsed, and what can be read only behind them.
+/// Verifies a parsed record's signatures, then reads the confidential body if the record is an identification.
 fn verify(authentic: &mut Authentic, keys: &impl KeySource, holds: &mut SignatureCheck<'_>) -> Result<(), Rejection> {
     let Authentic { signed, record, content, confidential, .. } = authentic;
     match content {
@@ -242,11 +243,12 @@ fn verify(authentic: &mut Authentic, keys: &impl KeySource, holds: &mut Signatur
     Ok(())
 }
 
-/// Authenticates the record of an entry again; none for a stub. Kept for programs that call it: verifies every signature, as
-/// [`authenticate_submission`] does, which new code calls.
+/// Authenticates the record in an entry again, verifying every signature. Returns `None` for a stub.
+///
+/// Kept for compatibility. New code should call [`authenticate_submission`].
 ///
 /// # Errors
-/// [`Rejection`] naming the first rule that is broken.
+/// Returns a [`Rejection`] for the first check that fails.
 pub fn reread(
     entry: &Entry,
     confidential: Vec<u8>,
@@ -258,7 +260,7 @@ pub fn reread(
     authenticate_submission(submission, election, keys, Confidential::MayBeWithheld).map(Some)
 }
 
-/// The record in an entry, as it is written: nothing is verified. None for a stub.
+/// Parses the record in an entry without verifying it. Returns `None` for a stub or an unparsable record.
 #[must_use]
 pub fn record_of(entry: &Entry) -> Option<Record> {
     match &entry.payload {
@@ -267,8 +269,8 @@ pub fn record_of(entry: &Entry) -> Option<Record> {
     }
 }
 
-/// The record of a draft, which is not signed yet. Only for
-/// [`State::review_draft`](crate::state::State::review_draft): it must never become a leaf.
+/// Parses an unsigned draft record. The result is only for [`State::review_draft`](crate::state::State::review_draft)
+/// and must never become a leaf.
 pub(crate) fn unsigned(record: &[u8], election: &ElectionId, keys: &impl KeySource) -> Result<Authentic, Rejection> {
     let header: Record = codec::decode(record, RECORD_BYTES_MAX).map_err(RecordError::from)?;
     let signatures = vec![Signature([0; 64]); header.signers.len()];
@@ -276,7 +278,7 @@ pub(crate) fn unsigned(record: &[u8], election: &ElectionId, keys: &impl KeySour
     parse(submission, election, keys, Confidential::Required)
 }
 
-/// Everything but the signatures.
+/// Parses a submission and runs every check except signature verification.
 fn parse(
     submission: Submission,
     election: &ElectionId,
@@ -295,7 +297,7 @@ fn parse(
     Ok(Authentic { id: signed.id(), signed, record, content, confidential })
 }
 
-/// The record's kind, if this ledger has it in this version.
+/// Returns the record's kind, if the ledger's rules version supports that kind and its body version.
 fn known_kind(record: &Record, rules: u32) -> Result<Kind, Rejection> {
     let (kind, version) = (record.kind, record.kind_version);
     let known = Kind::from_number(kind).filter(|kind| kind.rules_of(1).is_some_and(|since| since <= rules));

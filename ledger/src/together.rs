@@ -1,26 +1,28 @@
-//! Many signatures checked together in half the time, by the same rule as one by one (FORMAT.md §4).
+//! Batch verification of Ed25519 signatures. It takes half the time of individual verification and follows the same
+//! acceptance rule (FORMAT.md §4).
 //!
-//! A group that holds proves that each of its signatures would be accepted alone. A group that does not hold proves
-//! nothing, and each signature is checked alone. So no record depends on its neighbours: nodes that group records in
-//! different ways judge them alike.
+//! If a group of signatures passes, each of them would also pass individually. If the group fails, nothing is known,
+//! and each signature is verified individually. A record's result therefore never depends on its neighbours, and nodes
+//! that group records differently still judge them identically.
 //!
-//! # Why a group that holds proves each signature
-//! B is the base point, ℓ its prime order, and k the hash of R, A and the message. Call S·B − k·A − R the error of a
-//! signature (R, S) by the key A. Alone, a signature is accepted if its error is zero, S is below ℓ, and R is the one
-//! encoding of a point that is not of small order. S, and how R is encoded, are looked at one by one here too. So is A,
-//! which is not of small order either, when its [`VerificationKey`] is made.
+//! # Why a passing group proves each signature
+//! Let B be the base point, ℓ its prime order, and k the hash of R, A and the message. The *error* of a signature (R,
+//! S) by the key A is S·B − k·A − R. Individual verification accepts a signature if its error is zero, S is below ℓ,
+//! and R is the canonical encoding of a point that is not of small order. Batch verification also checks S and the
+//! encoding of R for each signature. A must not be of small order either, which is checked when its [`VerificationKey`]
+//! is created.
 //!
-//! 1. *Every R and every A has order ℓ.* A point of this curve can have a part of order 2, 4 or 8 besides. This part is
-//!    why other libraries accept groups with signatures that they refuse alone. Many random choices of the points are
-//!    added up, and each sum has to vanish when it is multiplied by ℓ. If one point had such a part, at least half of all
-//!    choices would show it. The point zero would pass, and is refused by itself.
-//! 2. *So every error is zero or has order ℓ.* Each is multiplied by a random number of 128 bits, and the sum has to be
-//!    zero. If one error were not zero, at most one of its 2¹²⁸ numbers would hide it.
+//! 1. *Every R and every A has order ℓ.* A point on this curve can also have a torsion component of order 2, 4 or 8.
+//!    That is why other libraries accept signatures in a batch that they reject individually. We sum many random
+//!    subsets of the points and require each sum to vanish when multiplied by ℓ. If any point has a torsion component,
+//!    at least half of all subsets reveal it. The identity would pass this test, so it is rejected separately.
+//! 2. *Every error is therefore zero or has order ℓ.* Each error is multiplied by a random 128-bit factor, and the sum
+//!    must be zero. If an error is nonzero, at most one of its 2¹²⁸ possible factors hides it.
 //!
-//! What is random here is a hash of the whole group ([`Chance`]). With 128 choices a maker of false signatures would have
-//! to try some 2¹²⁸ groups, which is more than it takes to find a secret key. A node hashes a secret of its own too, so
-//! that groups can be tried at the node only, and 64 choices are enough: who floods it with a million false signatures a
-//! second gets one through in 600,000 years.
+//! The randomness is derived from a hash of the whole group ([`Chance`]). With 128 subsets, a forger would have to try
+//! about 2¹²⁸ groups, which is more work than recovering a secret key. A node also mixes in a secret of its own, so
+//! that groups can only be tried online against that node. Then 64 subsets are enough: an attacker who sends a million
+//! forged signatures per second gets one through in 600,000 years.
 
 use crate::ids::Signature;
 use crate::sign::{Domain, VerificationKey, equation};
@@ -32,16 +34,16 @@ use curve25519_dalek::traits::{Identity as _, IsIdentity as _, VartimeMultiscala
 use hashbrown::HashMap;
 use std::iter::once;
 
-/// Where the random numbers of a check come from.
+/// The source of randomness for batch verification.
 #[derive(Clone, Copy)]
 pub enum Chance {
-    /// From what is checked alone: the same for all who check it, at any time.
+    /// Derived only from the data being verified, so every verifier always gets the same values.
     Public,
-    /// Also from random bytes that only this process knows.
+    /// Also derived from random bytes that only this process knows.
     Secret([u8; 32]),
 }
 
-/// Without the secret: who knows it can look for false groups elsewhere.
+/// Omits the secret, which would let an attacker search offline for a forged batch.
 impl std::fmt::Debug for Chance {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -59,8 +61,8 @@ impl Chance {
         }
     }
 
-    /// How many random sums are made to see whether all points have prime order. A point of another order escapes each of
-    /// them with a chance of one half at most.
+    /// Returns the number of random subset sums in the prime-order test. A point of any other order passes each sum
+    /// with a probability of at most one half.
     const fn choices(&self) -> usize {
         match self {
             Self::Public => 128,
@@ -68,30 +70,30 @@ impl Chance {
         }
     }
 
-    /// Fewer signatures are quicker one by one.
+    /// Returns the minimum group size. Smaller groups are faster to verify individually.
     pub(crate) const fn group_min(&self) -> usize {
         2 * self.choices()
     }
 }
 
-/// Signatures that are to be checked together.
+/// A batch verifier: collects signatures and then checks them all at once.
 #[derive(Debug)]
 pub(crate) struct Together {
     chance: Chance,
     claims: Vec<Claim>,
-    /// Each key once, by its encoding.
+    /// Maps each distinct key's encoding to its index in `key_points`.
     keys: HashMap<[u8; 32], usize>,
     key_points: Vec<EdwardsPoint>,
-    /// Those of them that are not known to have prime order.
+    /// The key points that are not yet known to have prime order.
     unproven: Vec<EdwardsPoint>,
-    /// Of all that is claimed.
+    /// A running hash of all claims, from which the randomness is derived.
     hasher: Hasher,
 }
 
-/// That a key has made a signature.
+/// A signature waiting to be verified.
 #[derive(Debug)]
 struct Claim {
-    /// Place of A in `key_points`.
+    /// Index of A in `key_points`.
     key: usize,
     r: CompressedEdwardsY,
     s: Scalar,
@@ -110,7 +112,8 @@ impl Together {
         }
     }
 
-    /// Notes a signature. `false`: it would be refused alone. `true`: it holds if [`hold`](Self::hold) says so.
+    /// Adds a signature. Returns `false` if it is already known to be invalid. After `true`, the signature is only
+    /// known to be valid once [`hold`](Self::hold) succeeds.
     pub(crate) fn add(&mut self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
         let has_prime_order = key.has_prime_order();
@@ -130,14 +133,14 @@ impl Together {
         true
     }
 
-    /// Whether every signature that was noted would be accepted alone. `false` says nothing about any of them.
+    /// Returns `true` only if every added signature would pass individually. `false` says nothing about any of them.
     pub(crate) fn hold(&self) -> bool {
         if self.claims.len() < self.chance.group_min() {
             return false;
         }
         let nonces: Option<Vec<_>> = self.claims.iter().map(|claim| claim.r.decompress_rfc8032()).collect();
         let Some(nonces) = nonces else { return false };
-        // Of the points of small order only this one has an order that divides ℓ.
+        // The identity is the only small-order point whose order divides ℓ, so the subset test would miss it.
         let none_is_zero = !nonces.iter().any(EdwardsPoint::is_identity);
         let mut random = self.hasher.finalize_xof();
         none_is_zero
@@ -164,17 +167,17 @@ impl Together {
     }
 }
 
-/// Whether the order of every point divides ℓ. At least half of all choices of points show one that has another order.
+/// Tests whether the order of every point divides ℓ. If one does not, at least half of all subsets reveal it.
 fn have_prime_order<'p>(
     points: impl Iterator<Item = &'p EdwardsPoint>,
     choices: usize,
     random: &mut OutputReader,
 ) -> bool {
     let points: Vec<_> = points.collect();
-    // A round takes an addition for each point, and two for each pattern: few patterns beside the points.
+    // A round costs one addition per point and two per bit pattern, so keep the patterns few relative to the points.
     let at_once = points.len().max(1).ilog2().saturating_sub(2).clamp(1, u8::BITS) as usize;
     let mut patterns = vec![0; points.len()];
-    // ℓ − 1 is the largest scalar.
+    // ℓ is not a scalar, so test whether (ℓ − 1)·sum = −sum instead.
     let almost = -Scalar::ONE;
     let vanishes =
         |sum: &EdwardsPoint| EdwardsPoint::vartime_double_scalar_mul_basepoint(&almost, sum, &Scalar::ZERO) == -sum;
@@ -184,17 +187,17 @@ fn have_prime_order<'p>(
     })
 }
 
-/// The sums of up to eight choices: a point is in the n-th if its pattern has the n-th bit.
+/// Computes up to eight subset sums. A point belongs to subset n if bit n of its pattern is set.
 fn chosen_sums(points: &[&EdwardsPoint], patterns: &[u8], choices: usize) -> Vec<EdwardsPoint> {
     let add = |sum: &mut Option<EdwardsPoint>, point: &EdwardsPoint| *sum = Some(sum.map_or(*point, |sum| sum + point));
-    // Points of one pattern are in the same choices, so they are added up once for all of these.
+    // Points with the same pattern belong to the same subsets, so sum them only once.
     let mut by_pattern = vec![None; 1 << choices];
     for (point, pattern) in points.iter().zip(patterns) {
         add(&mut by_pattern[usize::from(*pattern) % (1 << choices)], point);
     }
     let mut sums = vec![None; choices];
     for (bit, sum) in sums.iter_mut().enumerate().rev() {
-        // The upper half has this bit. For the bits below it, both halves are one.
+        // The upper half has this bit set. Add it to this sum, and fold it into the lower half for the next bits.
         let (without, with) = by_pattern[..2 << bit].split_at_mut(1 << bit);
         for (without, with) in without.iter_mut().zip(&*with) {
             if let Some(with) = with {

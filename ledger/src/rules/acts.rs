@@ -1,7 +1,8 @@
-//! Legal acts: decisions of commissions and courts, and which of them are in force at a moment.
+//! Legal acts (decisions of commissions and courts), and which of them are in force at a given time.
 //!
-//! An act is a fact decided elsewhere. Refused is what cannot be understood (a target that is not there, positions that are
-//! not on the ballot); what contradicts the ledger's own computation is recorded and flagged.
+//! An act records a decision made outside the ledger. It is refused only if it cannot be interpreted, for example
+//! because its target does not exist or a position is not on the ballot. An act that contradicts the ledger's own
+//! computation is recorded and flagged.
 
 use super::definition::Constituency;
 use super::{Context, Decision, accept};
@@ -13,39 +14,42 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most bytes of an act's number.
+/// Maximum length of an act's number, in bytes.
 pub const ACT_NUMBER_BYTES_MAX: usize = 64;
 
-/// Most acts, and most cases, of one election: they are kept in the judging state.
+/// Maximum number of acts, and of cases, per election. Both are kept in the judging state.
 pub const ACTS_MAX: usize = 16_384;
 
-/// A legal act. The scope is what it is about: the election (acts about acts), a constituency, a station, or a unit. Signed by
-/// the commission, or, should it not record what a court has decided, by organisations that satisfy the trust policy's quorum.
+/// A legal act.
+///
+/// Its scope is its subject: a constituency, a station, a unit, or the election for acts about other acts. The
+/// commission signs it. If the commission fails to record a court's decision, organisations that satisfy the trust
+/// policy's quorum can sign it instead.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct LegalAct {
-    /// Its number as the issuer gave it: letters, digits, blanks and `-/.№`.
+    /// The reference number assigned by the issuer. May contain letters, digits, spaces and `-/.№`.
     #[n(0)]
     pub number: String,
-    /// Its date as the issuer gave it, `2025-12-03`.
+    /// The date given by the issuer, such as `2025-12-03`.
     #[n(1)]
     pub date: String,
-    /// Number of an [`Issuer`].
+    /// An [`Issuer`], as a number.
     #[n(2)]
     pub issuer: u8,
-    /// Which one, where there are several: the constituency's, the station's or the court's own number; else 0.
+    /// The number of the issuing constituency, station or court if there are several of that kind, otherwise 0.
     #[n(3)]
     pub issuer_number: u32,
-    /// What it does.
+    /// What the act does.
     #[n(4)]
     pub effect: ActEffect,
-    /// From which sequenced time on, ms UTC; 0 from its own leaf on.
+    /// The sequenced time at which the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     #[n(5)]
     pub effective_ms: u64,
-    /// 1 if no appeal is possible any more. An act that can be appealed against is in force all the same.
+    /// 1 if the act can no longer be appealed. An appealable act is still in force.
     #[n(6)]
     pub final_act: u8,
-    /// BLAKE3 of the act's document.
+    /// BLAKE3 digest of the act's document.
     #[n(7)]
     pub document: Digest,
 }
@@ -55,11 +59,11 @@ body!(LegalAct, LegalAct);
 /// What an act does.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum ActEffect {
-    /// The vote in the constituency, at the station or in the unit is void.
+    /// Annuls the vote in a constituency, station or unit.
     #[n(1)]
     #[cbor(array)]
     Annul,
-    /// An earlier act has no effect any more; what it was about stands again. Scope: the election.
+    /// Cancels an earlier act, undoing its effect. Scope: the election.
     #[n(2)]
     #[cbor(array)]
     Cancel {
@@ -67,7 +71,7 @@ pub enum ActEffect {
         #[n(0)]
         act: RecordId,
     },
-    /// An earlier act has no effect until the suspension is itself cancelled. Scope: the election.
+    /// Suspends an earlier act until the suspension is itself cancelled. Scope: the election.
     #[n(3)]
     #[cbor(array)]
     Suspend {
@@ -75,7 +79,7 @@ pub enum ActEffect {
         #[n(0)]
         act: RecordId,
     },
-    /// A candidate is struck out: votes for them do not count. Scope: the constituency.
+    /// Disqualifies a candidate, so that their votes do not count. Scope: the constituency.
     #[n(4)]
     #[cbor(array)]
     Strike {
@@ -83,7 +87,8 @@ pub enum ActEffect {
         #[n(0)]
         position: u32,
     },
-    /// A candidate withdraws, or gives the seat back: votes count as cast, the seat goes to another. Scope: the constituency.
+    /// A candidate withdraws or gives up their seat. Their votes still count as cast, but the seat goes to another
+    /// candidate. Scope: the constituency.
     #[n(5)]
     #[cbor(array)]
     Withdraw {
@@ -91,23 +96,23 @@ pub enum ActEffect {
         #[n(0)]
         position: u32,
     },
-    /// The papers are to be counted again. Scope: a station or a unit.
+    /// Orders a recount. Scope: a station or a unit.
     #[n(6)]
     #[cbor(array)]
     Recount,
-    /// A lot was drawn between candidates with equally many votes. Scope: the constituency.
+    /// Records a lot drawn between tied candidates. Scope: the constituency.
     #[n(7)]
     #[cbor(array)]
     Lot {
-        /// Ballot positions in the order drawn: who comes first takes precedence.
+        /// Ballot positions in the order drawn. Earlier positions take precedence.
         #[n(0)]
         order: Vec<u32>,
     },
-    /// Voting goes on for longer. Scope: a station or a unit.
+    /// Extends voting hours. Scope: a station or a unit.
     #[n(8)]
     #[cbor(array)]
     Extend {
-        /// Until when, ms UTC.
+        /// The new closing time, in milliseconds (UTC).
         #[n(0)]
         until_ms: u64,
     },
@@ -123,17 +128,17 @@ pub enum ActEffect {
     #[n(10)]
     #[cbor(array)]
     Succeed {
-        /// Ballot position of who held the seat.
+        /// Ballot position of the previous seat holder.
         #[n(0)]
         vacated: u32,
-        /// Ballot position of who gets it.
+        /// Ballot position of the new seat holder.
         #[n(1)]
         successor: u32,
     },
 }
 
 impl ActEffect {
-    /// A name for programs.
+    /// Returns a machine-readable name.
     #[must_use]
     pub const fn slug(&self) -> &'static str {
         match self {
@@ -150,7 +155,7 @@ impl ActEffect {
         }
     }
 
-    /// The act it is about, if it is about one.
+    /// Returns the act that this one cancels or suspends, if any.
     #[must_use]
     pub const fn about(&self) -> Option<&RecordId> {
         match self {
@@ -161,11 +166,11 @@ impl ActEffect {
 }
 
 tamga_proof::numbered! {
-    /// Who issued an act, by rank: a higher one may set aside what a lower one decided.
+    /// The issuer of an act, ordered by rank. A higher-ranking issuer may set aside the decision of a lower one.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Issuer: u8 {
-        /// A candidate about themselves.
+        /// A candidate, acting on their own candidacy.
         Candidate = 1,
         /// A precinct commission (УИК).
         Precinct = 2,
@@ -182,67 +187,68 @@ tamga_proof::numbered! {
     }
 }
 
-/// An act that was recorded.
+/// An act that has been recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedAct {
     /// Its leaf.
     #[n(0)]
     pub leaf: u64,
-    /// Sequenced time of its leaf, ms.
+    /// The leaf's sequenced time, in milliseconds.
     #[n(1)]
     pub recorded_ms: u64,
     /// Its record's id.
     #[n(2)]
     pub id: RecordId,
-    /// What it is about.
+    /// The act's scope.
     #[n(3)]
     pub scope: Scope,
-    /// What it says.
+    /// The act's body.
     #[n(4)]
     pub act: LegalAct,
 }
 
-/// What the acts in force say, at one moment.
+/// The combined effect of the acts in force at a given time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Legal {
     /// Leaves of the acts in force, ascending.
     pub in_force: Vec<u64>,
-    /// Constituencies whose vote is void, with the leaves of the acts that say so.
+    /// Annulled constituencies, each with the leaves of the annulling acts.
     pub annulled_constituencies: BTreeMap<u32, Vec<u64>>,
-    /// Units whose vote is void, with the leaves of the acts that say so.
+    /// Annulled units, each with the leaves of the annulling acts.
     pub annulled_units: BTreeMap<UnitId, Vec<u64>>,
-    /// Candidates for whom votes do not count, by constituency.
+    /// Disqualified candidates, whose votes do not count, by constituency.
     pub struck: BTreeMap<u32, BTreeSet<u32>>,
-    /// Candidates who take no seat though votes for them count, by constituency, each with the leaf of the first act that says so.
+    /// Withdrawn candidates by constituency, each with the leaf of the first withdrawal. Their votes count, but they
+    /// take no seat.
     pub withdrawn: BTreeMap<u32, BTreeMap<u32, u64>>,
-    /// Lots by constituency, in the order of recording.
+    /// Lots by constituency, in the order they were recorded.
     pub lots: BTreeMap<u32, Vec<Vec<u32>>>,
-    /// Units whose papers are to be counted again, with the leaf of the newest act that says so.
+    /// Units that were ordered to recount, each with the leaf of the latest order.
     pub recounts: BTreeMap<UnitId, u64>,
-    /// Until when voting goes on, by unit.
+    /// Extended closing times, by unit.
     pub extended_until_ms: BTreeMap<UnitId, u64>,
-    /// Who was declared elected last, by constituency, with the act's leaf.
+    /// The latest declaration of winners in each constituency: the act's leaf and their ballot positions.
     pub declared: BTreeMap<u32, (u64, Vec<u32>)>,
-    /// Seats passed on, in the order of recording, by constituency: who held it, who got it.
+    /// Successions by constituency, as (previous holder, successor), in the order they were recorded.
     pub successions: BTreeMap<u32, Vec<(u32, u32)>>,
-    /// Some act in force can still be appealed against.
+    /// Whether any act in force can still be appealed.
     pub appealable: bool,
 }
 
 impl Legal {
-    /// Whether the unit's vote is void.
+    /// Returns whether the unit's vote is annulled.
     #[must_use]
     pub fn is_annulled(&self, unit: UnitId) -> bool {
         self.annulled_units.contains_key(&unit)
     }
 
-    /// Candidates of a constituency for whom votes do not count.
+    /// Returns a constituency's disqualified candidates.
     pub fn struck(&self, constituency: u32) -> impl Iterator<Item = u32> + '_ {
         self.struck.get(&constituency).into_iter().flatten().copied()
     }
 
-    /// Candidates of a constituency who can have no seat, for one reason or another.
+    /// Returns a constituency's candidates who cannot take a seat because they were disqualified or withdrew.
     #[must_use]
     pub fn gone(&self, constituency: u32) -> Vec<u32> {
         let withdrawn = self.withdrawn.get(&constituency).into_iter().flatten().map(|(position, _)| *position);
@@ -251,11 +257,11 @@ impl Legal {
     }
 }
 
-/// Acts in force at `time_ms`, in the order of recording.
+/// Returns the acts in force at `time_ms`, in the order they were recorded.
 ///
-/// Acts only speak of earlier ones. So whether one is in force is known once all later ones are, and the walk goes from the newest
-/// to the oldest. An act is set aside as long as *at least one* act in force sets it aside; a target is annulled as long as at
-/// least one act in force annuls it.
+/// An act can only refer to earlier acts, so its status depends only on later ones, and a single pass from newest to
+/// oldest is enough. An act is set aside as long as *at least one* act in force sets it aside. Likewise, a place stays
+/// annulled as long as at least one act in force annuls it.
 #[must_use]
 pub fn in_force(acts: &[RecordedAct], time_ms: u64) -> Vec<&RecordedAct> {
     let mut set_aside = BTreeSet::new();
@@ -272,19 +278,19 @@ pub fn in_force(acts: &[RecordedAct], time_ms: u64) -> Vec<&RecordedAct> {
 }
 
 impl State {
-    /// Acts in the order of recording, in force or not.
+    /// Returns all acts, whether in force or not, in the order they were recorded.
     #[must_use]
     pub fn acts(&self) -> &[RecordedAct] {
         &self.acts
     }
 
-    /// An act by its record's id.
+    /// Looks up an act by its record id.
     #[must_use]
     pub fn act(&self, id: &RecordId) -> Option<&RecordedAct> {
         self.acts.iter().find(|act| act.id == *id)
     }
 
-    /// What the acts recorded so far say at `time_ms`.
+    /// Returns the combined effect at `time_ms` of the acts recorded so far.
     #[must_use]
     pub fn legal_at(&self, time_ms: u64) -> Legal {
         let mut legal = Legal::default();
@@ -296,7 +302,7 @@ impl State {
         legal
     }
 
-    /// What the acts recorded so far say now.
+    /// Returns the combined effect of the acts at the ledger's current time.
     #[must_use]
     pub fn legal(&self) -> Legal {
         self.legal_at(self.time_ms)
@@ -335,12 +341,12 @@ impl State {
             (ActEffect::Succeed { vacated, successor }, Scope::Constituency(number)) => {
                 legal.successions.entry(number).or_default().push((*vacated, *successor));
             }
-            // Acts about acts are done with in `in_force`; other scopes were refused.
+            // `in_force` has already handled cancellations and suspensions, and other scopes were refused.
             _ => {}
         }
     }
 
-    /// The units that a station's or a unit's scope names; none for other scopes.
+    /// Returns the units in a station or unit scope. Returns an empty list for other scopes.
     #[must_use]
     pub fn units_of(&self, scope: Scope) -> Vec<UnitId> {
         match scope {
@@ -353,12 +359,12 @@ impl State {
     }
 }
 
-/// An act extends voting by at most a week (version 2 of the rules).
+/// An act can extend voting by at most a week (since rules version 2).
 const EXTENSION_MAX_MS: u64 = 604_800_000;
 
 pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
     if state.check_commission(record).is_err() {
-        // A commission that does not record what a court decided is not the last word.
+        // A quorum of organisations can record a court decision that the commission fails to record.
         state.check_quorum(record)?;
     }
     if state.acts.len() >= ACTS_MAX {
@@ -380,7 +386,7 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
     accept(flags, move |state, leaf| state.acts.push(RecordedAct { leaf, ..recorded }))
 }
 
-/// What the effect names is there, at the level where it can be.
+/// Checks that the effect's target exists and that the scope is valid for this effect.
 fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), Refusal> {
     let constituency = match scope {
         Scope::Constituency(number) => state.definition.constituency(number),
@@ -424,7 +430,7 @@ fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), R
     }
 }
 
-/// An hour that does not extend anything, or lies years ahead, was mistyped.
+/// Refuses a closing time that is not an extension or is too far ahead, since it must be a typo.
 fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Refusal> {
     let station = scope.station().and_then(|number| state.definition.station(number));
     let closes_ms = station.ok_or(Refusal::ScopeInvalid)?.closes_ms;
@@ -432,7 +438,7 @@ fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Ref
     if (1..=EXTENSION_MAX_MS).contains(&longer_ms) { Ok(()) } else { Err(Refusal::ContentInvalid) }
 }
 
-/// Where the act is not what the ledger computes, or comes from below the one it sets aside.
+/// Flags an act that contradicts the computed result or sets aside an act of a higher-ranking issuer.
 fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, time_ms: u64) -> Vec<Flag> {
     let mut flags = Vec::new();
     if let Some(earlier) = act.effect.about().and_then(|id| state.act(id))
@@ -469,7 +475,7 @@ fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, tim
     flags
 }
 
-/// Whether the seat rule gives the vacated seat to this successor, or a lot between them and others does.
+/// Returns whether the seat rule, or a lot in case of a tie, gives the vacated seat to the candidate `named`.
 fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, named: u32, time_ms: u64) -> bool {
     let number = constituency.number;
     let legal = state.legal_at(time_ms);
@@ -493,7 +499,8 @@ fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, nam
     }
 }
 
-/// An act's or a serial number, a store: a name, not a text. Letters by range and not by Unicode tables, which change.
+/// Checks a short identifier, such as an act number, a serial number or a store's name. Free text is not allowed.
+/// Letters are matched by code point range, because Unicode tables change between versions.
 pub(super) fn is_name(number: &str, bytes_max: usize) -> bool {
     let fits = |letter: char| {
         letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)
@@ -501,7 +508,7 @@ pub(super) fn is_name(number: &str, bytes_max: usize) -> bool {
     !number.is_empty() && number.len() <= bytes_max && number.chars().all(fits)
 }
 
-/// `YYYY-MM-DD`, loosely: it is shown, never computed with.
+/// Loosely checks for `YYYY-MM-DD`. The date is only displayed, never used in calculations.
 fn is_date(date: &str) -> bool {
     let digits = |part: &str, len: usize| part.len() == len && part.bytes().all(|byte| byte.is_ascii_digit());
     let mut parts = date.split('-');

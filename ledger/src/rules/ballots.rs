@@ -1,8 +1,9 @@
-//! Ballot batches and the opening of sums.
+//! Ballot batches, and the opening of summed commitments.
 //!
-//! Secrecy (docs/HOW-IT-WORKS.md): a cell is never opened alone unless it is a unit's own constituency with at least
-//! `cell_papers_min` papers. Everything else of a constituency — papers cast for it elsewhere, and own cells too small to
-//! show — is one nationwide sum, opened once, when every unit's cell is in.
+//! To protect ballot secrecy (docs/HOW-IT-WORKS.md), a cell is opened individually only if it belongs to the unit's own
+//! constituency and has at least `cell_papers_min` ballots. All other cells of a constituency (remote ballots, and own
+//! cells that are too small to show) form one nationwide total. That total is opened once every unit's cell has been
+//! recorded.
 
 use super::acts::Legal;
 use super::keys::HolderClass;
@@ -18,14 +19,15 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Papers a scanner took since its last batch: one committed cell for every constituency. Scope: the unit.
+/// The ballots that a scanner has accepted since its last batch, as one committed cell per constituency. Scope: the
+/// unit.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct BallotBatch {
-    /// Number of the batch, from 1, without gaps.
+    /// The batch number. Batches are numbered consecutively from 1.
     #[n(0)]
     pub number: u32,
-    /// One cell a constituency, in the order of the definition, empty ones included.
+    /// One cell per constituency, including empty ones, in the order of the definition.
     #[n(1)]
     pub cells: Vec<Cell>,
     /// 1 for the last batch of the unit.
@@ -35,14 +37,14 @@ pub struct BallotBatch {
 
 body!(BallotBatch, BallotBatch);
 
-/// Papers of one constituency, and a commitment to how they were filled in.
+/// The number of ballots for one constituency, and a commitment to the votes on them.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Cell {
     /// Constituency number.
     #[n(0)]
     pub constituency: u32,
-    /// How many papers; public.
+    /// The number of ballots, which is public.
     #[n(1)]
     pub papers: u32,
     /// Pedersen vector commitment to the counts by position.
@@ -50,7 +52,8 @@ pub struct Cell {
     pub commitment: Commitment,
 }
 
-/// A commitment is its 32 canonical bytes; others are refused while decoding, so every [`Commitment`] is a group element.
+/// Encodes a commitment as its 32 canonical bytes. Decoding rejects anything else, so every [`Commitment`] is a valid
+/// group element.
 impl<C> Encode<C> for Commitment {
     fn encode<W: minicbor::encode::Write>(
         &self,
@@ -80,15 +83,15 @@ tamga_proof::numbered! {
     }
 }
 
-/// Opens a sum of cells. Scope: a unit (its own constituency's papers) or a constituency (all papers cast for it in other
-/// places, nationwide).
+/// Opens a sum of cells. Scope: a unit (for its own-constituency ballots) or a constituency (for the nationwide total
+/// of its remote ballots).
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TotalOpening {
-    /// Number of a [`Basis`]: the cells of ballot batches, or those of hand protocols.
+    /// A [`Basis`], as a number. It selects the cells of either the ballot batches or the hand protocols.
     #[n(0)]
     pub basis: u8,
-    /// Whose papers.
+    /// The constituency that the ballots were cast for.
     #[n(1)]
     pub constituency: u32,
     /// Counts by position: candidates, against all, invalid.
@@ -101,11 +104,11 @@ pub struct TotalOpening {
 
 body!(TotalOpening, TotalOpening);
 
-/// One constituency's papers of a unit across its batches.
+/// The sum of a unit's cells for one constituency, over all its batches.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CellSum {
-    /// Papers.
+    /// The number of ballots.
     #[n(0)]
     pub papers: u32,
     /// The sum of the batches' commitments.
@@ -115,14 +118,14 @@ pub struct CellSum {
 }
 
 impl CellSum {
-    /// No batch yet.
+    /// Returns the sum of no batches.
     #[must_use]
     pub fn empty() -> Self {
         Self { papers: 0, commitment: commitment::sum(&[]) }
     }
 }
 
-/// A nationwide total of a constituency's papers that are not shown by themselves.
+/// The opened nationwide total of a constituency's ballots that are not shown per unit.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RemoteOpening {
@@ -132,20 +135,21 @@ pub struct RemoteOpening {
     /// Counts by position.
     #[n(1)]
     pub counts: Vec<u64>,
-    /// Units that were annulled then, ascending: their cells are not in it.
+    /// The units that were annulled at the time of the opening, in ascending order. Their cells are excluded.
     #[n(2)]
     pub without: Vec<UnitId>,
-    /// By hand: how many papers of the constituency's own units are in it, since their protocols did not show them
-    /// (version 3 of the rules).
+    /// For the hand count: how many ballots each of the constituency's own units contributed because its protocol
+    /// withheld them (since rules version 3).
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
 
 impl State {
-    /// Papers and commitments' sum of a unit's own constituency in its batches, if its members may open it now.
+    /// Returns the ballot count and summed commitment of a unit's own-constituency cell, if its members may open it
+    /// now.
     ///
     /// # Errors
-    /// The refusal that its opening would get, but for the signers and what the opening itself says.
+    /// Returns the refusal that an opening would get. The signers and the opening's contents are not checked.
     pub fn own_cell_to_open(&self, unit_id: UnitId) -> Result<(u64, Commitment), Refusal> {
         let home = self.definition.station(unit_id.station).map_or(0, |station| station.constituency);
         let unit = self.units.get(&unit_id).ok_or(Refusal::UnitNotOpen)?;
@@ -163,10 +167,10 @@ impl State {
         Ok((u64::from(cell.papers), cell.commitment))
     }
 
-    /// The cells of a constituency's total, if the commission may open it under these acts.
+    /// Returns the cells of a constituency's nationwide total, if the commission may open it under the acts in `legal`.
     ///
     /// # Errors
-    /// The refusal that its opening would get, but for the signer and what the opening itself says.
+    /// Returns the refusal that an opening would get. The signer and the opening's contents are not checked.
     pub fn remote_cells_to_open(&self, basis: Basis, constituency: u32, legal: &Legal) -> Result<RemoteCells, Refusal> {
         check_reopening(self, self.remote_openings(basis, constituency), basis, constituency, legal)?;
         let covered = self.covered_cells(basis, constituency, legal).ok_or(Refusal::CoverageIncomplete)?;
@@ -176,8 +180,8 @@ impl State {
         Ok(covered)
     }
 
-    /// What an opened total has too much, or lacks, of what it would cover now: cells with papers of units that were annulled or
-    /// reinstated since.
+    /// Compares an opened total with what it would cover now, counting the non-empty cells of units that have been
+    /// annulled or reinstated since.
     #[must_use]
     pub fn remote_changes(
         &self,
@@ -200,19 +204,20 @@ impl State {
         changes
     }
 
-    /// Whether the distribution of that many papers may be shown.
+    /// Returns whether a group of this many ballots is large enough for its counts to be shown.
     #[must_use]
     pub fn may_show(&self, papers: u64) -> bool {
         papers >= self.election.as_ref().map_or(u64::MAX, |election| u64::from(election.cell_papers_min))
     }
 
-    /// All cells of a constituency that are not shown by themselves; `None` until every unit's is in. Annulled units have none.
+    /// Returns a constituency's cells that are not shown individually, excluding annulled units. Returns `None` until
+    /// every unit's cell has been recorded.
     #[must_use]
     pub fn remote_cells(&self, basis: Basis, constituency: u32) -> Option<RemoteCells> {
         self.covered_cells(basis, constituency, &self.legal())
     }
 
-    /// As [`remote_cells`](Self::remote_cells), under the acts of another moment.
+    /// Like [`remote_cells`](Self::remote_cells), but under the acts in `legal` instead of the current ones.
     #[must_use]
     pub fn covered_cells(&self, basis: Basis, constituency: u32, legal: &Legal) -> Option<RemoteCells> {
         let mut covered = RemoteCells::default();
@@ -225,8 +230,8 @@ impl State {
         Some(covered)
     }
 
-    /// Whether all [`covered_cells`](Self::covered_cells) are in, and none has a paper. Results ask this for each
-    /// constituency at each checkpoint, so it ends at the first paper.
+    /// Returns whether all [`covered_cells`](Self::covered_cells) are recorded and empty. The tally calls this for
+    /// every constituency at every checkpoint, so it stops at the first ballot.
     pub(crate) fn covers_no_paper(&self, basis: Basis, constituency: u32, legal: &Legal) -> bool {
         let is_empty = |id| matches!(self.hidden_cell(basis, id, constituency), Some(None | Some((0, _))));
         self.units_covered(basis, legal).all(is_empty)
@@ -236,8 +241,10 @@ impl State {
         self.definition.units().filter(move |id| !legal.is_annulled(*id) && self.is_due(*id, basis))
     }
 
-    /// A unit's cell that is not shown by itself. The outer absence: it is not in yet; the inner one: there is none, its papers are
-    /// shown.
+    /// Returns the ballot count and commitment of a unit's cell that is not shown individually.
+    ///
+    /// `None` means that the cell is not complete yet. `Some(None)` means that there is no hidden cell, for example
+    /// because its counts are shown.
     #[must_use]
     pub fn hidden_cell(&self, basis: Basis, id: UnitId, constituency: u32) -> Option<Option<(u64, Commitment)>> {
         let unit = self.units.get(&id)?;
@@ -255,7 +262,7 @@ impl State {
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
     }
 
-    /// What the nationwide total by hand has of the constituency's own units, under these acts.
+    /// Returns how many ballots each of the constituency's own units contributes to the nationwide hand total.
     fn own_papers_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
@@ -329,7 +336,8 @@ pub(super) fn decide_opening(
     }
 }
 
-/// A unit opens the machine's count of its own constituency. (By hand it stands in the protocol, in the clear.)
+/// Judges a unit's opening of the machine count for its own constituency. The hand count needs no opening, because the
+/// protocol has it in the clear.
 fn decide_own_opening(state: &State, body: &TotalOpening, record: &Record, basis: Basis, unit_id: UnitId) -> Decision {
     state.check_member_quorum(record)?;
     let home = state.definition.station(unit_id.station).map_or(0, |station| station.constituency);
@@ -360,8 +368,9 @@ fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, ba
     })
 }
 
-/// A total is opened again only after units were annulled or reinstated, and only if the difference from *each* earlier total
-/// covers enough papers of enough cells: a difference of two totals is an opening too (docs/HOW-IT-WORKS.md).
+/// Checks that a total may be opened again. This requires units to have been annulled or reinstated, and the difference
+/// from *each* earlier total must cover enough cells and ballots. Subtracting two totals reveals that difference, so it
+/// is effectively an opening too (docs/HOW-IT-WORKS.md).
 fn check_reopening(
     state: &State,
     earlier: &[RemoteOpening],
@@ -384,25 +393,25 @@ fn check_reopening(
     Ok(())
 }
 
-/// Fewest cells in which two openings of one total may differ.
+/// Minimum number of cells by which two openings of the same total must differ.
 pub const CELLS_CHANGED_MIN: u64 = 3;
 
-/// Most openings of one total.
+/// Maximum number of times one total can be opened.
 pub const REMOTE_OPENINGS_MAX: usize = 8;
 
-/// In how much an opened total differs from what it would cover now.
+/// The difference between an opened total and what it would cover now.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RemoteChanges {
-    /// Cells with papers.
+    /// The number of non-empty cells that were added or removed.
     pub cells: u64,
-    /// Papers in them.
+    /// The number of ballots in those cells.
     pub papers: u64,
 }
 
-/// Cells that are opened only together.
+/// Cells that may only be opened as a sum.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RemoteCells {
-    /// Papers in them.
+    /// The total number of ballots in the cells.
     pub papers: u64,
     /// Their commitments.
     pub commitments: Vec<Commitment>,

@@ -1,4 +1,4 @@
-//! Cases: complaints, incidents, disputed identifications, from their filing to their decision.
+//! Cases (complaints, incidents and disputed identifications), from filing to decision.
 
 use super::acts::ACTS_MAX;
 use super::keys::HolderClass;
@@ -10,33 +10,35 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Most cases that a member or an observer of one station opens (version 3 of the rules).
+/// Maximum number of cases that one station member or observer can open (since rules version 3).
 const CASES_OF_A_STATION_KEY_MAX: usize = 256;
 
-/// A step of a case: a complaint, an incident, a disputed identification. No free text: papers by their digest. Scope: what it
-/// is about. Opened by any organisation or by one member of the unit or station; decided by the commission.
+/// One step in a case: a complaint, an incident or a disputed identification. Scope: the subject of the case.
+///
+/// It has no free text and refers to documents by digest. An organisation, a member or an observer opens a case, and
+/// the commission decides it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Case {
     /// 1 complaint, 2 incident, 3 disputed identification.
     #[n(0)]
     pub category: u8,
-    /// Number of a [`CaseState`].
+    /// A [`CaseState`], as a number.
     #[n(1)]
     pub state: u8,
-    /// The record that opened the case; nothing in that one.
+    /// The record that opened the case. Empty in the opening record itself.
     #[n(2)]
     pub opened_by: Maybe<RecordId>,
-    /// By when it has to be decided, ms UTC; 0 for none.
+    /// The deadline for a decision, in milliseconds (UTC), or 0 if there is none.
     #[n(3)]
     pub deadline_ms: u64,
-    /// The record it is about (a protocol, a phase, an act), or nothing.
+    /// The record that the case concerns, if any, such as a protocol, a phase report or an act.
     #[n(4)]
     pub target: Maybe<RecordId>,
-    /// The act that decides it, or nothing.
+    /// The act that decides the case, if any.
     #[n(5)]
     pub act: Maybe<RecordId>,
-    /// BLAKE3 of the document or the photograph.
+    /// BLAKE3 digest of the document or photograph.
     #[n(6)]
     pub document: Digest,
 }
@@ -44,7 +46,7 @@ pub struct Case {
 body!(Case, Case);
 
 tamga_proof::numbered! {
-    /// Where a case stands.
+    /// The status of a case.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CaseState: u8 {
@@ -52,26 +54,26 @@ tamga_proof::numbered! {
         Filed = 1,
         /// Under examination.
         Examined = 2,
-        /// Decided as asked.
+        /// Decided in the filer's favour.
         Granted = 3,
-        /// Refused.
+        /// Decided against the filer.
         Dismissed = 4,
-        /// Taken back by its author.
+        /// Withdrawn by the filer.
         Withdrawn = 5,
-        /// The decision was appealed against: open again.
+        /// The decision was appealed, which reopens the case.
         Appealed = 6,
     }
 }
 
 impl CaseState {
-    /// Nothing is left to decide.
+    /// Returns whether the case has been decided or withdrawn.
     #[must_use]
     pub const fn is_closed(self) -> bool {
         matches!(self, Self::Granted | Self::Dismissed | Self::Withdrawn)
     }
 }
 
-/// A case with its newest step.
+/// A recorded case, as of its latest step.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedCase {
@@ -81,16 +83,16 @@ pub struct RecordedCase {
     /// The author who opened it.
     #[n(1)]
     pub opened_by: KeyId,
-    /// What it is about.
+    /// The case's scope.
     #[n(2)]
     pub scope: Scope,
     /// 1 complaint, 2 incident, 3 disputed identification.
     #[n(3)]
     pub category: u8,
-    /// Number of a [`CaseState`].
+    /// A [`CaseState`], as a number.
     #[n(4)]
     pub state: u8,
-    /// By when it has to be decided, ms UTC; 0 for none.
+    /// The deadline for a decision, in milliseconds (UTC), or 0 if there is none.
     #[n(5)]
     pub deadline_ms: u64,
     /// Leaf of the newest step.
@@ -102,7 +104,7 @@ pub struct RecordedCase {
 }
 
 impl RecordedCase {
-    /// Whether something is left to decide.
+    /// Returns whether the case is still awaiting a decision.
     #[must_use]
     pub fn is_open(&self) -> bool {
         !CaseState::from_number(self.state).is_some_and(CaseState::is_closed)
@@ -190,7 +192,7 @@ fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, ne
     })
 }
 
-/// Cases without a decision.
+/// Counts the cases that are still awaiting a decision.
 pub(super) fn open_cases(state: &State) -> u64 {
     state.cases.values().filter(|case| case.is_open()).count() as u64
 }

@@ -1,4 +1,5 @@
-//! What observers, organisations and members say of a unit's protocol, compared with the protocol in force.
+//! Countersignatures: reports on a unit's protocol by observers, organisations and members, which are compared with the
+//! protocol in force.
 
 use super::ballots::Basis;
 use super::definition::Form;
@@ -12,31 +13,31 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// Most countersignatures of one unit: each observer for each version, with room to spare.
+/// Maximum number of countersignatures per unit. It is ample for every observer to sign every version.
 pub const COUNTERSIGNS_MAX: usize = 256;
 
-/// Most of them by a member or an observer of one station (version 3 of the rules).
+/// Maximum number of countersignatures per unit by one station member or observer (since rules version 3).
 const COUNTERSIGNS_OF_A_STATION_KEY_MAX: usize = 16;
 
-/// An observer, an organisation or a member about a unit's protocol. Scope: the unit; signed by one of them.
+/// A report on a unit's protocol, signed by one observer, organisation or member. Scope: the unit.
 ///
-/// Whether a copy agrees is computed from its figures, never stated.
+/// The author never states whether their copy matches the protocol. The ledger computes that from the figures.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Countersign {
-    /// The protocol, or nothing where it is not in the ledger.
+    /// The protocol's record. Empty if the protocol is not in the ledger.
     #[n(0)]
     pub target: Maybe<RecordId>,
-    /// Number of a [`Finding`].
+    /// A [`Finding`], as a number.
     #[n(1)]
     pub finding: u8,
-    /// Lines as they stand on the copy; those that were legible.
+    /// The legible lines of the paper copy.
     #[n(2)]
     pub lines: Vec<LineValue>,
-    /// Own counts by position as they stand on the copy, or nothing.
+    /// The own-constituency counts on the copy, by position. May be empty.
     #[n(3)]
     pub counts: Vec<u64>,
-    /// BLAKE3 of a photograph, or nothing.
+    /// BLAKE3 digest of a photograph, if there is one.
     #[n(4)]
     pub photo: Maybe<Digest>,
 }
@@ -44,41 +45,41 @@ pub struct Countersign {
 body!(Countersign, Countersign);
 
 tamga_proof::numbered! {
-    /// What was found.
+    /// What the author of a countersignature reports.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Finding: u8 {
-        /// The paper says what the record says.
+        /// The paper protocol matches the record.
         Assent = 1,
-        /// These figures stand on the copy.
+        /// The author holds a copy with the given figures.
         Copy = 2,
-        /// A copy was refused.
+        /// The author was refused a copy.
         CopyRefused = 3,
         /// The protocol was not posted.
         NotPosted = 4,
     }
 }
 
-/// A remark on a unit's protocol.
+/// A recorded countersignature.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Countersigned {
     /// Its leaf.
     #[n(0)]
     pub leaf: u64,
-    /// Leaf of the protocol in force then that it was about.
+    /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
     #[n(1)]
     pub protocol: Option<u64>,
-    /// Who said it.
+    /// The author's key class.
     #[n(2)]
     pub class: HolderClass,
-    /// What was said.
+    /// What the author reported.
     #[n(3)]
     pub finding: Finding,
-    /// There was a protocol to compare the copy with.
+    /// Whether the copy was compared with a protocol.
     #[n(4)]
     pub compared: bool,
-    /// Figures of the copy that were not the protocol's.
+    /// The number of figures on the copy that differed from the protocol.
     #[n(5)]
     pub differing: u64,
     /// The author.
@@ -137,7 +138,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     })
 }
 
-/// A copy shows no more than a protocol may.
+/// Checks that a copy discloses no more than a protocol may.
 fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Refusal> {
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let home = state.definition.station(station).map_or(0, |station| station.constituency);
@@ -150,7 +151,7 @@ fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> 
     state.check_shown(&copy.lines, &copy.counts, form, home)
 }
 
-/// How many figures of a copy are not those of the protocol. A line that the form does not have differs.
+/// Counts the figures on a copy that differ from the protocol. A line that is not on the form counts as different.
 fn differing(copy: &Countersign, protocol: &ProtocolInForce) -> u64 {
     let same = |line: &&LineValue| protocol.lines.contains(line);
     let lines = copy.lines.iter().filter(|line| !same(line)).count();

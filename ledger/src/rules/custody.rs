@@ -1,6 +1,6 @@
-//! Custody of equipment: where each piece is, who answers for it, under which seals.
+//! Chain of custody for equipment: where each piece is, who is responsible for it and which seals it carries.
 //!
-//! Refused is what cannot be understood; what breaks the chain of custody is recorded and flagged.
+//! Events that cannot be interpreted are refused. Events that break the chain of custody are recorded and flagged.
 
 use super::acts::is_name;
 use super::keys::HolderClass;
@@ -12,49 +12,49 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
-/// Most pieces in the inventory: some 2,700 stations and 100 constituency stores with 20 pieces each, with room to spare.
+/// Maximum inventory size. It is enough for about 2,700 stations and 100 constituency stores with 20 pieces each.
 pub const PIECES_MAX: usize = 65_536;
 
-/// Longest serial number, and longest name of a storage place, in bytes.
+/// Maximum length of a serial number or a store's name, in bytes.
 pub const CUSTODY_NAME_BYTES_MAX: usize = 64;
 
-/// How many points the readiness checklist has ([`CHECKS`]).
+/// A bit mask with every item of the readiness checklist ([`CHECKS`]) set.
 pub const CHECKS_ALL: u32 = (1 << CHECKS.len()) - 1;
 
-/// Points of the readiness checklist, in the order of their bits.
+/// The items of the readiness checklist, in bit order.
 pub const CHECKS: [&str; 8] =
     ["power", "battery", "clock", "software", "connection", "paper", "reader", "counters-zero"];
 
-/// One event in the life of a piece of equipment. Scope: where the piece is from then on. Signed by at least two:
-/// custodians, members, the commission.
+/// A custody event for one piece of equipment. Scope: the piece's location after the event. It needs at least two
+/// signers, who can be custodians, members or the commission.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Custody {
-    /// Number of an [`Item`].
+    /// An [`Item`], as a number.
     #[n(0)]
     pub item: u8,
-    /// Its serial number.
+    /// The piece's serial number.
     #[n(1)]
     pub serial: String,
-    /// Number of a [`CustodyEvent`].
+    /// A [`CustodyEvent`], as a number.
     #[n(2)]
     pub event: u8,
-    /// Who gives, at a handing over.
+    /// For a handover, the previous holder.
     #[n(3)]
     pub from: Maybe<KeyId>,
-    /// Who receives, at a handing over.
+    /// For a handover, the new holder.
     #[n(4)]
     pub to: Maybe<KeyId>,
-    /// Seals put on (event seal), or found on the piece.
+    /// The seals applied in a `Seal` event, or the seals found on the piece in any other event.
     #[n(5)]
     pub seals: Vec<String>,
-    /// Points of the checklist that hold, one bit each ([`CHECKS`]); event check only.
+    /// For a `Check` event, the checklist items that passed, one bit each ([`CHECKS`]).
     #[n(6)]
     pub checks: u32,
-    /// Which store, in words; may be empty.
+    /// The name of the store. May be empty.
     #[n(7)]
     pub place: String,
-    /// The device's or scanner's key that the piece holds; event enter only.
+    /// For an `Enter` event, the device or scanner key that the piece holds.
     #[n(8)]
     pub key: Maybe<KeyId>,
 }
@@ -62,7 +62,7 @@ pub struct Custody {
 body!(Custody, Custody);
 
 tamga_proof::numbered! {
-    /// What kind of equipment.
+    /// A type of equipment.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Item: u8 {
@@ -70,15 +70,15 @@ tamga_proof::numbered! {
         Device = 1,
         /// A printer of ballots and slips.
         Printer = 2,
-        /// A reading box (АСУ).
+        /// A ballot scanner (АСУ).
         Scanner = 3,
-        /// A modem or other line.
+        /// A modem or other network equipment.
         Modem = 4,
-        /// A stationary box.
+        /// A stationary ballot box.
         Box = 5,
-        /// A mobile box.
+        /// A mobile ballot box.
         MobileBox = 6,
-        /// A carrier of keys: a token, a card.
+        /// A token or smart card that holds keys.
         KeyCarrier = 7,
         /// Anything else.
         Other = 8,
@@ -90,7 +90,7 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CustodyEvent: u8 {
-        /// It entered the inventory; its author answers for it.
+        /// It was added to the inventory. The record's author becomes its holder.
         Enter = 1,
         /// Seals were put on.
         Seal = 2,
@@ -98,57 +98,57 @@ tamga_proof::numbered! {
         Unseal = 3,
         /// It was put into a store.
         Store = 4,
-        /// It is on its way.
+        /// It is in transit.
         Move = 5,
-        /// Another person answers for it now.
+        /// It was handed over to a new holder.
         HandOver = 6,
-        /// The readiness checklist was gone through.
+        /// It was tested against the readiness checklist.
         Check = 7,
         /// It is in use in a unit.
         Deploy = 8,
         /// It came back from a unit.
         TakeBack = 9,
-        /// It is lost. Where the commission signs as well, its key is revoked.
+        /// It was lost. If the commission also signs the event, the piece's key is revoked.
         Lose = 10,
         /// A lost piece was found. Its key stays revoked.
         Find = 11,
-        /// It is used no more.
+        /// It was taken out of service.
         Retire = 12,
     }
 }
 
-/// A piece of the inventory.
+/// A piece of equipment in the inventory.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Piece {
     /// Its serial number.
     #[n(0)]
     pub serial: String,
-    /// Number of an [`Item`].
+    /// An [`Item`], as a number.
     #[n(1)]
     pub(crate) item: u8,
     /// Where it is.
     #[n(2)]
     pub scope: Scope,
-    /// Which store, in words.
+    /// The name of the store.
     #[n(3)]
     pub place: String,
-    /// Who answers for it.
+    /// The key of the person responsible for it.
     #[n(4)]
     pub holder: KeyId,
-    /// Number of the [`Stand`].
+    /// A [`Stand`], as a number.
     #[n(5)]
     pub(crate) stand: u8,
     /// Digest of the seals on it.
     #[n(6)]
     pub seals: Option<Digest>,
-    /// The key in it.
+    /// The device or scanner key that it holds.
     #[n(7)]
     pub key: Option<KeyId>,
-    /// Points of the checklist that held when it was last checked since it was last deployed.
+    /// The checklist items that passed in the latest check. Cleared when the piece is deployed.
     #[n(8)]
     pub checks: Option<u32>,
-    /// Leaf that entered it.
+    /// Leaf of the event that added it to the inventory.
     #[n(9)]
     pub entered: u64,
     /// Leaf of its last event.
@@ -156,27 +156,27 @@ pub struct Piece {
     pub leaf: u64,
 }
 
-/// Where a piece stands in its life.
+/// A piece's custody status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Stand {
-    /// With the person who answers for it.
+    /// With its holder.
     Held = 1,
     /// In a store.
     Stored = 2,
-    /// On its way.
+    /// In transit.
     Moving = 3,
     /// In use in a unit.
     Deployed = 4,
     /// Lost.
     Lost = 5,
-    /// Used no more.
+    /// Out of service.
     Retired = 6,
 }
 
 impl Stand {
-    /// Whether `event` can follow. Facts that cannot are recorded and flagged.
+    /// Returns whether `event` is valid in this status. Invalid events are still recorded, but flagged.
     #[must_use]
     pub const fn allows(self, event: CustodyEvent) -> bool {
         match (self, event) {
@@ -190,7 +190,7 @@ impl Stand {
         }
     }
 
-    /// The stand after `event`.
+    /// Returns the status after `event`.
     #[must_use]
     pub const fn after(self, event: CustodyEvent) -> Self {
         match event {
@@ -200,7 +200,7 @@ impl Stand {
             CustodyEvent::Deploy => Self::Deployed,
             CustodyEvent::Lose => Self::Lost,
             CustodyEvent::Retire => Self::Retired,
-            // A piece in use or in a store stays there. One that was on its way has arrived with the new holder.
+            // A handover ends a transit. A piece that is deployed or stored stays where it is.
             CustodyEvent::HandOver if matches!(self, Self::Moving) => Self::Held,
             CustodyEvent::Seal | CustodyEvent::Unseal | CustodyEvent::HandOver | CustodyEvent::Check => self,
         }
@@ -208,13 +208,13 @@ impl Stand {
 }
 
 impl Piece {
-    /// What it is.
+    /// Returns the type of equipment.
     #[must_use]
     pub fn item(&self) -> Item {
         Item::from_number(self.item).unwrap_or(Item::Other)
     }
 
-    /// Where it stands in its life.
+    /// Returns the custody status.
     #[must_use]
     pub const fn stand(&self) -> Stand {
         match self.stand {
@@ -228,7 +228,7 @@ impl Piece {
     }
 }
 
-/// Most seals on one piece.
+/// Maximum number of seals on one piece.
 const SEALS_MAX: usize = 64;
 
 impl State {
@@ -238,7 +238,8 @@ impl State {
         key.is_some_and(|key| record.signers.contains(&key.id()))
     }
 
-    /// How many of these serial numbers the inventory does not hold as deployed in this unit; 0 where there is no inventory.
+    /// Counts the serial numbers that the inventory does not list as deployed in this unit. Returns 0 if the inventory
+    /// is empty.
     pub(super) fn not_deployed<'a>(&self, unit: UnitId, serials: impl Iterator<Item = &'a String>) -> u64 {
         if self.pieces.is_empty() {
             return 0;
@@ -299,7 +300,7 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
     })
 }
 
-/// At least two of those who may hold equipment.
+/// Checks that there are at least two signers and that all of them may hold equipment.
 fn check_custodians(state: &State, record: &Record) -> Result<(), Refusal> {
     let may = |class| matches!(class, HolderClass::Organisation | HolderClass::Member | HolderClass::Custodian);
     if !record.signers.iter().all(|id| state.keys.get(id).is_some_and(|key| may(key.class))) {
@@ -347,7 +348,7 @@ fn custody_flags(
     let mut flags = Vec::new();
     let by_holder = match body.from.0 {
         Some(from) => from == piece.holder,
-        // A lost piece may be found by another person than its holder.
+        // A lost piece may be found by someone other than its holder.
         None => event == CustodyEvent::Find || record.signers.contains(&piece.holder),
     };
     if !by_holder {
@@ -396,7 +397,7 @@ fn next_piece(body: &Custody, event: CustodyEvent, piece: &Piece, scope: Scope) 
         },
         checks: match event {
             CustodyEvent::Check => Some(body.checks),
-            // What has been in use is checked anew before it is used again.
+            // A piece must be checked again before its next deployment.
             CustodyEvent::Deploy => None,
             _ => piece.checks,
         },

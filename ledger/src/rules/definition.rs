@@ -1,5 +1,5 @@
-//! The definition of the election: constituencies, stations, forms, the seat rule. It comes in parts; judging uses it put
-//! together ([`Definition`]), checked once.
+//! The election definition: constituencies, stations, forms and the seat rule. It is recorded in parts, which are
+//! validated once and assembled into a [`Definition`] for judging.
 
 use super::{Context, Decision, accept};
 use crate::codec;
@@ -12,11 +12,11 @@ use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// A part of the definition. Its digest stands in the genesis record.
+/// One part of the definition. The genesis record lists its digest.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct DefinitionPart {
-    /// 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule (from version 2 of the rules on).
+    /// 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule (since rules version 2).
     #[n(0)]
     pub part_kind: u8,
     /// Position among all parts, from 0.
@@ -43,13 +43,13 @@ pub struct Constituency {
     /// How many seats it fills.
     #[n(2)]
     pub seats: u32,
-    /// Candidates in the order of the ballot.
+    /// The candidates, in ballot order.
     #[n(3)]
     pub candidates: Vec<Candidate>,
 }
 
 impl Constituency {
-    /// Length of a count vector: candidates, against all, invalid.
+    /// Returns the length of a count vector: one entry per candidate, plus "against all" and "invalid".
     #[must_use]
     pub fn positions(&self) -> usize {
         self.candidates.len() + 2
@@ -69,7 +69,7 @@ pub struct Candidate {
     /// Name in Russian.
     #[n(2)]
     pub name_ru: String,
-    /// 0 man, 1 woman: the seat rule needs it.
+    /// 0 for a man, 1 for a woman. The seat rule's gender quota uses this.
     #[n(3)]
     pub sex: u8,
 }
@@ -84,16 +84,17 @@ pub struct Station {
     /// 0 ordinary, 1 remote voting only, 2 abroad.
     #[n(1)]
     pub station_kind: u8,
-    /// Own constituency; 0 for none.
+    /// The station's own constituency, or 0 if it has none.
     #[n(2)]
     pub constituency: u32,
-    /// Where it is.
+    /// The station's location.
     #[n(3)]
     pub title: String,
-    /// Voting starts, ms UTC. For people and for flags: phases open and close by records.
+    /// The opening time, in milliseconds (UTC). It is used for display and for flags: a unit only opens or closes
+    /// through a phase record.
     #[n(4)]
     pub opens_ms: u64,
-    /// Voting ends, ms UTC.
+    /// The closing time, in milliseconds (UTC).
     #[n(5)]
     pub closes_ms: u64,
     /// Numbers of its units.
@@ -101,7 +102,7 @@ pub struct Station {
     pub units: Vec<u32>,
 }
 
-/// A protocol form: lines and the relations between them are data.
+/// A protocol form. Its lines and the control relations between them are data rather than code.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Form {
@@ -114,7 +115,7 @@ pub struct Form {
     /// Lines in order.
     #[n(2)]
     pub lines: Vec<FormLine>,
-    /// Control relations; the position, from 0, is the number a flag names.
+    /// The control relations. Flags refer to a relation by its zero-based index.
     #[n(3)]
     pub relations: Vec<Relation>,
 }
@@ -129,12 +130,13 @@ pub struct FormLine {
     /// What it counts.
     #[n(1)]
     pub title: Title,
-    /// 1 if it says something about how the own cell's papers were filled in: it is zero where that cell is not shown.
+    /// 1 if the line reveals anything about the votes in the unit's own cell. Such a line must be zero when that cell
+    /// is withheld.
     #[n(2)]
     pub discloses: u8,
 }
 
-/// `left comparator right`, each side a sum of terms.
+/// A control relation of the form `left comparator right`, where each side is a sum of terms.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Relation {
@@ -147,16 +149,17 @@ pub struct Relation {
     /// Right side.
     #[n(2)]
     pub right: Vec<Term>,
-    /// 1 hard (a device refuses to sign, the ledger keeps the protocol out of the summary), 0 soft (flagged).
+    /// 1 for a hard relation: if it fails, a device refuses to sign and the ledger excludes the protocol from the
+    /// summary. 0 for a soft relation, which is only flagged.
     #[n(3)]
     pub hard: u8,
 }
 
-/// A coefficient and what it multiplies.
+/// One term of a relation: a coefficient times a line's value.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Term {
-    /// At least 1.
+    /// The multiplier; at least 1.
     #[n(0)]
     pub coefficient: u32,
     /// A line's code, or `@valid` (all votes of the own cell), `@invalid`, `@candidates`, `@against_all`.
@@ -164,19 +167,21 @@ pub struct Term {
     pub line: String,
 }
 
-/// How seats are given.
+/// The rule for allocating seats.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct SeatRule {
-    /// Most elected of one sex in a constituency; 0 for no limit. (Two of three: Kyrgyz election law of 2025.)
+    /// Maximum number of seats in a constituency for candidates of one sex, or 0 for no limit. The Kyrgyz election law
+    /// of 2025 allows two out of three.
     #[n(0)]
     pub same_sex_max: u32,
-    /// BLAKE3 of the ballot design: printed ballots of a design are identical.
+    /// BLAKE3 digest of the ballot design. All ballots printed from one design are identical.
     #[n(1)]
     pub ballot_design: Digest,
 }
 
-/// That a seat needs a majority: every constituency has one seat, and where no candidate has it, two go on to a second round.
+/// Requires a majority to win. Every constituency then has one seat, and if nobody wins a majority, two candidates
+/// advance to a second round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct MajorityRule {
@@ -187,25 +192,26 @@ pub struct MajorityRule {
 }
 
 impl MajorityRule {
-    /// More than half of all who took part.
+    /// Requires more than half of the votes of all voters who took part.
     pub const OF_ALL_WHO_TOOK_PART: Self = Self { rule: 1 };
 }
 
-/// Most constituencies: the count vectors of all fit one ballot batch (512 × 42 bytes).
+/// Maximum number of constituencies, so that all their cells fit in one ballot batch (512 × 42 bytes).
 pub const CONSTITUENCIES_MAX: usize = 512;
 
-/// Most candidates in a constituency; with against all and invalid it is the commitment's 64 positions.
+/// Maximum number of candidates per constituency. With "against all" and "invalid", they fill a commitment's 64
+/// positions.
 pub const CANDIDATES_MAX: usize = 62;
 
-/// Most relations of a form.
+/// Maximum number of relations per form.
 pub const RELATIONS_MAX: usize = 32;
 
-/// Part kind of the majority rule, which only ledgers of rules version 2 and later take.
+/// The part kind of the majority rule, which is accepted since rules version 2.
 pub const MAJORITY_PART_KIND: u8 = 5;
 
-/// Constituencies, stations, forms and the rules by which seats are given.
+/// The assembled definition: constituencies, stations, forms and seat allocation rules.
 ///
-/// Encoded for a node's own cache only ([`crate::saved`]); what is signed are the parts.
+/// Its encoding is only used for a node's own cache ([`crate::saved`]). Signatures cover the individual parts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Definition {
@@ -217,18 +223,18 @@ pub struct Definition {
     forms: BTreeMap<(String, u32), Form>,
     #[n(3)]
     seat_rule: Option<SeatRule>,
-    // Not encoded while absent: caches of earlier programs are read as they are.
+    // Omitted from the encoding when `None`, so that caches written by older versions can still be read.
     #[n(4)]
     majority: Option<MajorityRule>,
 }
 
-/// What is wrong with a definition part.
+/// An error in a definition part.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("definition part {part}: {what}")]
 pub struct DefinitionError {
     /// Number of the part.
     pub part: u32,
-    /// What is wrong, for people.
+    /// A human-readable description of the error.
     pub what: String,
 }
 
@@ -276,10 +282,11 @@ impl Definition {
         }
     }
 
-    /// What has to hold between the parts, once the last one is in: there is a seat rule, and a majority is for one seat.
+    /// Checks the complete definition after its last part: there must be a seat rule, and a majority rule requires
+    /// single-seat constituencies.
     ///
     /// # Errors
-    /// What does not hold, for people.
+    /// Returns a human-readable description of the failed check.
     pub fn check_whole(&self) -> Result<(), String> {
         if self.seat_rule.is_none() {
             return Err("no part has the seat rule".to_owned());
@@ -389,7 +396,7 @@ impl Definition {
         &self.constituencies
     }
 
-    /// One constituency.
+    /// Looks up a constituency by number.
     #[must_use]
     pub fn constituency(&self, number: u32) -> Option<&Constituency> {
         self.constituencies.get((number as usize).checked_sub(1)?)
@@ -401,7 +408,7 @@ impl Definition {
         &self.stations
     }
 
-    /// One station.
+    /// Looks up a station by number.
     #[must_use]
     pub fn station(&self, number: u32) -> Option<&Station> {
         self.stations.get(&number)
@@ -432,13 +439,13 @@ impl Definition {
         &self.forms
     }
 
-    /// The seat rule, once its part is there.
+    /// Returns the seat rule, or `None` until its part has been added.
     #[must_use]
     pub const fn seat_rule(&self) -> Option<&SeatRule> {
         self.seat_rule.as_ref()
     }
 
-    /// Whether a seat needs more than half of the votes of all who took part.
+    /// Returns whether winning a seat requires more than half of the votes of all voters who took part.
     #[must_use]
     pub const fn needs_majority(&self) -> bool {
         self.majority.is_some()

@@ -1,4 +1,4 @@
-//! The genesis record: leaf 0, whose bytes are the election's identity. Its body is [`Election`].
+//! The genesis record, which is leaf 0 and whose bytes determine the election id. Its body is [`Election`].
 
 use super::keys::{HolderClass, KeyEntry, SequenceWindow};
 use super::{Content, Context, Decision, accept, kinds_of, kinds_of_organisations};

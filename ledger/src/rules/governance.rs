@@ -1,9 +1,10 @@
-//! Decisions of the organisations: nodes join, change their role or keys, leave; organisations change their keys; the cluster
-//! begins anew. The body is [`Governance`]; trust policies are judged in `policies`, releases in `statements`.
+//! Governance decisions: adding and removing nodes, changing their roles or keys, rotating an organisation's keys, and
+//! starting a new cluster epoch. The body is [`Governance`]. Trust policies are judged in `policies`, and releases in
+//! `statements`.
 //!
-//! Who signs: organisations, by their record keys in force, such that exactly they satisfy the quorum of the trust policy in
-//! force. Since any two satisfying sets intersect (checked at genesis and with every policy), no two groups of organisations
-//! can run the cluster in two directions.
+//! Organisations sign a decision with their current record keys, and the signers must satisfy the quorum of the current
+//! trust policy. Any two quorums intersect (checked at genesis and for every new policy), so two separate groups of
+//! organisations cannot make conflicting decisions.
 
 use super::keys::{HolderClass, KeyEntry, KeyGrant, SequenceWindow};
 use super::policies::decide_epoch;
@@ -25,7 +26,7 @@ use tamga_proof::genesis::NodeKeys;
 use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
 
 impl State {
-    /// An organisation's record key now.
+    /// Returns an organisation's current record key.
     #[must_use]
     pub(crate) fn record_key(&self, organisation: &str) -> Option<PublicKey> {
         self.nodes.organisation(organisation).map(|own| own.record_key)
@@ -35,13 +36,13 @@ impl State {
         self.record_key(organisation).is_some_and(|key| record.signers.binary_search(&key.id()).is_ok())
     }
 
-    /// Whether exactly the organisations that signed satisfy a policy's quorum.
+    /// Returns whether the organisations that signed `record` satisfy the policy's quorum.
     pub(super) fn signed_by_quorum_of(&self, policy: &Policy, record: &Record) -> bool {
         let signed = self.nodes.organisations().map(|(name, _)| name).filter(|name| self.has_signed(name, record));
         policy.satisfied_by_organisations(signed)
     }
 
-    /// The record is signed by organisations that satisfy the trust policy in force, and by no others.
+    /// Checks that the organisations that signed `record` satisfy the quorum of the current trust policy.
     pub(super) fn check_quorum(&self, record: &Record) -> Result<(), Refusal> {
         let election = self.election.as_ref().ok_or(Refusal::NotReady)?;
         let policy: Policy = self.nodes.policy_text(election).parse().map_err(|_| Refusal::GovernanceQuorum)?;
@@ -104,7 +105,8 @@ fn check_new_node(state: &State, organisation: &str, keys: &NodeKeys) -> Result<
     if state.nodes.holds_spki(&keys.tls_spki_sha256) { Err(Refusal::NodeKeyUsed) } else { Ok(()) }
 }
 
-/// Keys that change are new ones; the batch key stays, since batches are verified before their place is known.
+/// Checks a key rotation. Replacement keys must not have been used before. The batch key cannot change, because batches
+/// are verified before their position in the log is known.
 fn check_rotation(
     state: &State,
     organisation: &str,
@@ -133,7 +135,7 @@ fn check_rotation(
     if other_pin && state.nodes.holds_spki(&new.tls_spki_sha256) { Err(Refusal::NodeKeyUsed) } else { Ok(()) }
 }
 
-/// Signing keys of a node: acceptable, all different, and new but for those it keeps.
+/// Checks that a node's signing keys are acceptable, distinct and unused, except for those in `kept`.
 fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[PublicKey]) -> Result<(), Refusal> {
     let name = KeyName::new(&keys.cosigner_name).map_err(|_| Refusal::ContentInvalid)?;
     let signing = signing_keys(keys);
@@ -141,7 +143,7 @@ fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[P
         return Err(Refusal::KeyUnacceptable);
     }
     let twice = signing.iter().enumerate().any(|(place, key)| signing[..place].contains(key));
-    // The standby key is there to cosign when a node's own key is lost: it may become a node's cosigner, once.
+    // The standby key replaces a lost cosigner key, so it may become a node's cosigner key, but only once.
     let own = state.nodes.organisation(organisation).map(|own| own.standby_cosigner_key);
     let takes_standby = own == Some(keys.cosigner_key) && !state.nodes.is_of_node(&keys.cosigner_key);
     let taken = |key: &PublicKey| {
@@ -151,7 +153,7 @@ fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[P
     if twice || signing.iter().any(taken) {
         return Err(Refusal::NodeKeyUsed);
     }
-    // A cosignature counts under the name that the policy has for the key.
+    // A cosignature only counts if its name matches the name that the policy lists for the key.
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let policy: Policy = state.nodes.policy_text(election).parse().map_err(|_| Refusal::NotReady)?;
     let listed = policy.witnesses().iter().find(|witness| *witness.key.key_bytes() == keys.cosigner_key.0);
@@ -207,7 +209,8 @@ fn check_removal(state: &State, id: u32, reason: u8) -> Result<(), Refusal> {
     check_voters_without(state, id, NodeRole::Learner)
 }
 
-/// Ids ascend, the two lists are disjoint, all are members in force, at least one votes.
+/// Checks the members of a new cluster epoch: the lists are sorted and disjoint, all ids are current members, and there
+/// is at least one voter.
 fn check_who_goes_on(state: &State, voters: &[u32], learners: &[u32]) -> Result<(), Refusal> {
     let ascending = |ids: &[u32]| ids.windows(2).all(|pair| matches!(pair, [one, two] if one < two));
     if !ascending(voters) || !ascending(learners) || learners.iter().any(|id| voters.contains(id)) {
@@ -220,7 +223,7 @@ fn check_who_goes_on(state: &State, voters: &[u32], learners: &[u32]) -> Result<
     if voters.iter().chain(learners).all(known) { Ok(()) } else { Err(Refusal::NodeUnknown) }
 }
 
-/// After a node stops voting, at least one other node still votes.
+/// Checks that at least one voting node remains after node `id` takes `role`.
 fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Refusal> {
     if role == NodeRole::Voter || state.nodes.voters().any(|(other, _)| other != id) {
         Ok(())
@@ -229,11 +232,13 @@ fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Re
     }
 }
 
-/// Judges a drafted decision by the nodes and organisations that are registered. What only the whole ledger knows is left out: keys
-/// of stations and of the registry, used record numbers, ended stages, and whether a cluster epoch stands at its place.
+/// Judges a draft decision against the registered nodes and organisations.
+///
+/// Checks that need the full ledger are skipped: station and registry keys, used sequence numbers, sealed stages, and
+/// whether a cluster epoch names the current tree head.
 ///
 /// # Errors
-/// The refusal that is to be expected. Records of other kinds have none.
+/// Returns the refusal that the decision would get. Records of other kinds always pass.
 pub fn preview_decision(trust: &Trust, record: &Record) -> Result<(), Refusal> {
     if record.kind != Kind::Governance as u16 {
         return Ok(());
@@ -245,7 +250,7 @@ pub fn preview_decision(trust: &Trust, record: &Record) -> Result<(), Refusal> {
     state.election = Some(Arc::new(trust.election().clone()));
     state.nodes = Arc::new(trust.registry().clone());
     match decide(&state, &body, &Context { record, id: RecordId::of(&record.to_bytes()), time_ms: 0 }) {
-        // The state is empty, and so is its tree.
+        // This state has an empty tree, so the tree head in a cluster epoch cannot be checked.
         Ok(_) | Err(Refusal::ClusterEpochPlace) => Ok(()),
         Err(refusal) => Err(refusal),
     }
@@ -255,7 +260,7 @@ pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
     Governance::from_bytes(&record.body).and_then(|change| change.known_to(rules)).map(Content::Governance)
 }
 
-/// The effect of a decision about nodes, organisations or policies.
+/// Accepts a decision about nodes, organisations or policies, with the effect of applying it to the registry.
 pub(super) fn change_nodes(change: &Governance) -> Decision {
     let change = change.clone();
     accept(Vec::new(), move |state, leaf| {
@@ -269,8 +274,8 @@ pub(super) fn change_nodes(change: &Governance) -> Decision {
 }
 
 impl State {
-    /// After the registry of nodes changed: the promise keys of the nodes in force may sign records, all others of nodes
-    /// may not any more.
+    /// Updates the key table after the node registry has changed. The current promise keys of member nodes may sign
+    /// records, and all other promise keys are revoked.
     pub(super) fn update_node_keys(&mut self, leaf: u64) {
         let (nodes, rules) = (Arc::clone(&self.nodes), self.rules());
         for (_, node) in nodes.iter() {
@@ -300,7 +305,8 @@ fn node_key(key: PublicKey, leaf: u64, rules: u32) -> KeyEntry {
     }
 }
 
-/// The new key may sign what the old one could, with numbers of its own. Before the registry changes.
+/// Revokes an organisation's record key and gives the new key the same permissions, with fresh sequence numbers. Call
+/// this before updating the registry, which supplies the old key.
 fn replace_record_key(state: &mut State, organisation: &str, new: PublicKey, leaf: u64) {
     let Some(old) = state.record_key(organisation).filter(|old| *old != new) else { return };
     let Some(entry) = state.keys.get(&old.id()).cloned() else { return };

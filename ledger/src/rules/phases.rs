@@ -1,5 +1,5 @@
-//! Phases of a unit: what the members report from the zero report to the final one. And its closure by the commission, where
-//! the members do not close it.
+//! Phase reports, which a unit's members send from the zero report to the final report, and the closure of a unit by
+//! the commission when its members do not close it.
 
 use super::keys::unit_of;
 use super::seals::Stage;
@@ -21,21 +21,21 @@ tamga_proof::numbered! {
         Open = 1,
         /// Voting pauses.
         Suspend = 2,
-        /// Voting goes on.
+        /// Voting resumes.
         Resume = 3,
         /// The connection is lost; identifications will be reported later.
         OfflineStart = 4,
         /// The connection is back.
         OfflineEnd = 5,
-        /// A running balance.
+        /// An interim report of the counters.
         Balance = 6,
         /// Voting has ended: the final report.
         Close = 7,
-        /// The mobile box leaves the station, under these seals.
+        /// The mobile box leaves the station with the listed seals.
         BoxOut = 8,
-        /// The mobile box is back, under these seals.
+        /// The mobile box returns with the listed seals.
         BoxIn = 9,
-        /// A device, scanner or box is replaced: `equipment` names what goes, then what comes.
+        /// A device, scanner or box is replaced. `equipment` lists the old serial number and then the new one.
         Replace = 10,
     }
 }
@@ -44,16 +44,16 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct StationPhase {
-    /// Number of a [`Phase`].
+    /// A [`Phase`], as a number.
     #[n(0)]
     pub phase: u8,
-    /// Voters on the list that the station holds.
+    /// The number of voters on the station's copy of the list.
     #[n(1)]
     pub list_total: u32,
-    /// Counters of equipment and paper.
+    /// The voter and ballot counters.
     #[n(2)]
     pub counters: Counters,
-    /// Seal numbers put on or found intact.
+    /// The numbers of the seals that were applied or found intact.
     #[n(3)]
     pub seals: Vec<String>,
     /// Serial numbers of devices in use.
@@ -62,47 +62,48 @@ pub struct StationPhase {
     /// Members present with their roles (1 chair, 2 secretary, 3 member), by key.
     #[n(5)]
     pub roles: Vec<MemberRole>,
-    /// Size of the last checkpoint the station has seen; 0 for none.
+    /// Size of the latest checkpoint that the station has seen, or 0 if it has seen none.
     #[n(6)]
     pub checkpoint_size_seen: u64,
-    /// At the close: salted digest of the machine protocol's body ([`crate::kinds::Protocol::closing_digest`]).
+    /// In the final report, the salted digest of the machine protocol's body
+    /// ([`crate::kinds::Protocol::closing_digest`]).
     #[n(7)]
     pub protocol_digest: Maybe<Digest>,
 }
 
 body!(StationPhase, StationPhase);
 
-/// Counters that must be zero at the opening and add up at the close.
+/// A unit's counters. They must be zero when it opens and must reconcile when it closes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Counters {
-    /// Voters identified with the own constituency's ballot.
+    /// Voters identified for the station's own constituency.
     #[n(0)]
     pub identified_local: u32,
-    /// Voters identified with another constituency's ballot.
+    /// Voters identified for another constituency.
     #[n(1)]
     pub identified_remote: u32,
     /// Slips kept.
     #[n(2)]
     pub slips: u32,
-    /// Signatures in the paper list.
+    /// Signatures on the paper voter list.
     #[n(3)]
     pub signatures: u32,
-    /// Ballots printed, own constituency.
+    /// Ballots printed for the station's own constituency.
     #[n(4)]
     pub printed_own: u32,
-    /// Ballots printed, other constituencies.
+    /// Ballots printed for other constituencies.
     #[n(5)]
     pub printed_other: u32,
     /// Printed ballots spoiled and replaced.
     #[n(6)]
     pub spoiled: u32,
-    /// Papers the scanner took.
+    /// Ballots accepted by the scanner.
     #[n(7)]
     pub scanned: u32,
 }
 
-/// What members are called, by the number of their role from 1.
+/// The names of member roles 1, 2 and 3.
 pub const MEMBER_ROLES: [&str; 3] = ["chair", "secretary", "member"];
 
 /// A member on duty.
@@ -117,13 +118,13 @@ pub struct MemberRole {
     pub role: u8,
 }
 
-/// A unit is closed without its members, whose final report does not come. Scope: the unit; signed by the commission.
+/// Closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission.
 ///
-/// Without it one unit that lost its connection would keep the Voting seal from being made for the whole country.
+/// Without this, a single unit that lost its connection would block the Voting seal for the whole country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct UnitClosure {
-    /// Number of a [`ClosureReason`].
+    /// A [`ClosureReason`], as a number.
     #[n(0)]
     pub reason: u8,
 }
@@ -139,11 +140,11 @@ tamga_proof::numbered! {
         Connection = 1,
         /// Its equipment failed or is lost.
         Equipment = 2,
-        /// Its members cannot sign: too few are there, or their keys are lost.
+        /// Its members cannot sign because too few are present or their keys are lost.
         Members = 3,
         /// People were in danger there.
         Danger = 4,
-        /// A commission or a court decided that voting ends there.
+        /// A commission or a court ordered voting there to end.
         Decision = 5,
         /// Another reason.
         Other = 6,
@@ -157,12 +158,12 @@ pub struct ClosedByCommission {
     /// The leaf of the closure.
     #[n(0)]
     pub leaf: u64,
-    /// Number of a [`crate::kinds::ClosureReason`].
+    /// A [`crate::kinds::ClosureReason`], as a number.
     #[n(1)]
     pub reason: u8,
 }
 
-/// Most seals, and most pieces of equipment, in one report.
+/// Maximum number of seals, and of pieces of equipment, in one report.
 const NAMED_MAX: usize = 64;
 
 pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
@@ -201,7 +202,7 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     }
     let named = match phase {
         Phase::Open => body.equipment.iter(),
-        // What goes may well have been taken away already.
+        // Check only the new piece, since the old one may already have been taken away.
         Phase::Replace => body.equipment[1..].iter(),
         _ => [].iter(),
     };
@@ -222,14 +223,15 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     accept(flags, move |state, _| effect.apply(state))
 }
 
-/// Late additions may stand on the printed list or on the additional one.
+/// Checks a reported list total. It may include or exclude late additions, since they can be on either the printed list
+/// or the additional list.
 fn is_list_total(state: &State, station: u32, reported: u32) -> bool {
     let (total, additional) = state.rolls.get(&station).map_or((0, 0), |roll| (roll.total, roll.additional));
     reported == total || reported == total - additional
 }
 
-/// A unit that was closed by mistake may go on until its hours end, unless counts are known already: later
-/// voters would know them (version 2 of the rules).
+/// Returns whether a unit that was closed by mistake may reopen (since rules version 2). It may do so before its
+/// closing time, unless counts have been published, which later voters could then see.
 fn may_reopen(state: &State, id: UnitId, unit: &UnitState, time_ms: u64) -> bool {
     let counts_known = unit.own_opening.is_some()
         || unit.protocols.iter().flatten().any(|protocol| !protocol.counts.is_empty())
@@ -270,7 +272,7 @@ fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState) -> Vec<Flag>
     flags
 }
 
-/// Serial numbers of what goes and of what comes.
+/// Returns the serial numbers of the old and the new piece in a replacement.
 fn replaced(body: &StationPhase) -> Option<(&str, &str)> {
     match body.equipment.as_slice() {
         [old, new] if old != new => Some((old, new)),
@@ -278,7 +280,7 @@ fn replaced(body: &StationPhase) -> Option<(&str, &str)> {
     }
 }
 
-/// What the state keeps of a list of seals: they have to be the same ones, in any order.
+/// Hashes a list of seal numbers for the state, ignoring their order.
 pub(super) fn seals_digest(seals: &[String]) -> Digest {
     let mut sorted: Vec<&str> = seals.iter().map(String::as_str).collect();
     sorted.sort_unstable();
@@ -289,7 +291,7 @@ pub(super) fn seals_digest(seals: &[String]) -> Digest {
     Digest(*hasher.finalize().as_bytes())
 }
 
-/// What the state keeps of a serial number, which may be of any length.
+/// Hashes a serial number, which may be of any length, to a fixed size for the state.
 pub(super) fn serial_digest(serial: &str) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 serial v1").update(serial.as_bytes()).finalize().as_bytes())
 }
@@ -334,10 +336,10 @@ pub(super) fn decide_closure(
     })
 }
 
-/// Most pieces of equipment that are remembered of a unit.
+/// Maximum number of pieces of equipment stored per unit.
 const EQUIPMENT_MAX: usize = 64;
 
-/// A unit's report.
+/// The state change that an accepted phase report makes.
 #[derive(Debug)]
 pub(crate) struct PhaseEffect {
     pub(crate) unit: UnitId,
@@ -346,9 +348,9 @@ pub(crate) struct PhaseEffect {
     pub(crate) offline: bool,
     pub(crate) counters: Counters,
     pub(crate) closing_digest: Option<Digest>,
-    /// Digest of the seals named.
+    /// Digest of the listed seal numbers.
     pub(crate) seals: Digest,
-    /// Digests of the serial numbers named, in order.
+    /// Digests of the listed serial numbers, in order.
     pub(crate) equipment: Vec<Digest>,
 }
 
@@ -359,7 +361,7 @@ impl PhaseEffect {
         }
         let unit = state.unit_entry(self.unit);
         if self.phase == Phase::Resume && unit.status == UnitStatus::Closed {
-            // More voters come, and more papers.
+            // The unit is reopening, so more voters and ballot batches will follow.
             unit.batches_complete = false;
             (unit.closing, unit.closing_digest) = (None, None);
         }

@@ -1,9 +1,9 @@
-//! Policy epochs: what the next trust policy must fulfil before it comes into force.
+//! Policy epochs: the conditions that a new trust policy must meet before it takes effect.
 //!
-//! The organisations of the genesis record stay; a policy may leave some out, take them in again, and list other keys of
-//! theirs. Three intersections keep two histories apart: quorums of the new policy among themselves, quorums of the new one
-//! with quorums of the old one, and the first checkpoint under the new one, which satisfies both
-//! ([`crate::trust::Trust::verify_due`]).
+//! The set of organisations is fixed by the genesis record. A policy may exclude some of them, include them again, or
+//! list different keys for them. Three conditions prevent a fork: any two quorums of the new policy intersect, every
+//! quorum of the new policy intersects every quorum of the old one, and the first checkpoint under the new policy
+//! satisfies both policies ([`crate::trust::Trust::verify_due`]).
 
 use super::Decision;
 use super::governance::change_nodes;
@@ -15,47 +15,47 @@ use crate::verdict::Refusal;
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 
-/// Why a trust policy is not accepted as the next one, for people.
+/// A human-readable reason for refusing a new trust policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EpochObjection {
-    /// Another number is due.
+    /// The epoch number is out of sequence.
     #[error("the next policy epoch is number {due}, not {number}")]
     Order {
-        /// The next one.
+        /// The expected number.
         due: u32,
-        /// The one stated.
+        /// The number in the record.
         number: u32,
     },
-    /// Not a policy.
+    /// The policy text is invalid.
     #[error(transparent)]
     Text(#[from] PolicyError),
-    /// Log lines follow from the registry.
+    /// The policy has `log` lines. These are derived from the node registry and must be omitted.
     #[error("log lines follow from the registry of nodes and do not stand in a policy epoch")]
     LogLines,
-    /// An organisation that the genesis record does not name.
+    /// The policy names an organisation that is not in the genesis record.
     #[error("the quorum counts {0}, which is not an organisation of this election")]
     Organisation(String),
-    /// A cosigner that is no key of the organisation whose group it is in.
+    /// A witness key does not belong to the organisation whose group lists it.
     #[error(
         "witness {witness} in group {organisation} is no cosigner key of a node of that organisation, nor its standby key"
     )]
     Witness {
-        /// The group.
+        /// The organisation whose group lists the witness.
         organisation: String,
-        /// Its name in the policy.
+        /// The witness's name in the policy.
         witness: String,
     },
-    /// Two histories could be signed.
+    /// The quorums overlap too little, so two conflicting histories could be signed.
     #[error(transparent)]
     Splits(#[from] IntersectionError),
-    /// The organisations that signed are no quorum of the new policy.
+    /// The signing organisations do not form a quorum under the new policy.
     #[error("the organisations that signed do not satisfy the new policy's quorum")]
     Quorum,
 }
 
 impl EpochObjection {
-    /// The verdict's code.
+    /// Returns the refusal code for the verdict.
     #[must_use]
     pub const fn refusal(&self) -> Refusal {
         match self {
@@ -67,10 +67,11 @@ impl EpochObjection {
     }
 }
 
-/// Checks a policy as the next epoch of a registry, without its signatures: for the judge, and for people who are asked to sign.
+/// Checks that a policy can be the next epoch, ignoring signatures. The judge uses this, and so can people who are
+/// asked to sign the policy.
 ///
 /// # Errors
-/// [`EpochObjection`], for quorums that share too few with the two sets that show it.
+/// Returns an [`EpochObjection`] if the policy would be refused. If two quorums overlap too little, it includes both.
 pub fn check_epoch(nodes: &Nodes, election: &Election, number: u32, text: &str) -> Result<Policy, EpochObjection> {
     let due = nodes.epochs().len() as u32 + 1;
     if number != due {
@@ -103,8 +104,8 @@ pub fn check_epoch(nodes: &Nodes, election: &Election, number: u32, text: &str) 
 }
 
 impl State {
-    /// Why the rules would refuse a policy epoch, in words that name the counter-example; none for anything else, and for one
-    /// that is in order.
+    /// Explains why the rules would refuse a policy epoch, including a counter-example if there is one. Returns `None`
+    /// for a valid epoch and for other kinds of decision.
     #[must_use]
     pub fn epoch_objection(&self, change: &Governance, record: &Record) -> Option<EpochObjection> {
         let Governance::PolicyEpoch { number, policy } = change else { return None };

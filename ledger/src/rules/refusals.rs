@@ -1,5 +1,5 @@
-//! What a node refused at admission, counted: a statement of one node about itself. It is recorded if it is well-formed and the
-//! node's own, and changes nothing.
+//! A node's own count of the submissions it refused at admission. The summary is recorded if it is well-formed and
+//! signed by that node, and it does not change the state.
 
 use super::{Context, Decision, accept};
 use crate::ids::{KeyId, Maybe};
@@ -7,22 +7,24 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// What one node refused at admission in a span of time: counts only, never what was refused. Scope: the election; signed by
-/// the node's promise key in force. A refusal that somebody holds, signed by the same key within the span, and
-/// that is not counted here, shows that the summary is false.
+/// The number of submissions that one node refused at admission during a period, without their contents. Scope: the
+/// election; signed by the node's current promise key.
+///
+/// Anyone who holds an uncounted refusal, signed by the same key during that period, can prove that the summary is
+/// false.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalSummary {
     /// The node.
     #[n(0)]
     pub node: u32,
-    /// First millisecond of the span, by the node's clock.
+    /// Start of the period (inclusive), in milliseconds by the node's clock.
     #[n(1)]
     pub from_ms: u64,
-    /// The millisecond after its last one.
+    /// End of the period (exclusive).
     #[n(2)]
     pub until_ms: u64,
-    /// Ascending by author, then code; each pair once.
+    /// The counts, sorted by author and then by code, without duplicate pairs.
     #[n(3)]
     pub rows: Vec<RefusalCount>,
 }
@@ -33,25 +35,26 @@ body!(RefusalSummary, RefusalSummary);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalCount {
-    /// The author, if the refused bytes proved one; nothing for anybody else, and for authors beyond the rows.
+    /// The author, if the refused submission proved its authorship. Empty otherwise, and for authors who did not fit
+    /// within the row limit.
     #[n(0)]
     pub author: Maybe<KeyId>,
     /// The refusal's code: lower-case letters, digits, hyphens.
     #[n(1)]
     pub code: String,
-    /// How often; at least 1.
+    /// The number of refusals; at least 1.
     #[n(2)]
     pub count: u64,
 }
 
-/// Most rows: 800 × at most 61 bytes (1 + 17 + 34 + 9) = 48,800, which fit a record.
+/// Maximum number of rows. 800 rows of at most 61 bytes (1 + 17 + 34 + 9) take 48,800 bytes, which fits in a record.
 pub const REFUSAL_ROWS_MAX: usize = 800;
 
-/// Longest code.
+/// Maximum length of a refusal code, in bytes.
 pub const REFUSAL_CODE_BYTES_MAX: usize = 32;
 
 impl RefusalSummary {
-    /// Whether span and rows are well-formed: what the rules demand beyond the signature.
+    /// Returns whether the period and the rows are well-formed. Apart from the signature, the rules check nothing else.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         let code = |code: &str| {
@@ -64,7 +67,7 @@ impl RefusalSummary {
             && self.rows.is_sorted_by(|a, b| (a.author.0, &a.code) < (b.author.0, &b.code))
     }
 
-    /// Refusals in all; stops at the largest number.
+    /// Returns the total number of refusals, saturating at `u64::MAX`.
     #[must_use]
     pub fn total(&self) -> u64 {
         self.rows.iter().fold(0, |sum, row| sum.saturating_add(row.count))

@@ -1,4 +1,4 @@
-//! Stations' rolls: their parts, their amendments, and who stands on two of them.
+//! Voter rolls: their chunks and amendments, and voters who are listed at more than one station.
 
 use super::keys::HolderClass;
 use super::seals::Stage;
@@ -33,11 +33,11 @@ pub struct RollChunk {
 
 body!(RollChunk, RollChunk);
 
-/// Most roll leaves in a chunk: 3,400 × 16 = 54,400 bytes, which fit a record.
+/// Maximum number of roll leaves in a chunk. They take 3,400 × 16 = 54,400 bytes, which fits in a record.
 pub const ROLL_CHUNK_LEAVES_MAX: usize = 3_400;
 
 impl RollChunk {
-    /// The leaves, or `None` if the bytes are not whole leaves.
+    /// Returns the leaves, or `None` if the byte length is not a multiple of the leaf size.
     #[must_use]
     pub fn roll_leaves(&self) -> Option<Vec<RollLeaf>> {
         whole(&self.leaves)
@@ -63,7 +63,7 @@ tamga_proof::numbered! {
         LeftOut = 2,
         /// Voters have died, or have lost the right to vote.
         Struck = 3,
-        /// A court decided.
+        /// A court ordered the change.
         Court = 4,
         /// The register was wrong in another way.
         Corrected = 5,
@@ -71,34 +71,34 @@ tamga_proof::numbered! {
 }
 
 impl AmendmentBasis {
-    /// Whether voters may still come onto a sealed roll for it (version 2 of the rules).
+    /// Returns whether this reason allows adding voters after the Roll seal (since rules version 2).
     #[must_use]
     pub const fn adds_to_a_sealed_roll(self) -> bool {
         matches!(self, Self::LeftOut | Self::Court)
     }
 }
 
-/// Voters are struck off a station's whole roll and added to it. After the Roll seal voters only come, and only under
-/// version 2 of the rules. Scope: the station.
+/// Removes voters from and adds voters to a station's complete roll. Scope: the station. After the Roll seal, voters
+/// can only be added, and only since rules version 2.
 ///
-/// A voter who moves is struck off the one roll first and then added to the other: no voter is ever on two.
+/// A voter who moves is removed from the old roll before being added to the new one, so they are never on both.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RollAmendment {
     /// Version of the list that is amended.
     #[n(0)]
     pub list_version: u32,
-    /// Number of an [`AmendmentBasis`].
+    /// An [`AmendmentBasis`], as a number.
     #[n(1)]
     pub basis: u8,
-    /// BLAKE3 of the document that orders it.
+    /// BLAKE3 digest of the document that orders the amendment.
     #[n(2)]
     pub document: Maybe<Digest>,
-    /// Roll leaves that go, ascending, 16 bytes each, concatenated.
+    /// The roll leaves to remove: 16 bytes each, sorted and concatenated.
     #[n(3)]
     #[cbor(with = "minicbor::bytes")]
     pub removed: Vec<u8>,
-    /// Roll leaves that come, likewise.
+    /// The roll leaves to add, in the same format.
     #[n(4)]
     #[cbor(with = "minicbor::bytes")]
     pub added: Vec<u8>,
@@ -109,19 +109,19 @@ pub struct RollAmendment {
 
 body!(RollAmendment, RollAmendment);
 
-/// Most roll leaves in an amendment, those that go and those that come together: each that comes is looked for on every
-/// station's roll, which takes milliseconds at a nation's size.
+/// Maximum number of roll leaves in an amendment, counting removals and additions. Each added leaf is looked up on
+/// every station's roll, which takes milliseconds at national scale.
 pub const ROLL_AMENDMENT_LEAVES_MAX: usize = 256;
 
 impl RollAmendment {
-    /// Leaves that go and leaves that come, or `None` if the bytes are not whole leaves.
+    /// Returns the removed and the added leaves, or `None` if either byte length is not a multiple of the leaf size.
     #[must_use]
     pub fn roll_leaves(&self) -> Option<(Vec<RollLeaf>, Vec<RollLeaf>)> {
         Some((whole(&self.removed)?, whole(&self.added)?))
     }
 }
 
-/// One station's roll, and who of it was admitted.
+/// One station's roll, and which of its voters have been admitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct StationRoll {
@@ -133,10 +133,10 @@ pub struct StationRoll {
     pub(crate) received: u32,
     #[n(3)]
     pub(crate) total: u32,
-    /// Amendments so far: after each the leaves stand elsewhere.
+    /// The number of amendments so far. Each one shifts the leaves' positions.
     #[n(4)]
     pub(crate) amendments: u32,
-    /// Voters who came after the Roll seal.
+    /// The number of voters added after the Roll seal.
     #[n(5)]
     pub(crate) additional: u32,
     #[cbor(skip)]
@@ -150,28 +150,30 @@ impl StationRoll {
         self.total
     }
 
-    /// Whether all chunks are there.
+    /// Returns whether all chunks have been recorded.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.received > 0 && self.received == self.chunks
     }
 
-    /// How often it was amended.
+    /// Returns the number of amendments.
     #[must_use]
     pub fn amendments(&self) -> u32 {
         self.amendments
     }
 
-    /// Voters on the additional list: those who came onto the roll after it was sealed. They are in the total.
+    /// Returns the number of voters on the additional list, who were added after the Roll seal. The total includes
+    /// them.
     #[must_use]
     pub fn additional(&self) -> u32 {
         self.additional
     }
 
-    /// Both lists ascend; those that go are on the roll and not admitted, those that come are not on it.
+    /// Applies an amendment. Both lists must be sorted. Removed voters must be on the roll and not admitted; added
+    /// voters must not be on it.
     pub(crate) fn amend(&mut self, removed: &[RollLeaf], added: &[RollLeaf]) {
         self.voters.amend(removed, added);
-        // Below 2^32, as the chunks' total and the amendment's are.
+        // The cast is lossless because the totals in chunks and amendments are below 2^32.
         self.total = self.voters.len() as u32;
         self.amendments += 1;
     }
@@ -193,10 +195,10 @@ pub struct OnTwoRolls {
 }
 
 impl State {
-    /// Voters who are on the rolls of two stations or more, ascending by leaf; at most so many.
+    /// Returns up to `most` voters who are on more than one roll, sorted by leaf.
     ///
-    /// Looks through all rolls in sixteen rounds, so that it needs room for a sixteenth of them only: half a second for four
-    /// million voters, once, at the Roll seal.
+    /// Scans the rolls in sixteen passes, so that only a sixteenth of the leaves is copied at a time. This takes half a
+    /// second for four million voters and runs once, at the Roll seal.
     #[must_use]
     pub fn on_two_rolls(&self, most: usize) -> Vec<OnTwoRolls> {
         let mut found = Vec::new();
@@ -217,7 +219,7 @@ impl State {
         found
     }
 
-    /// Whether the voter at this place is on another station's roll as well, and this is not the first of them.
+    /// Returns whether the voter at this position is on several rolls and this station is not the first of them.
     pub(crate) fn is_repeated(&self, station: u32, roll: &StationRoll, position: usize) -> bool {
         if self.on_several.is_empty() {
             return false;
@@ -226,7 +228,7 @@ impl State {
         stations.is_some_and(|stations| stations.first() != Some(&station))
     }
 
-    /// Takes the marks of voters on several rolls over from the first roll to the others: only those of the first are
+    /// For voters on several rolls, copies the mark from their first roll to the others. Only the first roll's mark is
     /// saved.
     pub(crate) fn mark_repeated(&mut self) {
         let first = |(leaf, stations): (&RollLeaf, &Vec<u32>)| {
@@ -239,7 +241,7 @@ impl State {
         }
     }
 
-    /// The voter at this place of a station's roll was admitted: on every other roll where they stand as well.
+    /// Copies the admission mark of the voter at this position to every other roll that lists them.
     pub(crate) fn mark_other_rolls(&mut self, station: u32, position: usize) {
         let Some(roll) = self.rolls.get(&station).filter(|_| !self.on_several.is_empty()) else { return };
         let Some(mark) = roll.voters.mark(position) else { return };
@@ -285,7 +287,7 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
     })
 }
 
-/// No voter is on two rolls at any time, and no voter who was admitted is struck off.
+/// Judges a roll amendment. It must not put a voter on a second roll or remove a voter who has been admitted.
 pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_single(record, HolderClass::Registry)?;
     let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid) };

@@ -1,4 +1,4 @@
-//! Seals: the end of a stage, over a head that was cut before.
+//! Stage seals. A seal ends a stage of the election and refers to an earlier tree head that was cut for a checkpoint.
 
 use super::cases::open_cases;
 use super::rolls::{OnTwoRolls, StationRoll};
@@ -17,17 +17,17 @@ tamga_proof::numbered! {
     pub enum Stage: u8 {
         /// The roll is frozen.
         Roll = 1,
-        /// Voting is over everywhere; class V becomes public.
+        /// Voting is over everywhere, and confidential bodies of class V become public.
         Voting = 2,
         /// Results are final.
         Results = 3,
-        /// Nothing follows but decisions about nodes and keys (version 2 of the rules).
+        /// The ledger is closed. Since rules version 2, records about nodes and keys may still follow.
         Archive = 4,
     }
 }
 
 impl Stage {
-    /// Kinds that this seal closes for good under version 1 of the rules.
+    /// Returns the record kinds that this seal permanently closes under rules version 1.
     #[must_use]
     pub const fn closes(self) -> &'static [Kind] {
         match self {
@@ -43,10 +43,10 @@ impl Stage {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Seal {
-    /// Number of a [`Stage`].
+    /// A [`Stage`], as a number.
     #[n(0)]
     pub stage: u8,
-    /// A tree size that was cut before this seal.
+    /// The size of a tree head that was cut for a checkpoint before this seal.
     #[n(1)]
     pub size: u64,
     /// SHA-256 root at that size.
@@ -55,22 +55,23 @@ pub struct Seal {
     /// BLAKE3 root at that size.
     #[n(3)]
     pub blake3_root: Digest,
-    /// Voting: root over the sorted roll leaves of admitted voters ([`crate::state::State::admitted_root`]). Else nothing.
+    /// For the Voting seal, the root over the sorted roll leaves of admitted voters
+    /// ([`crate::state::State::admitted_root`]). Empty for other seals.
     #[n(4)]
     pub admitted_root: Maybe<Digest>,
-    /// Results: digest of the tally. Else nothing.
+    /// For the Results seal, the digest of the tally. Empty for other seals.
     #[n(5)]
     pub tally: Maybe<Digest>,
 }
 
 body!(Seal, Seal);
 
-/// Version 2 of the Voting seal, of version 2 of the rules: names the units that never opened, so that one that still
-/// may open is not forgotten unseen.
+/// Body version 2 of the Voting seal, introduced in rules version 2. It lists the units that never opened, so that a
+/// unit which might still open is not overlooked.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct VotingSeal {
-    /// As in version 1, with the stage [`Stage::Voting`].
+    /// The version 1 body. Its stage must be [`Stage::Voting`].
     #[n(0)]
     pub seal: Seal,
     /// Units that never opened, ascending.
@@ -84,18 +85,18 @@ impl Body for VotingSeal {
 }
 
 impl VotingSeal {
-    /// The seal in a record of kind [`Kind::Seal`], whichever version it has. Version 1 names no units.
+    /// Decodes the body of a [`Kind::Seal`] record of either version. For version 1, `units` is empty.
     ///
     /// # Errors
-    /// As [`Body::from_bytes`].
+    /// Fails if [`Body::from_bytes`] cannot decode the body.
     pub fn of_record(record: &Record) -> Result<Self, CodecError> {
         Self::of_version(record.kind_version, &record.body)
     }
 
-    /// As [`of_record`](Self::of_record), for a body by itself.
+    /// Like [`of_record`](Self::of_record), but takes the body version and bytes directly.
     ///
     /// # Errors
-    /// As [`Body::from_bytes`].
+    /// Fails if [`Body::from_bytes`] cannot decode the body.
     pub fn of_version(version: u16, body: &[u8]) -> Result<Self, CodecError> {
         if version == Self::VERSION {
             Self::from_bytes(body)
@@ -105,11 +106,11 @@ impl VotingSeal {
     }
 }
 
-/// Most voters on several rolls with whom the Roll seal is accepted: more are no mistakes of a register but a wrong
-/// file.
+/// The Roll seal is refused if more voters than this are on several rolls. That many duplicates indicate a wrong file
+/// rather than errors in the register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 
-/// Version 2 of the record: the Voting seal with the units that never opened.
+/// Judges a version 2 Voting seal, which lists the units that never opened.
 pub(super) fn decide_voting(state: &State, body: &VotingSeal, context: &Context<'_>) -> Decision {
     state.check_commission(context.record)?;
     if body.seal.stage != Stage::Voting as u8 || !body.units.is_sorted_by(|a, b| a < b) {
@@ -122,7 +123,7 @@ pub(super) fn decide(state: &State, seal: &Seal, context: &Context<'_>) -> Decis
     decide_stage(state, seal, &[], context)
 }
 
-/// `never_opened` are the units that the seal names; version 1 of the record has none.
+/// Judges a seal of any stage. `never_opened` holds the units that it lists, and is empty for body version 1.
 fn decide_stage(
     state: &State,
     seal: &Seal,
@@ -162,8 +163,8 @@ fn decide_stage(
     })
 }
 
-/// The head in front of the seal itself counts as soon as it is to be remembered: the author of a seal is told so before
-/// its leaf is there.
+/// Checks that the seal names a tree head that was cut for a checkpoint. The head directly before the seal also counts
+/// if it is about to be cut, because the seal's author is given that head before the seal's leaf exists.
 fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
     let next = state.crosses_interval(time_ms).then(|| state.head());
     let named = |head: &&crate::tree::TreeHead| {
@@ -174,8 +175,10 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
     next.iter().chain(state.checkpoint_candidates.iter().rev()).find(named).map(drop).ok_or(Refusal::SealHeadUnknown)
 }
 
-/// Every roll is whole. Returns who is on several of them: from here on no voter comes onto a second roll. Version 1
-/// refuses the seal for a single such voter; version 2 admits them once, whichever roll they are found on.
+/// Checks that every roll is complete, and returns the voters who are on several rolls. That set cannot grow later.
+///
+/// Rules version 1 refuses the seal if there is even one such voter. Version 2 admits each of them once, on any of
+/// their rolls.
 fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
     if !state.rolls.values().all(StationRoll::is_complete) {
         return Err(Refusal::SealPremature);
@@ -185,7 +188,7 @@ fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
     if found.len() <= most { Ok(found) } else { Err(Refusal::SealRollsOverlap) }
 }
 
-/// Voting has ended in every unit, and every missing batch has been noticed.
+/// Checks that voting has ended in every unit and that no ballot batch is missing without explanation.
 fn check_voting_sealable(state: &State, seal: &Seal, never_opened: &[UnitId], time_ms: u64) -> Result<(), Refusal> {
     let legal = state.legal_at(time_ms);
     let hours_are_over = state.definition.units().all(|id| time_ms >= state.closing_hour_ms(id, &legal));
@@ -212,7 +215,7 @@ fn check_voting_over(state: &State, seal: &Seal) -> Result<(), Refusal> {
 }
 
 fn check_admitted_root(state: &State, seal: &Seal) -> Result<(), Refusal> {
-    // An auditor to whom bodies are withheld cannot compute the root; a node has them all.
+    // An auditor without the confidential bodies cannot compute the root. A node always has them.
     let matches = state.admitted_unseen > 0 || seal.admitted_root.0 == Some(state.admitted_root());
     if matches { Ok(()) } else { Err(Refusal::SealRootMismatch) }
 }

@@ -1,5 +1,6 @@
-//! What holders of keys state about themselves, and the programs that the organisations have released, with which statements
-//! about programs are compared (version 2 of the rules). Both are recorded and change nothing else.
+//! Statements that key holders make about themselves, and software releases approved by the organisations (since rules
+//! version 2). Nodes' statements about their software are compared with the releases. Both are recorded but have no
+//! other effect.
 
 use super::keys::HolderClass;
 use super::{Context, Decision, accept};
@@ -10,23 +11,24 @@ use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Most bytes of a statement's text.
+/// Maximum length of a statement's text, in bytes.
 pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 
-/// The largest topic; those that [`Topic`] does not name are free.
+/// The highest topic number. Numbers that [`Topic`] does not define are free for other uses.
 pub const TOPICS_MAX: u8 = 8;
 
-/// A statement. Scope: what it is about; signed by one key of any class. It changes nothing.
+/// A statement, which is recorded but has no other effect. Scope: the place it concerns; signed by one key of any
+/// class.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Statement {
-    /// Number of a [`Topic`], or another one up to [`TOPICS_MAX`].
+    /// A [`Topic`] as a number, or any other number from 1 to [`TOPICS_MAX`].
     #[n(0)]
     pub topic: u8,
-    /// What it is about.
+    /// A digest that identifies the subject. Its meaning depends on the topic.
     #[n(1)]
     pub subject: Maybe<Digest>,
-    /// Text for people, without control characters.
+    /// Human-readable text, without control characters.
     #[n(2)]
     pub text: String,
 }
@@ -38,17 +40,17 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Topic: u8 {
-        /// A node says which program it runs. Subject: SHA-256 of the executable.
+        /// A node reports which program it runs. The subject is the SHA-256 digest of the executable.
         Program = 1,
-        /// The holder of a share of a secret has opened the probe with it. Subject: the probe.
+        /// The holder of a secret share confirms that they opened the probe with it. The subject is the probe.
         Probe = 2,
     }
 }
 
-/// Most releases of one election: they are kept in the judging state.
+/// Maximum number of releases per election. They are kept in the judging state.
 pub(crate) const RELEASES_MAX: usize = 256;
 
-/// A release that the organisations have decided.
+/// A software release that the organisations have approved.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedRelease {
@@ -63,26 +65,26 @@ pub struct RecordedRelease {
     pub digests: Vec<Digest>,
 }
 
-/// A statement.
+/// A statement that has been recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedStatement {
     /// Its leaf.
     #[n(0)]
     pub leaf: u64,
-    /// Sequenced time of its leaf, ms.
+    /// The leaf's sequenced time, in milliseconds.
     #[n(1)]
     pub time_ms: u64,
-    /// What it is about.
+    /// The statement's scope.
     #[n(2)]
     pub scope: Scope,
-    /// What it says.
+    /// The statement's body.
     #[n(3)]
     pub statement: Statement,
 }
 
 impl State {
-    /// Releases in the order of recording.
+    /// Returns the releases in the order they were recorded.
     #[must_use]
     pub fn releases(&self) -> &[RecordedRelease] {
         &self.releases
@@ -95,10 +97,10 @@ impl State {
     }
 }
 
-/// Most bytes of a release's version.
+/// Maximum length of a release's version string, in bytes.
 const VERSION_BYTES_MAX: usize = 64;
 
-/// Most executables of one release.
+/// Maximum number of executables per release.
 const EXECUTABLES_MAX: usize = 16;
 
 pub(super) fn decide(state: &State, statement: &Statement, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
@@ -124,7 +126,7 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
     })
 }
 
-/// The signers have been looked at.
+/// Judges a release. The caller must already have checked the signers.
 pub(super) fn decide_release(state: &State, version: &str, digests: &[Digest]) -> Decision {
     let letter = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '+');
     let named = (1..=VERSION_BYTES_MAX).contains(&version.len()) && version.chars().all(letter);

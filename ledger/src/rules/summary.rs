@@ -1,5 +1,5 @@
-//! Summary tables of commissions above the precinct, compared with what they sum: at judging, and again at any later moment,
-//! since a protocol may be corrected after the table was signed.
+//! Summary tables from commissions above the precinct level. A table is compared with its sources when it is judged,
+//! and can be compared again later, since a protocol may be corrected after the table was signed.
 
 use super::acts::Legal;
 use super::ballots::Basis;
@@ -13,16 +13,19 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most protocols or tables that one table sums: 1,500 × 34 = 51,000 bytes of a record.
+/// Maximum number of sources per table. Their ids take 1,500 × 34 = 51,000 bytes of a record.
 pub const SUMMARY_SOURCES_MAX: usize = 1_500;
 
-/// Most tables in force: they are kept in the judging state.
+/// Maximum number of tables in force. They are kept in the judging state.
 pub const SUMMARIES_MAX: usize = 4_096;
 
-/// A summary table. Scope: a constituency (ОИК, ТИК: sums hand protocols of its units), or the election (ЦИК: sums tables
-/// and protocols). Signed by the commission alone, or by the member quorum of the constituency's commission.
+/// A summary table, signed by the commission alone or by a quorum of the constituency commission's members.
 ///
-/// Results never use it: they are computed from protocols. It is a paper whose arithmetic can be checked.
+/// With a constituency scope (ОИК, ТИК), it sums the hand protocols of that constituency's units. With the election
+/// scope (ЦИК), it sums tables and protocols.
+///
+/// Results are always computed from protocols, never from tables. A table is recorded so that its arithmetic can be
+/// checked.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct SummaryTable {
@@ -32,19 +35,20 @@ pub struct SummaryTable {
     /// Version of the form.
     #[n(1)]
     pub form_version: u32,
-    /// Records it sums: hand protocols in force; with the election's scope also tables in force.
+    /// The records that it sums: hand protocols in force and, with the election scope, also tables in force.
     #[n(2)]
     pub sources: Vec<RecordId>,
     /// All lines of the form, in its order.
     #[n(3)]
     pub lines: Vec<LineValue>,
-    /// Sums of the protocols' own counts by position; empty with the election's scope, or where none are shown.
+    /// Sums of the protocols' own-constituency counts, by position. Empty with the election scope, or if no counts are
+    /// shown.
     #[n(4)]
     pub counts: Vec<u64>,
-    /// Members who hold another opinion.
+    /// Members who recorded a dissenting opinion.
     #[n(5)]
     pub dissenting: Vec<KeyId>,
-    /// BLAKE3 of the scanned paper, or nothing.
+    /// BLAKE3 digest of a scan of the paper table, if there is one.
     #[n(6)]
     pub scan: Maybe<Digest>,
 }
@@ -61,7 +65,7 @@ pub struct TableInForce {
     /// A constituency or the election.
     #[n(1)]
     pub scope: Scope,
-    /// What it says.
+    /// The table's body.
     #[n(2)]
     pub table: SummaryTable,
 }
@@ -99,7 +103,7 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     };
     let check = check_table(state, record.scope, table, &state.legal_at(time_ms));
     if check.hides && (!check.counts.is_empty() || check.lines.iter().any(|(code, ..)| is_disclosing(form, code))) {
-        // With the true sum, the difference would show how the papers of the small unit were filled in.
+        // Subtracting the computed sum from the table's figures would reveal the votes in a withheld unit.
         return Err(Refusal::SmallCell);
     }
     let figures = [
@@ -124,38 +128,38 @@ fn is_disclosing(form: &Form, code: &str) -> bool {
     form.lines.iter().any(|line| line.code == code && line.discloses == 1)
 }
 
-/// How a table compares with what it sums.
+/// The result of comparing a table with its sources.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct TableCheck {
-    /// Sources that are no protocol or table in force that this table can sum, or that are there twice.
+    /// Sources that are not in force, cannot be summed by this table, or are counted twice.
     pub void_sources: Vec<RecordId>,
-    /// Lines that are not the sums: code, what the table says, what its sources give.
+    /// Mismatched lines, as (code, value in the table, sum of the sources).
     pub lines: Vec<(String, u64, u64)>,
-    /// Counts that are not the sums: position, what the table says, what its sources give.
+    /// Mismatched counts, as (position, value in the table, sum of the sources).
     pub counts: Vec<(usize, u64, u64)>,
     /// Units that the table should cover and does not.
     pub uncovered: Vec<UnitId>,
-    /// Some source, or a unit that the table leaves out, shows no counts: figures that tell how papers were filled in must be the sums,
-    /// or they would show it.
+    /// Whether a source, or a unit that the table omits, shows no counts. If so, figures that disclose votes must equal
+    /// the computed sums, because any difference could reveal the withheld votes.
     #[serde(skip)]
     pub hides: bool,
 }
 
 impl TableCheck {
-    /// How many figures are not the sums.
+    /// Returns the number of figures that differ from the computed sums.
     #[must_use]
     pub fn differing(&self) -> usize {
         self.lines.len() + self.counts.len()
     }
 
-    /// Nothing to object to.
+    /// Returns whether the table passed every check.
     #[must_use]
     pub fn holds(&self) -> bool {
         self.void_sources.is_empty() && self.differing() == 0 && self.uncovered.is_empty()
     }
 }
 
-/// What one source brings.
+/// One source's contribution to a table.
 struct Part<'a> {
     lines: &'a [LineValue],
     counts: &'a [u64],
@@ -196,7 +200,7 @@ pub fn check_table(state: &State, scope: Scope, table: &SummaryTable, legal: &Le
     check.counts = counts.map(|(position, (said, due))| (position, *said, due)).collect();
     let due = state.definition().units().filter(|id| in_scope(state, scope, *id) && state.is_due(*id, Basis::Hand));
     let left_out: Vec<UnitId> = due.filter(|id| !covered.contains(id)).collect();
-    // Papers of a unit that the table leaves out may be in its figures all the same (version 3 of the rules).
+    // The table's figures might still include the ballots of a unit that it omits (since rules version 3).
     check.hides |= state.has_rules_3() && left_out.iter().any(|id| !shows_counts(state, *id));
     check.uncovered = left_out.into_iter().filter(|id| !legal.is_annulled(*id)).collect();
     check
@@ -216,7 +220,7 @@ fn in_scope(state: &State, scope: Scope, unit: UnitId) -> bool {
     }
 }
 
-/// Hand protocols in force that count.
+/// Indexes the hand protocols in force by record id, excluding blocked protocols and annulled units.
 fn protocols_by_id<'a>(state: &'a State, legal: &Legal) -> BTreeMap<RecordId, (UnitId, &'a ProtocolInForce)> {
     let units = state.units().iter().filter(|(id, _)| !legal.is_annulled(**id));
     let protocol = |(id, unit): (&UnitId, &'a crate::state::UnitState)| {
@@ -248,13 +252,15 @@ fn part_of<'a>(
     if other.scope == Scope::Election || !same_form(&other.table.lines) {
         return None;
     }
-    // A protocol that was corrected since is found by checking that table itself; here it still says which units it was for.
+    // Only protocols still in force count as covered. Later corrections are reported when `other` itself is checked.
     let units = other.table.sources.iter().filter_map(|id| protocols.get(id)).map(|(unit, _)| *unit).collect();
     Some(Part { lines: &other.table.lines, counts: &[], hides: true, units })
 }
 
-/// The short code of a protocol, for the paper: 50 bits of BLAKE3 (context `tamga 2025 paper code v1`) of the record's id in
-/// Crockford's base 32, as two groups of five. People read it aloud; the whole id is in the QR code.
+/// Returns the short code that is printed on a paper protocol for people to read aloud.
+///
+/// The code is the first 50 bits of the record id's BLAKE3 hash (context `tamga 2025 paper code v1`), written in
+/// Crockford's base 32 as two groups of five characters.
 #[must_use]
 pub fn paper_code(id: &RecordId) -> String {
     const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -272,14 +278,16 @@ pub fn paper_code(id: &RecordId) -> String {
     code
 }
 
-/// What the QR code on a paper protocol says: the address at which a site shows the protocol with this short code.
+/// Returns the URL for a paper protocol's QR code: the page on `site` that shows the protocol with this short code.
 #[must_use]
 pub fn paper_address(site: &str, code: &str) -> String {
     format!("{}/p/{code}", site.trim_end_matches('/'))
 }
 
-/// What the QR code on older papers says, and what stands for it where no site is known: `TAMGA1`, the first 16 digits of the election id, station and unit, the record's id
-/// and the short code, in capitals and signs of QR's alphanumeric mode.
+/// Returns the QR payload that is used on older printouts and when no site is known.
+///
+/// It contains `TAMGA1`, the first 16 hex digits of the election id, the station and unit, the record id and the short
+/// code. It only uses characters from QR's alphanumeric mode.
 #[must_use]
 pub fn paper_qr(election: &crate::ids::ElectionId, unit: UnitId, id: &RecordId) -> String {
     let election = election.to_string().to_uppercase();

@@ -1,25 +1,27 @@
-//! Which record is at which leaf: 16 bytes of each id in leaf order, and tables of leaves beside them.
+//! The index between record ids and leaves: the first 16 bytes of each id in leaf order, plus hash tables of leaves.
 //!
-//! The ids lie in blocks that never move, and the tables are 256 small ones, so growing is never one long pause: at two
-//! million records one table of it all would take some 100 ms to double, while apply stands still. The blocks may lie
-//! in a file instead of memory ([`SpillFile`]): an auditor of eight million records has 256 MiB for everything (docs/AUDIT.md).
+//! Ids are stored in blocks that never move, and the hash table is split into 256 small ones, so growth never causes a
+//! long pause. At two million records, doubling a single table would stall the apply stage for about 100 ms. The blocks
+//! can be spilled to a file ([`SpillFile`]), because an audit of eight million records must fit in 256 MiB
+//! (docs/AUDIT.md).
 //!
-//! The tables are our own because all of them grow at the same time: a general one doubles, and these grow by an eighth. A slot
-//! has four bytes of the id beside the leaf, so that neither growing nor a look that finds nothing reads an id: 9 to 10¼ bytes
-//! for each record. Nothing is ever removed, so a probe is a run of neighbours, and what is compared in the end is the id itself.
+//! The tables are custom because they all grow at about the same time: a general-purpose table doubles, whereas these
+//! grow by an eighth. Each slot stores four bytes of the id next to the leaf, so neither growth nor a lookup miss has
+//! to read an id. This costs 9 to 10¼ bytes per record. Nothing is ever removed, so simple linear probing works, and a
+//! match is confirmed against the id itself.
 //!
-//! Ids are BLAKE3 digests, so their own bytes are the hash. Who grinds nonces to fill one bucket needs millions of hashes
-//! for each record beyond chance, and a registered key to sign them.
+//! Ids are BLAKE3 digests, so their bytes serve as the hash. An attacker who grinds nonces to flood one bucket needs
+//! millions of hashes for each extra record in it, and a registered key to sign the records.
 
 use std::sync::{Arc, OnceLock};
 use tamga_platform::disk::DiskFile;
 
-/// Half a record id.
+/// The first half of a record id.
 pub(crate) type ShortId = [u8; 16];
 
-/// A leaf whose record has no id here: an entry an auditor cannot read. No record has this id.
+/// Placeholder for a leaf without a known id, such as an entry that an auditor cannot read. No record has this id.
 const NONE: ShortId = [0; 16];
-/// Ids of one block.
+/// Number of ids per block.
 const BLOCK: usize = 1 << 16;
 const TABLES: usize = 256;
 
@@ -28,47 +30,48 @@ const TABLES: usize = 256;
 /// Invariant: `tables` holds exactly the leaves whose id is not [`NONE`] and is not repeated by a later leaf.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RecordIndex {
-    /// The leaves before this one are on a shelf. Blocks and tables count from here.
+    /// The first leaf in this index. Earlier leaves are in the on-disk index. `blocks` and `tables` count from here.
     first: u32,
     blocks: Blocks,
     len: u32,
-    /// None before the first record, then 256, by the id's first byte.
+    /// Empty until the first record is added. Then there are 256 tables, selected by the id's first byte.
     tables: Vec<Table>,
 }
 
 impl RecordIndex {
-    /// An index whose first leaf will be this one.
+    /// Creates an empty index that starts at leaf `first`.
     pub(crate) fn from_leaf(first: u32) -> Self {
         Self { first, ..Self::default() }
     }
 
-    /// The first leaf whose id is here.
+    /// Returns the first leaf that this index covers.
     pub(crate) const fn first(&self) -> u32 {
         self.first
     }
 
-    /// How many leaves there are, those before the first too.
+    /// Returns the total number of leaves, including those before `first`.
     pub(crate) const fn len(&self) -> usize {
         self.first as usize + self.len as usize
     }
 
-    /// The leaf of the record with this id.
+    /// Returns the leaf of the record with this id.
     pub(crate) fn leaf_of(&self, id: &ShortId) -> Option<u32> {
         Some(self.first + self.tables.get(usize::from(id[0]))?.find(&self.blocks, id)?)
     }
 
-    /// Keeps the ids from this leaf on only.
+    /// Drops the ids of all leaves before `leaf`.
     pub(crate) fn forget_before(&mut self, leaf: u32) {
         let kept = self.ids(leaf, u32::MAX);
         *self = Self::from_leaf(leaf);
         kept.into_iter().for_each(|id| self.push(Some(id)));
     }
 
-    /// Adds the next leaf. A repeated id then names the later leaf.
+    /// Appends the next leaf. If the id is a duplicate, it now maps to the new leaf.
     pub(crate) fn push(&mut self, id: Option<ShortId>) {
         let leaf = self.len;
         if self.first + leaf == u32::MAX {
-            // No node gets here (`State::integrate` is full before); an auditor of such a thing finds no duplicates beyond.
+            // Unreachable on a node, where `State::integrate` hits its limit first. An auditor of such a ledger will
+            // not detect duplicates beyond this point.
             return;
         }
         self.blocks.push(id.unwrap_or(NONE));
@@ -82,27 +85,29 @@ impl RecordIndex {
         }
     }
 
-    /// Makes room for so many leaves in all. Tables that grow by themselves move each leaf some nine times, and a start
-    /// would wait for that.
+    /// Reserves capacity for `leaves` leaves in total. Incremental growth moves each leaf about nine times, which would
+    /// slow down startup.
     pub(crate) fn make_room(&mut self, leaves: u32) {
-        // As full as tables are between two growths.
+        // Aim for the average load between two growth steps.
         let slots = leaves.saturating_sub(self.first) as usize / TABLES * 16 / 13;
         self.tables.iter_mut().filter(|table| table.slots.len() < slots).for_each(|table| table.grow_to(slots));
     }
 
-    /// The ids of some leaves, in order; zeros where there is none. Leaves that are not here are left out.
+    /// Returns the ids of the leaves in `from..to`, with zeros for leaves without an id. Leaves outside this index are
+    /// omitted.
     pub(crate) fn ids(&self, from: u32, to: u32) -> Vec<ShortId> {
         let (from, to) = (from.saturating_sub(self.first), to.saturating_sub(self.first).min(self.len));
         self.blocks.range(from as usize, to.max(from) as usize)
     }
 
-    /// Keeps the ids of full blocks in `file` from now on, those that are there too. Clones read there as well, and keep what
-    /// is added to them in memory.
+    /// Moves all current and future full blocks to `file`. Clones read from the file too, but keep their own additions
+    /// in memory.
     pub(crate) fn spill_to(&mut self, file: Box<dyn DiskFile>) {
         self.blocks.spill_to(file);
     }
 
-    /// What went wrong with the file of [`spill_to`](Self::spill_to): an answer since then may be false.
+    /// Returns the first read error on the file given to [`spill_to`](Self::spill_to). Lookups since that error may
+    /// have been wrong.
     pub(crate) fn failure(&self) -> Option<&str> {
         self.blocks.file.as_ref()?.failure()
     }
@@ -110,13 +115,14 @@ impl RecordIndex {
 
 /// Ids in leaf order.
 ///
-/// Invariant: every block but the last has [`BLOCK`] ids; the first `spilled` of them are in the file, the others are `resident`.
+/// Invariant: every block except the last holds [`BLOCK`] ids. The first `spilled` blocks are in the file, and the rest
+/// are in `resident`.
 #[derive(Debug, Default)]
 struct Blocks {
     resident: Vec<Vec<ShortId>>,
     spilled: usize,
     file: Option<Arc<SpillFile>>,
-    /// Whether blocks that become full go to the file: not those of a clone, which may go another way.
+    /// Whether new full blocks are written to the file. False for clones, which may diverge from the original.
     fills: bool,
 }
 
@@ -144,7 +150,7 @@ impl Blocks {
         self.spill();
     }
 
-    /// Full blocks go where they belong. One that cannot be written stays in memory, as do those after it.
+    /// Writes full blocks to the file. If a write fails, that block and all later ones stay in memory.
     fn spill(&mut self) {
         let Some(file) = self.file.as_ref().filter(|_| self.fills) else { return };
         let full = self.resident.iter().take_while(|block| block.len() == BLOCK);
@@ -181,7 +187,7 @@ struct Slot {
 }
 
 impl Slot {
-    /// No leaf has this index ([`RecordIndex::push`]).
+    /// Marks an empty slot. [`RecordIndex::push`] never assigns this leaf index.
     const EMPTY: Self = Self { leaf: u32::MAX, hash: 0 };
 
     const fn is_empty(self) -> bool {
@@ -189,16 +195,16 @@ impl Slot {
     }
 }
 
-/// Leaves by the ids of their records: open addressing, a leaf stands in the first empty slot from its id's place on.
+/// A hash table from record id to leaf, using open addressing with linear probing.
 ///
-/// Invariant: at most seven eighths of the slots are taken, so every probe ends.
+/// Invariant: at most seven eighths of the slots are occupied, so every probe terminates.
 #[derive(Clone, Default)]
 struct Table {
     slots: Vec<Slot>,
     taken: usize,
 }
 
-/// What it holds, however much room it has: a state that was loaded is printed like the one that was saved.
+/// Prints the contents regardless of capacity, so that a state prints identically after saving and loading.
 impl std::fmt::Debug for Table {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let mut taken: Vec<_> = self.slots.iter().filter(|slot| !slot.is_empty()).collect();
@@ -214,7 +220,7 @@ impl Table {
         self.slots.get(at).filter(|slot| !slot.is_empty()).map(|slot| slot.leaf)
     }
 
-    /// A repeated id then names the later leaf.
+    /// Inserts a leaf, replacing any earlier leaf with the same id.
     fn insert(&mut self, blocks: &Blocks, id: &ShortId, leaf: u32) {
         if (self.taken + 1) * 8 > self.slots.len() * 7 {
             self.grow_to(self.slots.len() + self.slots.len() / 8 + 8);
@@ -225,7 +231,7 @@ impl Table {
     fn grow_to(&mut self, slots: usize) {
         let old = std::mem::replace(&mut self.slots, vec![Slot::EMPTY; slots]);
         self.taken = 0;
-        // They differ from each other already.
+        // The old entries are distinct, so there is no need to compare ids.
         old.into_iter().filter(|slot| !slot.is_empty()).for_each(|slot| self.put(slot, |_| false));
     }
 
@@ -235,7 +241,8 @@ impl Table {
         *place = slot;
     }
 
-    /// The slot of the leaf with this hash that is the `same`, or the empty one where it would stand; none if there are no slots.
+    /// Returns the slot whose hash matches and whose leaf satisfies `same`, or else the empty slot where it would be
+    /// inserted. Returns `None` if the table has no slots.
     fn probe(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<usize> {
         let (before, from) = self.slots.split_at_checked(place(hash, self.slots.len()))?;
         let ends = |slot: &Slot| slot.is_empty() || slot.hash == hash && same(slot.leaf);
@@ -244,21 +251,21 @@ impl Table {
     }
 }
 
-/// The first byte chose the table.
+/// Takes the hash from the id, skipping the first byte because that selects the table.
 fn hash(id: &ShortId) -> u32 {
     u32::from_le_bytes([id[1], id[2], id[3], id[4]])
 }
 
-/// Where a probe starts.
+/// Returns the slot at which probing starts.
 fn place(hash: u32, slots: usize) -> usize {
     let place = (u128::from(hash) * slots as u128) >> 32;
     usize::try_from(place).unwrap_or(0)
 }
 
-/// Blocks of ids in a file of one's own. Nothing in it outlives the process, so nothing is ever synced.
+/// A private temporary file of id blocks. Its contents do not outlive the process, so it is never synced.
 ///
-/// Judging cannot fail, so a failed read is remembered here: the caller that gave the file asks [`failure`](Self::failure)
-/// before relying on anything judged since.
+/// Judging cannot return errors, so a failed read is recorded here instead. The caller that supplied the file must
+/// check [`failure`](Self::failure) before relying on any later verdict.
 #[derive(Debug)]
 struct SpillFile {
     file: Box<dyn DiskFile>,
@@ -270,18 +277,19 @@ impl SpillFile {
         Self { file, failure: OnceLock::new() }
     }
 
-    /// Writes the block of this number. Whether it is there now: if not, the caller keeps it, and nothing is lost but memory.
+    /// Writes a block and returns whether that succeeded. On failure the caller keeps the block, which only costs
+    /// memory.
     fn write(&self, block: usize, ids: &[ShortId]) -> bool {
         self.file.write_all_at(ids.as_flattened(), offset(block * BLOCK)).is_ok()
     }
 
-    /// So many ids from this leaf on; fewer, and a failure, where they cannot be read.
+    /// Reads `count` ids starting at `leaf`. On error, records the failure and returns no ids.
     fn read(&self, leaf: usize, count: usize) -> Vec<ShortId> {
         let mut ids = vec![ShortId::default(); count];
         match self.file.read_exact_at(ids.as_flattened_mut(), offset(leaf)) {
             Ok(()) => ids,
             Err(error) => {
-                // The first failure says most.
+                // Keep the first failure, which is the most informative.
                 let _ = self.failure.set(format!("record ids that were put aside cannot be read again: {error}"));
                 Vec::new()
             }
@@ -311,7 +319,7 @@ mod tests {
         id
     }
 
-    /// Some leaves have no record, and some repeat one.
+    /// Returns a test id for `leaf`. Some leaves have no id, and some repeat an earlier one.
     fn record(leaf: u32) -> Option<ShortId> {
         match leaf % 1_000 {
             7 => None,
@@ -330,7 +338,7 @@ mod tests {
     fn it_is_a_map_with_an_order_wherever_the_ids_lie() {
         let model: HashMap<ShortId, u32> = (0..LEAVES).filter_map(|leaf| Some((record(leaf)?, leaf))).collect();
         let in_order: Vec<ShortId> = (0..LEAVES).map(|leaf| record(leaf).unwrap_or(NONE)).collect();
-        // Never aside, from the beginning on, from some leaf on.
+        // Never spill, spill from the start, or start spilling at a later leaf.
         for aside in [None, Some(0), Some(BLOCK as u32 - 1), Some(BLOCK as u32), Some(LEAVES)] {
             let (disk, mut index) = (SimDisk::new(0), RecordIndex::default());
             let mut clone = None;
@@ -338,7 +346,7 @@ mod tests {
                 if aside == Some(leaf) {
                     index.spill_to(file(&disk));
                 }
-                // More room than there is, and later less.
+                // Reserve more than the current capacity, and later less.
                 if aside == Some(0) && [5_000, 90_000].contains(&leaf) {
                     index.make_room(LEAVES - leaf);
                     assert!(index.tables.iter().all(|table| table.slots.len() * TABLES > (LEAVES - leaf) as usize));
@@ -350,7 +358,7 @@ mod tests {
                     index.push(record(leaf));
                 }
             }
-            // A clone that goes another way, over the end of a block: the file is not its own.
+            // Let a clone diverge across a block boundary. It must not write to the shared file.
             let mut clone = clone.unwrap();
             (0..BLOCK as u32).for_each(|number| clone.push(Some(id(LEAVES + number))));
             assert_eq!(clone.leaf_of(&id(LEAVES + 5)), Some(LEAVES - 100 + 5));
@@ -375,7 +383,8 @@ mod tests {
         assert_eq!(RecordIndex::default().leaf_of(&id(1)), None);
     }
 
-    /// What the process has of memory, MiB, with ids aside: `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture eight_million`.
+    /// Prints the process's memory use in MiB with ids spilled to a file. Run it with:
+    /// `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture eight_million`
     #[test]
     #[ignore = "a measurement; takes a release build"]
     fn of_eight_million() {

@@ -1,4 +1,4 @@
-//! What the ledger holds of a unit: its phase, its voters, its papers, its protocols; and whether something of it is still due.
+//! A unit's recorded state (phase, voters, ballots and protocols), and whether results are still expected from it.
 
 use super::{Legal, State};
 use crate::ids::Digest;
@@ -15,39 +15,39 @@ use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Where a unit stands.
+/// A unit's voting status.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize, Encode, Decode,
 )]
 #[serde(rename_all = "kebab-case")]
 #[cbor(index_only)]
 pub enum UnitStatus {
-    /// No zero report yet.
+    /// The zero report has not been recorded yet.
     #[default]
     #[n(0)]
     NotOpened,
-    /// Voting.
+    /// Polls are open.
     #[n(1)]
     Open,
-    /// Paused.
+    /// Voting is suspended.
     #[n(2)]
     Suspended,
-    /// The final report is in.
+    /// The unit has sent its final report, or the commission has closed it.
     #[n(3)]
     Closed,
 }
 
-/// What the ledger holds of a unit.
+/// A unit's recorded state: phase, counters and protocols.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct UnitState {
-    /// Where it stands.
+    /// The voting status.
     #[n(0)]
     pub status: UnitStatus,
-    /// In a declared offline phase.
+    /// Whether the unit has declared itself offline.
     #[n(1)]
     pub offline: bool,
-    /// Voters admitted here with the own constituency's ballot.
+    /// Voters admitted here with a ballot for the station's own constituency.
     #[n(2)]
     pub identified_local: u32,
     /// Voters admitted here with another constituency's ballot.
@@ -56,36 +56,36 @@ pub struct UnitState {
     /// Identifications refused here.
     #[n(4)]
     pub refused: u32,
-    /// Offline identifications of voters admitted before.
+    /// Offline identifications of voters who had already been admitted.
     #[n(5)]
     pub conflicts: u32,
     /// Identifications recorded as offline.
     #[n(6)]
     pub identified_offline: u32,
-    /// Number of the last batch; 0 for none.
+    /// Number of the latest ballot batch, or 0 if there is none.
     #[n(7)]
     pub last_batch: u32,
-    /// Whether the batch marked last is in.
+    /// Whether the batch marked as last has been recorded.
     #[n(8)]
     pub batches_complete: bool,
     /// Cells by constituency, in the definition's order.
     #[n(9)]
     pub cells: Vec<CellSum>,
-    /// Leaves of the identifications that admitted a voter here, ascending; without those on a shelf
-    /// ([`crate::shelf`]).
+    /// Leaves of the identifications that admitted a voter here, in ascending order. Excludes those that have moved to
+    /// the on-disk index ([`crate::shelf`]).
     #[n(10)]
     #[cbor(with = "packed::leaves")]
     pub admissions: Vec<u32>,
-    /// Of those, by leaf: who got no ballot.
+    /// Admissions after which the voter got no ballot, by leaf.
     #[n(11)]
     pub voided: BTreeMap<u32, VoidedBallot>,
     /// Counters of the last balance or final report.
     #[n(12)]
     pub reported: Option<Counters>,
-    /// The mobile box is out, under seals with this digest.
+    /// While the mobile box is out, the digest of its seal numbers.
     #[n(13)]
     pub box_seals: Option<Digest>,
-    /// Voting is suspended, under seals with this digest.
+    /// While voting is suspended, the digest of the seal numbers.
     #[n(14)]
     pub pause_seals: Option<Digest>,
     /// Digests of the serial numbers in use.
@@ -100,16 +100,16 @@ pub struct UnitState {
     /// Protocols in force by basis (machine, hand).
     #[n(18)]
     pub protocols: [Option<ProtocolInForce>; 2],
-    /// The machine's own-constituency counts, opened.
+    /// The scanner's counts for the unit's own constituency, once they have been opened.
     #[n(19)]
     pub own_opening: Option<Vec<u64>>,
-    /// What others said of its protocols, in the order of recording.
+    /// Countersignatures on the unit's protocols, in the order they were recorded.
     #[n(20)]
     pub countersigned: Vec<Countersigned>,
 }
 
 impl UnitState {
-    /// Papers in all batches.
+    /// Returns the number of ballots in all batches.
     #[must_use]
     pub fn papers(&self) -> u64 {
         self.cells.iter().map(|cell| u64::from(cell.papers)).sum()
@@ -133,7 +133,7 @@ impl UnitState {
         self.admissions.binary_search(&leaf).is_ok()
     }
 
-    /// The protocol in force on one basis.
+    /// Returns the protocol in force for the machine count or the hand count.
     #[must_use]
     pub fn protocol(&self, basis: Basis) -> Option<&ProtocolInForce> {
         self.protocols[basis as usize].as_ref()
@@ -141,7 +141,7 @@ impl UnitState {
 }
 
 impl State {
-    /// The unit at which the identification at this leaf admitted a voter.
+    /// Returns the unit where the identification at this leaf admitted a voter.
     pub(crate) fn admitted_at(&self, leaf: u32) -> Option<UnitId> {
         match self.shelf.as_ref().filter(|shelf| leaf < shelf.size) {
             Some(shelf) => shelf.unit_of(leaf),
@@ -149,7 +149,7 @@ impl State {
         }
     }
 
-    /// When voting ends in a unit under these acts: its station's closing time, or what an act extends it to.
+    /// Returns when voting ends in a unit: its station's closing time, or later if an act in `legal` extends it.
     #[must_use]
     pub fn closing_hour_ms(&self, unit: UnitId, legal: &Legal) -> u64 {
         let closes_ms = self.definition.station(unit.station).map_or(0, |station| station.closes_ms);
@@ -162,42 +162,46 @@ impl State {
         self.closures.get(&unit)
     }
 
-    /// Whether a unit has opened at some time. A remark about a unit, or its protocol on paper, does not open it.
+    /// Returns whether a unit has ever opened. A countersignature or a paper protocol does not count as opening it.
     #[must_use]
     pub fn has_opened(&self, unit: UnitId) -> bool {
         self.units.get(&unit).is_some_and(|unit| unit.status != UnitStatus::NotOpened)
     }
 
-    /// The units that have not opened, ascending: what the Voting seal names.
+    /// Returns the units that have never opened, in ascending order. The Voting seal lists them.
     pub fn never_opened(&self) -> impl Iterator<Item = UnitId> + '_ {
         self.definition.units().filter(|id| !self.has_opened(*id))
     }
 
-    /// Whether no more batches come from a unit. After the Voting seal none can (version 2 of the rules).
+    /// Returns whether a unit has sent all its batches. Since rules version 2, this is always true after the Voting
+    /// seal.
     #[must_use]
     pub fn last_batch_is_in(&self, unit: &UnitState) -> bool {
         unit.batches_complete || self.voting_is_over()
     }
 
-    /// Whether results on this basis have to wait for a unit. After the Voting seal a unit that never opened has no
-    /// papers to count by machine, and by hand only if there is a protocol of it (version 2 of the rules).
+    /// Returns whether results on this basis must wait for a unit.
+    ///
+    /// Since rules version 2, a unit that had not opened by the Voting seal is left out of the machine count. It is
+    /// included in the hand count only if it has a hand protocol.
     #[must_use]
     pub fn is_due(&self, unit: UnitId, basis: Basis) -> bool {
         let has_protocol = || self.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());
         !self.voting_is_over() || self.has_opened(unit) || (basis == Basis::Hand && has_protocol())
     }
 
-    /// Under version 1 the Voting seal says nothing about units that never opened.
+    /// Returns whether the Voting seal is recorded. Always false under rules version 1, where that seal says nothing
+    /// about units that never opened.
     fn voting_is_over(&self) -> bool {
         self.has_rules_2() && self.seals.contains_key(&Stage::Voting)
     }
 }
 
-/// How long before its station a mobile box may open: people vote at home the day before.
+/// How long before its station a mobile box may open. Home voting takes place the day before.
 const MOBILE_BEFORE_MS: u64 = 86_400_000;
 
 impl State {
-    /// Version 1 does not look at the opening time.
+    /// Returns whether `time_ms` is within the unit's voting hours. Rules version 1 ignores the opening time.
     pub(crate) fn within_hours(&self, unit: UnitId, time_ms: u64) -> bool {
         let opens_ms = self.definition.station(unit.station).map_or(0, |station| station.opens_ms);
         let opens_ms = if unit.is_mobile() { opens_ms.saturating_sub(MOBILE_BEFORE_MS) } else { opens_ms };
@@ -205,25 +209,26 @@ impl State {
         !early && self.before_closing_hour(unit, time_ms)
     }
 
-    /// Whether a unit that closes now does so before its hour. A mobile box has none: it closes when it is back.
+    /// Returns whether closing at `time_ms` is too early. A mobile box is never early: it closes when it returns.
     pub(crate) fn closes_early(&self, unit: UnitId, time_ms: u64) -> bool {
         self.has_rules_2() && !unit.is_mobile() && self.before_closing_hour(unit, time_ms)
     }
 
-    /// Whether the closing hour in force is still to come.
+    /// Returns whether `time_ms` is before the closing time, including any extension.
     pub(crate) fn before_closing_hour(&self, unit: UnitId, time_ms: u64) -> bool {
         let closes_ms = self.definition.station(unit.station).map_or(0, |station| station.closes_ms);
-        // Acts are looked through only for what comes late.
+        // Only search the acts once the regular closing time has passed.
         time_ms < closes_ms || time_ms < self.closing_hour_ms(unit, &self.legal_at(time_ms))
     }
 
-    /// A unit that may have identified voters. Version 1 takes a remark about a unit for its opening.
+    /// Returns the state of a unit that has opened and so may have identified voters. Under rules version 1, a
+    /// countersignature about the unit also counts as opening it.
     pub(crate) fn unit_with_voters(&self, id: UnitId) -> Result<&UnitState, Refusal> {
         let there = |_: &&UnitState| !self.has_rules_2() || self.has_opened(id);
         self.units.get(&id).filter(there).ok_or(Refusal::UnitNotOpen)
     }
 
-    /// The unit's state to change, made on first use with one cell a constituency.
+    /// Returns the unit's mutable state, creating it on first use with one cell per constituency.
     pub(crate) fn unit_entry(&mut self, unit: UnitId) -> &mut UnitState {
         let constituencies = self.definition.constituencies().len();
         let unit = self.units.entry(unit).or_default();

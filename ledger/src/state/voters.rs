@@ -1,7 +1,8 @@
-//! The voters of one station's roll and their marks, in memory or on the shelf ([`crate::shelf`]).
+//! The voters on one station's roll and their marks, stored in memory or in the on-disk index ([`crate::shelf`]).
 //!
-//! A *mark* is the leaf of a voter's admission + 1. It is set once. Marks below the shelf's size are on the shelf and
-//! only there, wherever the roll's leaves are; the others are here, by the voter's place on the roll.
+//! A *mark* is the leaf index of a voter's admission plus one, and is set only once. Marks for leaves that the on-disk
+//! index covers are stored only there, even if the roll itself is in memory. Newer marks are stored here, keyed by the
+//! voter's position on the roll.
 
 use crate::ids::RollLeaf;
 use crate::shelf::{Shelf, ShelvedRoll};
@@ -10,22 +11,22 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// By so many places the second guess of [`find_in`] is seldom off, on a roll of some thousand voters.
+/// The second guess in [`find_in`] is usually within this many positions on a roll of a few thousand voters.
 const GUESS_OFF_BY: usize = 12;
-/// A look into a roll on the shelf costs as much as reading so many of its leaves one after the other.
+/// One lookup in an on-disk roll costs as much as reading this many of its leaves sequentially.
 const LEAVES_A_LOOK: usize = 256;
 
-/// See the module.
+/// One station's roll leaves and their marks.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Voters {
     lines: Lines,
-    /// The shelf with the earlier marks, and this roll's station.
+    /// The on-disk index that holds the older marks, and this roll's station number.
     earlier: Option<(Arc<Shelf>, u32)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Lines {
-    /// Leaves ascending, and as many marks; 0 for none.
+    /// Sorted leaves, with one mark per leaf. A mark of 0 means that there is none in memory.
     InMemory {
         leaves: Vec<RollLeaf>,
         marks: Vec<u32>,
@@ -50,7 +51,7 @@ impl Voters {
         }
     }
 
-    /// The leaves, unless they are on the shelf.
+    /// Returns the leaves if they are in memory.
     pub(crate) fn in_memory(&self) -> Option<&[RollLeaf]> {
         match &self.lines {
             Lines::InMemory { leaves, .. } => Some(leaves),
@@ -58,7 +59,7 @@ impl Voters {
         }
     }
 
-    /// The leaves, if they are on the shelf.
+    /// Returns the leaves if they are on disk.
     pub(crate) const fn shelved(&self) -> Option<&ShelvedRoll> {
         match &self.lines {
             Lines::InMemory { .. } => None,
@@ -66,7 +67,7 @@ impl Voters {
         }
     }
 
-    /// The place of a leaf on the roll.
+    /// Returns a leaf's position on the roll.
     pub(crate) fn find(&self, leaf: &RollLeaf) -> Option<usize> {
         match &self.lines {
             Lines::InMemory { leaves, .. } => find_in(leaves, leaf),
@@ -77,7 +78,7 @@ impl Voters {
         }
     }
 
-    /// Whether one of these leaves, which ascend, is on the roll.
+    /// Returns whether any leaf in `wanted` is on the roll. `wanted` must be sorted.
     pub(crate) fn has_any(&self, wanted: &[RollLeaf]) -> bool {
         match self.shelved().filter(|leaves| leaves.len() < wanted.len() * LEAVES_A_LOOK) {
             Some(leaves) => leaves.leaves_from(&[]).1.any(|leaf| wanted.binary_search(&leaf).is_ok()),
@@ -85,7 +86,7 @@ impl Voters {
         }
     }
 
-    /// Who stands at a place.
+    /// Returns the roll leaf at a position.
     pub(crate) fn leaf(&self, place: usize) -> Option<RollLeaf> {
         match &self.lines {
             Lines::InMemory { leaves, .. } => leaves.get(place).copied(),
@@ -95,7 +96,8 @@ impl Voters {
         }
     }
 
-    /// The leaves whose first four bits are `part`. Leaves are digests, so the sixteen parts are about equal.
+    /// Returns the leaves whose first four bits equal `part`. Leaves are digests, so the sixteen parts are of similar
+    /// size.
     pub(crate) fn part(&self, part: u8) -> Cow<'_, [RollLeaf]> {
         match &self.lines {
             Lines::InMemory { leaves, .. } => Cow::Borrowed(leaves.get(places_of(leaves, part)).unwrap_or_default()),
@@ -105,13 +107,13 @@ impl Voters {
         }
     }
 
-    /// The leaf of the admission of this voter, who stands at this place.
+    /// Returns the leaf index of a voter's admission, given their roll position and roll leaf.
     pub(crate) fn admission(&self, place: usize, leaf: &RollLeaf) -> Option<u64> {
         let earlier = || self.earlier.as_ref().and_then(|(shelf, station)| shelf.mark_of(*station, leaf));
         u64::from(self.mark(place).or_else(earlier)?).checked_sub(1)
     }
 
-    /// The mark at a place, unless it is on the shelf.
+    /// Returns the mark at a position, if it is in memory.
     pub(crate) fn mark(&self, place: usize) -> Option<u32> {
         match &self.lines {
             Lines::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
@@ -119,16 +121,16 @@ impl Voters {
         }
     }
 
-    /// Marks the voter at a place, if there is one.
+    /// Marks the voter at a position. Does nothing if the position is out of range.
     pub(crate) fn set_mark(&mut self, place: usize, mark: u32) {
         match &mut self.lines {
             Lines::InMemory { marks, .. } => marks.get_mut(place).into_iter().for_each(|slot| *slot = mark),
-            // Below 2^32, as the roll's total is.
+            // The cast is lossless because the roll's total is below 2^32.
             Lines::Shelved { leaves, marks } => marks.extend((place < leaves.len()).then_some((place as u32, mark))),
         }
     }
 
-    /// The marks that are not on the shelf, each behind its place; places ascend.
+    /// Returns the in-memory marks as (position, mark), sorted by position.
     pub(crate) fn marks(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         match &self.lines {
             Lines::InMemory { marks, .. } => {
@@ -138,7 +140,7 @@ impl Voters {
         }
     }
 
-    /// The same marks, each behind its voter.
+    /// Returns the in-memory marks as (roll leaf, mark).
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         match &self.lines {
             Lines::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
@@ -146,14 +148,14 @@ impl Voters {
         }
     }
 
-    /// Those of them in one [`part`](Self::part) of a roll in memory; nothing of a roll on the shelf.
+    /// Like `marked`, but restricted to one [`part`](Self::part). Returns nothing if the roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         let Lines::InMemory { leaves, marks } = &self.lines else { return marked(&[], &[]) };
         let places = places_of(leaves, part);
         marked(leaves.get(places.clone()).unwrap_or_default(), marks.get(places).unwrap_or_default())
     }
 
-    /// Adds leaves that are above all others.
+    /// Appends leaves, which must sort after all existing ones.
     pub(crate) fn extend(&mut self, more: impl IntoIterator<Item = RollLeaf>) {
         let (mut leaves, mut marks) = self.take_lines();
         leaves.extend(more);
@@ -161,8 +163,8 @@ impl Voters {
         self.lines = Lines::InMemory { leaves, marks };
     }
 
-    /// Both lists ascend; those that go are on the roll and not admitted, those that come are not on it. The roll is in
-    /// memory afterwards.
+    /// Removes and adds voters, leaving the roll in memory. Both lists must be sorted. Removed voters must be on the
+    /// roll and not admitted; added voters must not be on it.
     pub(crate) fn amend(&mut self, removed: &[RollLeaf], added: &[RollLeaf]) {
         let (leaves, marks) = self.take_lines();
         let old = leaves.into_iter().zip(marks).filter(|(leaf, _)| removed.binary_search(leaf).is_err());
@@ -182,12 +184,12 @@ impl Voters {
         }
     }
 
-    /// The same leaves are on the shelf now.
+    /// Replaces the roll's leaves with their on-disk copy.
     pub(crate) fn shelve(&mut self, leaves: ShelvedRoll) {
         self.lines = Lines::Shelved { leaves, marks: self.marks().collect() };
     }
 
-    /// Forgets the marks that this shelf has.
+    /// Drops the marks that `shelf` covers, and looks them up there from now on.
     pub(crate) fn lean_on(&mut self, shelf: &Arc<Shelf>, station: u32) {
         match &mut self.lines {
             Lines::InMemory { marks, .. } => {
@@ -207,11 +209,13 @@ fn places_of(leaves: &[RollLeaf], part: u8) -> std::ops::Range<usize> {
     leaves.partition_point(|leaf| leaf.0[0] >> 4 < part)..leaves.partition_point(|leaf| leaf.0[0] >> 4 <= part)
 }
 
-/// Rolls do not fit the processor's cache, so each step of a search waits for memory. Leaves are digests: their first
-/// bytes tell about where they stand. On a roll where they do not, all of it is searched.
+/// Finds a leaf by interpolation search.
+///
+/// Rolls do not fit in the CPU cache, so each step of a binary search waits for memory. Leaves are digests, so their
+/// first bytes predict their approximate position. If the prediction misses, the whole roll is searched.
 fn find_in(leaves: &[RollLeaf], leaf: &RollLeaf) -> Option<usize> {
     let share = |&RollLeaf([a, b, c, ..]): &RollLeaf| i64::from(u32::from_be_bytes([0, a, b, c]));
-    // Below 2^32, as a roll's total is.
+    // The cast is lossless because a roll's total is below 2^32.
     let last = leaves.len().checked_sub(1)? as i64;
     let step = |from: usize, by: i64| (from as i64 + ((by * last) >> 24)).clamp(0, last) as usize;
     let guess = step(0, share(leaf));

@@ -1,4 +1,4 @@
-//! Machine against hand: where the two counts of one unit differ, and by how much.
+//! Compares each unit's machine count with its hand count.
 
 use super::Coverage;
 use crate::kinds::Basis;
@@ -6,25 +6,27 @@ use crate::record::UnitId;
 use crate::state::State;
 use serde::{Deserialize, Serialize};
 
-/// Two counts of the same papers that differ.
+/// A mismatch between the machine count and the hand count of the same ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
-    /// Where.
+    /// The unit whose counts differ.
     pub unit: UnitId,
     /// The unit's own constituency.
     pub constituency: u32,
-    /// The machine's counts by position.
+    /// The machine counts, by ballot position.
     pub machine: Vec<u64>,
-    /// The hand's counts by position.
+    /// The hand counts, by ballot position.
     pub hand: Vec<u64>,
-    /// Sum of what the positions differ by.
+    /// The sum of the absolute differences over all positions.
     pub votes: u64,
-    /// Both have as many papers in all: votes only moved from one position to another.
+    /// Whether both counts have the same total, meaning that votes only moved between positions.
     pub swap: bool,
 }
 
-/// Units whose own counts differ, the largest difference first, then by unit; and how many units could be compared, of all that
-/// have an own constituency. What is not shown (too few papers) cannot be compared.
+/// Returns the units whose own-constituency counts differ, sorted by largest difference and then by unit.
+///
+/// Also returns how many units could be compared, out of all that have their own constituency. Counts that are withheld
+/// because there are too few ballots cannot be compared.
 #[must_use]
 pub fn differences(state: &State) -> (Vec<Difference>, Coverage) {
     let (mut found, mut compared) = (Vec::new(), Coverage::default());

@@ -1,26 +1,28 @@
-//! One seat, for which more than half of the votes of all who took part are needed. Without them the two candidates with the most
-//! votes go on to a second round, which is an election of its own.
+//! Single-seat contests that require an absolute majority: more than half of the votes of all voters who took part. If
+//! nobody reaches it, the two leading candidates advance to a second round, which is a separate election.
 
 use super::{Elected, Margin, Seats, seats_with_lots};
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
 
-/// How many go on to a second round.
+/// Number of candidates who advance to a second round.
 const GOING_ON: u32 = 2;
 
-/// Who goes on to a second round, where a seat needs a majority and no candidate has it.
+/// The candidates who advance to a second round because nobody won a majority.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SecondRound {
-    /// Who goes on for sure, in order of votes. Candidates without votes never do, so there may be fewer than two.
+    /// Candidates who are certain to advance, in order of votes. There may be fewer than two, since a candidate without
+    /// votes never advances.
     pub going_on: Vec<Elected>,
-    /// Ballot positions that tie about the places left; the law asks for a lot. Empty if all places are taken.
+    /// Ballot positions of the candidates tied for the remaining places, which the law decides by lot. Empty if there
+    /// is no such tie.
     pub tied: Vec<u32>,
-    /// How many voters took part: more than half of them were needed.
+    /// The number of voters who took part. Winning required more than half of this.
     pub took_part: u64,
 }
 
 impl SecondRound {
-    /// Ballot positions of those who go on, ascending; none while a lot is due.
+    /// Returns the sorted ballot positions of the advancing candidates, or `None` until a tie is decided by lot.
     #[must_use]
     pub fn positions(&self) -> Option<Vec<u32>> {
         let mut positions: Vec<u32> = self.going_on.iter().map(|one| one.position).collect();
@@ -32,17 +34,20 @@ impl SecondRound {
 /// The counts of a constituency whose seat needs a majority.
 #[derive(Debug, Clone, Copy)]
 pub struct MajorityContest<'a> {
-    /// In the order of the ballot.
+    /// The candidates, in ballot order.
     pub candidates: &'a [Candidate],
-    /// By ballot position, nothing for candidates who can have no seat; what follows the candidates is not looked at.
+    /// Votes by ballot position, with zero for ineligible candidates. Entries after the candidates are ignored.
     pub counts: &'a [u64],
-    /// All papers counted, also those for nobody and invalid ones: the voters who took part.
+    /// The number of voters who took part: all ballots counted, including invalid ones and votes against all.
     pub took_part: u64,
 }
 
 impl MajorityContest<'_> {
-    /// Who is elected, or who goes on: then no seat is given, and a tie about who goes on is one in the seats, too. `uncertain` papers
-    /// may be too many or missing in the counts: nobody is named while they might change it. `lots` are as for [`seats_with_lots`].
+    /// Determines who is elected or, failing that, who advances to a second round. In the second case no seat is
+    /// filled, and a tie for the second round is also reported in the returned `Seats`.
+    ///
+    /// `uncertain` is the number of ballots that may be wrongly included in or missing from the counts. Nobody is named
+    /// if they could change the outcome. For `lots`, see [`seats_with_lots`].
     #[must_use]
     pub fn outcome(&self, uncertain: u64, lots: &[Vec<u32>]) -> (Seats, Option<SecondRound>) {
         let [first, second, third] = self.largest();
@@ -69,8 +74,8 @@ impl MajorityContest<'_> {
         (seats, Some(SecondRound { going_on, tied, took_part: self.took_part }))
     }
 
-    /// For each candidate in the order of the ballot: by how many votes the majority is there or missed. Votes that come or go
-    /// change how many took part, too.
+    /// Returns by how many votes each candidate reached or missed the majority, in ballot order. Adding or removing
+    /// votes also changes the number of voters who took part.
     #[must_use]
     pub fn margins(&self) -> Vec<Margin> {
         let margin = |(place, candidate): (usize, &Candidate)| {
@@ -83,7 +88,7 @@ impl MajorityContest<'_> {
         self.candidates.iter().enumerate().map(margin).collect()
     }
 
-    /// The three largest counts of candidates; 0 where there are fewer.
+    /// Returns the three highest candidate counts, padded with zeros.
     fn largest(&self) -> [u64; 3] {
         let mut largest = [0; 3];
         for (_, votes) in self.candidates.iter().zip(self.counts) {

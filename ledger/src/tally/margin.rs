@@ -1,26 +1,27 @@
-//! How close it was: votes by which a seat was won or missed, and the places whose annulment would change who is elected.
+//! Margins: by how many votes a seat was won or missed, and which places would change the outcome if annulled.
 //!
-//! All of it asks [`seats`] again with other counts, so the sex rule, ties and lots are those of the result itself.
+//! Every calculation calls [`seats`] again with modified counts, so the gender quota and ties are handled exactly as in
+//! the real result.
 
 use super::{ConstituencyResult, MajorityContest, Seats, seats};
 use crate::definition::Definition;
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
 
-/// How close one candidate is to the other outcome.
+/// How close a candidate came to the opposite outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Margin {
     /// Ballot position.
     pub position: u32,
     /// Whether the candidate has a seat.
     pub elected: bool,
-    /// Elected: the fewest votes less with which the seat would be lost or depend on a lot. Not elected: the fewest votes more
-    /// with which there would be a seat or a lot; none if no number of votes would do.
+    /// For an elected candidate, the smallest loss of votes that would cost the seat or make it depend on a lot.
+    /// Otherwise, the smallest gain that would win a seat or force a lot, or `None` if no gain would be enough.
     pub votes: Option<u64>,
 }
 
-/// By how much each candidate of a constituency has a seat or misses one, by the rule of this election; none while nobody can be
-/// named.
+/// Returns each candidate's margin in a constituency under this election's seat rule, or `None` while the outcome is
+/// undetermined.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
@@ -35,26 +36,26 @@ pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<V
     Contest { candidates, counts, seats, same_sex_max }.margins()
 }
 
-/// A result to be changed in thought, where the candidates with the most votes get the seats.
+/// A plurality contest, for what-if calculations.
 #[derive(Debug, Clone, Copy)]
 pub struct Contest<'a> {
-    /// In the order of the ballot.
+    /// The candidates, in ballot order.
     pub candidates: &'a [Candidate],
-    /// By ballot position; then against all, then invalid.
+    /// Votes by ballot position, followed by votes against all and invalid ballots.
     pub counts: &'a [u64],
-    /// How many are elected.
+    /// The number of seats to fill.
     pub seats: u32,
-    /// Most of one sex; 0 for no limit.
+    /// Maximum number of seats for candidates of one sex, or 0 for no limit.
     pub same_sex_max: u32,
 }
 
 impl Contest<'_> {
-    /// The outcome with other counts.
+    /// Returns the outcome that `counts` would produce.
     pub(super) fn outcome(&self, counts: &[u64]) -> Seats {
         seats(self.candidates, counts, self.seats, self.same_sex_max)
     }
 
-    /// Margins of all candidates, in the order of the ballot. None if the result itself waits for a lot.
+    /// Returns all candidates' margins in ballot order, or `None` if the result itself must be decided by lot.
     #[must_use]
     pub fn margins(&self) -> Option<Vec<Margin>> {
         let Seats::Filled { elected } = self.outcome(self.counts) else { return None };
@@ -68,10 +69,10 @@ impl Contest<'_> {
         Some(self.candidates.iter().enumerate().map(margin).collect())
     }
 
-    /// Whether so many papers more or less, however they were filled in, leave the elected the same.
+    /// Returns whether the same candidates stay elected if any `papers` ballots are added or removed.
     ///
-    /// Papers that are taken out, or that come, change the difference between two candidates by at most their number. So nothing
-    /// changes as long as nobody's own margin is that small.
+    /// Adding or removing ballots changes the gap between two candidates by at most the number of ballots, so the
+    /// result holds if every candidate's margin is larger than that.
     #[must_use]
     pub fn holds_against(&self, papers: u64) -> bool {
         papers == 0
@@ -80,7 +81,8 @@ impl Contest<'_> {
                 .is_some_and(|margins| margins.iter().all(|margin| margin.votes.is_none_or(|votes| votes > papers)))
     }
 
-    /// Whether the candidate at `place` has a seat for sure, and whether at all, with `votes`.
+    /// Returns whether the candidate at index `place` would be (certainly elected, possibly elected) with `votes`
+    /// votes.
     fn with(&self, place: usize, votes: u64) -> (bool, bool) {
         let mut counts = self.counts.to_vec();
         if let Some(own) = counts.get_mut(place) {
@@ -100,10 +102,10 @@ impl Contest<'_> {
         }
     }
 
-    /// More votes never cost a seat: who comes before somebody with more votes came before with fewer, too. So the smallest
-    /// change is found by halving.
+    /// Returns the smallest loss of votes that puts the seat in doubt. Binary search works because gaining votes never
+    /// costs a seat: anyone ranked above the candidate after the gain was also ranked above them before.
     fn least_loss(&self, place: usize, own: u64) -> Option<u64> {
-        // Without votes there are no seats to give.
+        // A candidate without votes gets no seat, so losing all `own` votes is always enough.
         Some(least(0, own, |less| !self.with(place, own - less).0))
     }
 
@@ -113,8 +115,8 @@ impl Contest<'_> {
         self.with(place, own.saturating_add(most)).1.then(|| least(0, most, |more| self.with(place, own + more).1))
     }
 
-    /// Which of these parts of the result, each taken away alone, would change who is elected. Parts are counts by ballot position;
-    /// one that is not contained in the result is left out.
+    /// Returns the parts whose removal alone would change who is elected, each with the resulting outcome. A part is a
+    /// list of counts by ballot position. Parts that exceed the result's counts are skipped.
     pub fn decisive<'p, K: Copy + 'p>(&self, parts: impl IntoIterator<Item = (K, &'p [u64])>) -> Vec<(K, Seats)> {
         let now = elected_by(&self.outcome(self.counts));
         let mut decisive = Vec::new();
@@ -131,7 +133,7 @@ impl Contest<'_> {
     }
 }
 
-/// Who is elected for sure and who depends on a lot, whatever the order.
+/// Returns the sorted ballot positions of the elected candidates and of the tied candidates.
 fn elected_by(outcome: &Seats) -> (Vec<u32>, Vec<u32>) {
     let (mut elected, mut tied) = match outcome {
         Seats::Incomplete | Seats::Annulled | Seats::Uncertain { .. } => (Vec::new(), Vec::new()),
@@ -143,7 +145,7 @@ fn elected_by(outcome: &Seats) -> (Vec<u32>, Vec<u32>) {
     (elected, tied)
 }
 
-/// The least number of `from..=to` for which `holds`, which is known to hold for `to` and, once true, stays true.
+/// Returns the smallest number in `from..=to` that satisfies `holds`, which must be monotonic and true for `to`.
 fn least(mut from: u64, mut to: u64, holds: impl Fn(u64) -> bool) -> u64 {
     while from < to {
         let middle = from + (to - from) / 2;

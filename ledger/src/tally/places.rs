@@ -1,4 +1,4 @@
-//! Results per unit and station, and which of them would move a seat.
+//! Results per unit, and the units and stations whose annulment would change who gets a seat.
 
 use super::{ConstituencyResult, MajorityContest, Seats, SecondRound, own_counts, seats_with_lots, units_of};
 use crate::kinds::Basis;
@@ -7,24 +7,24 @@ use crate::state::{Legal, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What is known of one unit's own papers.
+/// A unit's result for its own constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitResult {
-    /// Which.
+    /// The unit.
     pub unit: UnitId,
-    /// The own constituency; 0 for none.
+    /// The station's own constituency, or 0 if it has none.
     pub constituency: u32,
     /// Voters admitted here, with any ballot.
     pub identified: u64,
-    /// Papers in its ballot batches, of any constituency.
+    /// Ballots in the unit's batches, across all constituencies.
     pub papers: u64,
-    /// By machine: preliminary. None if not in, or not shown.
+    /// The preliminary machine count, or `None` if it is missing or withheld.
     pub machine: Option<Vec<u64>>,
-    /// By hand: the legal count. None if not in, or not shown.
+    /// The legally binding hand count, or `None` if it is missing or withheld.
     pub hand: Option<Vec<u64>>,
-    /// Why counts are not shown; none if they are, or will be.
+    /// Why the counts are withheld, or `None` if they are shown or still expected.
     pub withheld: Option<UnitWithheld>,
-    /// Leaves of the acts by which these papers are void: about the unit, its station or its constituency.
+    /// Leaves of the acts that annul these ballots, whether they name the unit, its station or its constituency.
     pub annulled_by: Vec<u64>,
 }
 
@@ -32,15 +32,15 @@ pub struct UnitResult {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum UnitWithheld {
-    /// The station has no own constituency: its papers are in nationwide totals only.
+    /// The station has no constituency of its own, so its ballots appear only in nationwide totals.
     NoOwnConstituency,
-    /// Too few papers: they are in the nationwide total.
+    /// There are too few ballots to keep them secret, so they appear only in the nationwide total.
     TooFewPapers,
-    /// A hard relation of the hand protocol does not hold.
+    /// The hand protocol violates a hard control relation.
     RelationBroken,
 }
 
-/// Every unit's own result, ascending.
+/// Returns every unit's result, sorted by unit.
 #[must_use]
 pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
     let one = |id: UnitId| {
@@ -74,34 +74,36 @@ pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
     state.definition().units().map(one).collect()
 }
 
-/// A place whose annulment, or reinstatement, would change who is elected or goes on to a second round.
+/// A unit or station whose annulment or reinstatement would change who is elected or advances to a second round.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Flip {
     /// The station.
     pub station: u32,
-    /// The unit; none for the whole station.
+    /// The unit, or `None` for the whole station.
     pub unit: Option<u32>,
-    /// It is annulled now: the change would be its reinstatement.
+    /// Whether it is currently annulled, in which case the change is its reinstatement.
     pub annulled_now: bool,
-    /// Who would be elected then.
+    /// Who would be elected after the change.
     pub seats: Seats,
-    /// Who would go on to a second round then.
+    /// Who would advance to a second round after the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
 }
 
-/// Own papers of one unit, or of several of one station.
+/// The own-constituency ballots of one unit, or of several units of one station.
 struct Part {
     annulled: bool,
     counts: Vec<u64>,
-    /// All papers, also those of candidates who can have no seat.
+    /// All ballots, including those for ineligible candidates.
     papers: u64,
     units: usize,
 }
 
-/// What-if: each unit, and each station of several units, taken out of a constituency's hand result by itself, or put back if it is
-/// annulled now. Only own papers: what was cast there for other constituencies cannot be told apart. Nothing unless seats are given now or
-/// it is known who goes on to a second round.
+/// Finds the places that decide a constituency's hand result.
+///
+/// Each unit, and each station with several units, is in turn removed from the result, or added back if it is currently
+/// annulled. Only own-constituency ballots are considered, because remote ballots cannot be separated from their
+/// totals. Returns nothing unless the seats or the second round are currently decided.
 #[must_use]
 pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<Flip> {
     let Some(constituency) = state.definition().constituency(result.constituency) else { return Vec::new() };
@@ -125,7 +127,7 @@ pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<F
         parts.insert((id.station, Some(id.unit)), Part { annulled, counts: part.clone(), papers, units: 1 });
         let none = || Part { annulled, counts: vec![0; part.len()], papers: 0, units: 0 };
         let whole = parts.entry((id.station, None)).or_insert_with(none);
-        // A station of which a part is annulled is no single change.
+        // Units with a different annulment status cannot be part of the same station-wide change.
         if whole.annulled == annulled {
             super::add(&mut whole.counts, &part);
             whole.papers = whole.papers.saturating_add(papers);

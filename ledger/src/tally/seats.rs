@@ -1,4 +1,4 @@
-//! Who gets the seats: most votes first, at most so many of one sex, ties by lot.
+//! Seat allocation: the candidates with the most votes win, subject to a gender quota, and ties are decided by lot.
 
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
@@ -8,41 +8,41 @@ use serde::{Deserialize, Serialize};
 pub struct Elected {
     /// Ballot position.
     pub position: u32,
-    /// Votes.
+    /// Votes received.
     pub votes: u64,
 }
 
-/// Who gets the seats.
+/// The outcome of seat allocation.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "outcome")]
 pub enum Seats {
     /// Counts are missing; no winner can be named yet.
     #[default]
     Incomplete,
-    /// An act in force says that the vote in the constituency is void.
+    /// An act in force annuls the vote in the constituency.
     Annulled,
-    /// Papers of annulled units cannot be taken out of the nationwide total without opening what must stay closed, and so few
-    /// votes decide that they might change who is elected.
+    /// The result is close enough for ballots from annulled units to change it, and they cannot be subtracted from the
+    /// nationwide total without breaking ballot secrecy.
     Uncertain {
-        /// How many papers.
+        /// The number of such ballots.
         papers: u64,
     },
-    /// A tie decides a seat; the law asks for a lot.
+    /// Candidates are tied for a seat, and the law requires drawing lots.
     NeedsLot {
-        /// Ballot positions that tie.
+        /// Ballot positions of the tied candidates.
         tied: Vec<u32>,
-        /// Elected before the tie matters.
+        /// The candidates elected ahead of the tie.
         elected: Vec<Elected>,
     },
-    /// All seats are given.
+    /// The allocation is complete.
     Filled {
-        /// In order of votes.
+        /// The elected candidates, in order of votes.
         elected: Vec<Elected>,
     },
 }
 
 impl Seats {
-    /// Ballot positions of the elected, ascending; none unless all seats are given.
+    /// Returns the sorted ballot positions of the elected candidates, or `None` unless the allocation is complete.
     #[must_use]
     pub fn positions(&self) -> Option<Vec<u32>> {
         let Self::Filled { elected } = self else { return None };
@@ -52,16 +52,17 @@ impl Seats {
     }
 }
 
-/// Gives `seats` to the candidates with most votes, at most `same_sex_max` of one sex (0: no limit).
+/// Allocates `seats` to the candidates with the most votes, with at most `same_sex_max` of one sex (0 for no limit).
 ///
-/// `counts` are by ballot position; what follows the candidates (against all, invalid) is not looked at. Candidates without
-/// votes get no seat. A tie that decides whether somebody is elected asks for a lot.
+/// `counts` is indexed by ballot position. The entries after the candidates (against all, invalid) are ignored.
+/// Candidates without votes get no seat. A tie that affects who is elected yields `Seats::NeedsLot`.
 #[must_use]
 pub fn seats(candidates: &[Candidate], counts: &[u64], seats: u32, same_sex_max: u32) -> Seats {
     seats_with_lots(candidates, counts, seats, same_sex_max, &[])
 }
 
-/// As [`seats`], where `lots` were drawn: each is ballot positions in the order drawn, and the last that has all who tie decides.
+/// Like [`seats`], but breaks ties with lots that have been drawn. Each lot lists ballot positions in the order drawn.
+/// A tie is decided by the latest lot that contains all tied candidates.
 #[must_use]
 pub fn seats_with_lots(
     candidates: &[Candidate],
@@ -143,7 +144,7 @@ mod tests {
         assert_eq!(positions(seats(&list, &[9, 9, 5, 1], 3, 2)), [1, 2, 3]);
         let Seats::NeedsLot { tied, elected } = seats(&list, &[9, 5, 5, 5], 3, 2) else { panic!() };
         assert_eq!((tied, elected.len()), (vec![2, 3, 4], 1));
-        // Third and fourth tie, but the fourth's sex has no room left.
+        // The third and fourth candidates tie, but the quota for the fourth's sex is full.
         let list = candidates(&[0, 0, 1, 0]);
         assert_eq!(positions(seats(&list, &[9, 8, 5, 5], 3, 2)), [1, 2, 3]);
     }

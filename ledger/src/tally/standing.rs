@@ -1,4 +1,4 @@
-//! What the acts in force make of a constituency's result.
+//! The effect of the legal acts in force on a constituency's result.
 
 use super::{Seats, SecondRound};
 use crate::kinds::{Basis, Constituency};
@@ -6,27 +6,27 @@ use crate::record::UnitId;
 use crate::state::{Legal, State};
 use serde::{Deserialize, Serialize};
 
-/// What the acts in force say of one constituency.
+/// A constituency's legal status under the acts in force.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
-    /// Leaves of the acts by which the vote in the constituency is void.
+    /// Leaves of the acts that annul the vote in the constituency.
     pub annulled_by: Vec<u64>,
-    /// Units of its stations whose vote is void.
+    /// The constituency's units whose vote is annulled.
     pub annulled_units: Vec<UnitId>,
-    /// Units of its stations whose papers are to be counted again, and no hand protocol has come since.
+    /// The constituency's units that were ordered to recount and have not sent a hand protocol since.
     pub awaiting_recount: Vec<UnitId>,
-    /// Candidates who are struck out: votes for them do not count.
+    /// Disqualified candidates, whose votes do not count.
     pub struck: Vec<u32>,
-    /// Candidates who were out before seats were given: struck out, or withdrawn before anybody was declared elected.
+    /// Candidates excluded from seat allocation: disqualified, or withdrawn before the winners were declared.
     pub without_seat: Vec<u32>,
-    /// Who goes on to a second round, where a seat needs a majority and no candidate has it: then nobody is elected.
+    /// The second round, if the seat requires a majority and nobody won one. In that case nobody is elected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
     /// Who was declared elected.
     pub declared: Option<Declared>,
-    /// Who holds a seat now: the elected, with every succession.
+    /// The current seat holders: the elected candidates, after all successions.
     pub seated: Vec<u32>,
-    /// Those of them who gave the seat back and have no successor yet.
+    /// Candidates in `seated` who gave up their seat and have no successor yet.
     pub vacant: Vec<u32>,
 }
 
@@ -37,7 +37,7 @@ pub struct Declared {
     pub leaf: u64,
     /// Ballot positions, ascending.
     pub positions: Vec<u32>,
-    /// Whether these are the ones the ledger computes.
+    /// Whether the declaration matches the result computed from the ledger.
     pub as_computed: bool,
 }
 
@@ -68,7 +68,7 @@ impl Standing {
         }
     }
 
-    /// Fills in what depends on who is elected.
+    /// Fills in the fields that depend on who is elected.
     pub(super) fn apply_declaration(&mut self, seats: &Seats, legal: &Legal, constituency: u32) {
         let Some(elected) = seats.positions().filter(|_| self.second_round.is_none()) else { return };
         if let Some(declared) = &mut self.declared {
@@ -86,7 +86,7 @@ impl Standing {
     }
 }
 
-/// Whether a recount was ordered, and no hand protocol has come since.
+/// Returns whether a recount was ordered and no hand protocol has been recorded since.
 pub(super) fn awaits_recount(state: &State, id: UnitId, legal: &Legal) -> bool {
     let newest = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.leaf);
     legal.recounts.get(&id).is_some_and(|ordered| newest.is_none_or(|leaf| leaf < *ordered))

@@ -1,7 +1,10 @@
-//! Who takes a seat that falls vacant: the next by votes in the same constituency, and for a woman's seat the next woman
-//! (constitutional law of the Kyrgyz Republic on the elections of the President and of deputies of the Jogorku Kenesh, in the
-//! wording of 2025: three-member constituencies, at most two of one sex). For a man's seat the next of either sex, unless the
-//! most of one sex would be exceeded.
+//! Succession to a vacant seat.
+//!
+//! The seat goes to the candidate with the next most votes in the same constituency. A woman's seat goes to the next
+//! woman. A man's seat goes to the next candidate of either sex, unless that would exceed the gender quota.
+//!
+//! Source: the constitutional law of the Kyrgyz Republic on the elections of the President and of deputies of the
+//! Jogorku Kenesh, as amended in 2025 (three-member constituencies, at most two members of one sex).
 
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
@@ -14,22 +17,22 @@ pub enum Succession {
     Next {
         /// Ballot position.
         position: u32,
-        /// Votes.
+        /// Votes received.
         votes: u64,
     },
-    /// These have equally many votes: a lot is due.
+    /// Several candidates are tied, so lots must be drawn.
     NeedsLot {
         /// Ballot positions.
         tied: Vec<u32>,
     },
-    /// No candidate is left who may have it.
+    /// No eligible candidate is left.
     Nobody,
 }
 
-/// Who takes the seat of the candidate at position `vacated`.
+/// Determines who takes over the seat of the candidate at position `vacated`.
 ///
-/// `seated` are the ballot positions of all who hold a seat, `vacated` among them or not; `gone` of those who cannot have one (withdrawn,
-/// struck out, an earlier vacancy). Candidates without votes get no seat.
+/// `seated` lists the ballot positions of all seat holders, and may include `vacated`. `gone` lists ineligible
+/// candidates: those who withdrew, were disqualified or vacated a seat earlier. Candidates without votes get no seat.
 #[must_use]
 pub fn successor(
     candidates: &[Candidate],

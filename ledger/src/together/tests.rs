@@ -1,4 +1,5 @@
-//! What is refused alone never passes in a group. The library's own check says what is refused alone.
+//! Tests that a signature which fails individually never passes in a group. The library's individual check is the
+//! reference.
 
 use super::*;
 use crate::ids::PublicKey;
@@ -20,8 +21,8 @@ impl Signed {
         self.key.verify(Domain::Record, &self.message, &self.signature)
     }
 
-    /// What only the holder of the secret scalar can make: key and nonce may have parts of small order, and S fits but for
-    /// `off`.
+    /// Crafts a signature using the secret scalar. `of_key` and `of_nonce` add torsion components to the key and the
+    /// nonce, and S is wrong by `off`.
     fn made_up(seed: u8, of_key: EdwardsPoint, of_nonce: EdwardsPoint, off: Scalar) -> Self {
         let scalar = |use_for: u8| Scalar::from_bytes_mod_order([seed ^ use_for; 32]);
         let (secret, nonce, message) = (scalar(1), scalar(2), vec![seed; 20]);
@@ -35,7 +36,7 @@ impl Signed {
     }
 }
 
-/// Enough honest signatures by a few keys.
+/// Returns enough valid signatures to form a group, made with a few keys.
 fn honest() -> Vec<Signed> {
     let keys: Vec<SigningKey> = (1..=5).map(|seed| SigningKey::from_bytes(&[seed; 32])).collect();
     let sign = |number: usize| {
@@ -46,14 +47,14 @@ fn honest() -> Vec<Signed> {
     (0..Chance::Public.group_min()).map(sign).collect()
 }
 
-/// None: one of them was refused as it was noted.
+/// Adds the signatures to a new group. Returns `None` if one is rejected immediately.
 fn group<'s>(all: impl IntoIterator<Item = &'s Signed>) -> Option<Together> {
     let mut together = Together::new(Chance::Public);
     let noted = all.into_iter().all(|one| together.add(&one.key, Domain::Record, &one.message, &one.signature));
     noted.then_some(together)
 }
 
-/// By either kind of chance: they must agree.
+/// Verifies the group with both public and secret randomness, and asserts that the results agree.
 fn hold<'s>(all: impl IntoIterator<Item = &'s Signed>) -> bool {
     let Some(together) = group(all) else { return false };
     let publicly = together.hold();
@@ -82,7 +83,7 @@ fn an_altered_signature_never_holds_among_honest_ones() {
     }
 }
 
-/// Points with a part of small order are where checks in groups and checks alone disagree elsewhere.
+/// In other libraries, batch and individual verification disagree on points with a torsion component.
 #[test]
 fn no_part_of_small_order_holds_that_is_refused_alone() {
     let (honest, none) = (honest(), EIGHT_TORSION[0]);
@@ -100,7 +101,7 @@ fn no_part_of_small_order_holds_that_is_refused_alone() {
     assert!(refused >= 7 && accepted == 1, "{refused} refused alone, {accepted} accepted together");
 }
 
-/// Two errors of order two cancel each other out in a sum as often as not: the other half of the check has to see them.
+/// Two errors of order two cancel out in half of all sums, so the prime-order test has to catch them.
 #[test]
 fn errors_of_small_order_that_cancel_out_are_seen() {
     let (honest, none) = (honest(), EIGHT_TORSION[0]);
@@ -172,11 +173,11 @@ fn chosen_sums_are_the_plain_sums() {
     }
 }
 
-/// What the chance of an escape rests on: each choice is made, and by bits of its own.
+/// The security bound assumes that every subset is tested and that each uses independent random bits.
 #[test]
 fn a_point_of_another_order_escapes_each_choice_half_of_the_time() {
     let mut random = Hasher::new().finalize_xof();
-    // So many that choices are made two at once.
+    // With 16 points, two subsets are tested per round.
     let mut points = vec![B; 16];
     points[5] += EIGHT_TORSION[4];
     for (choices, due) in [(1, 170..230), (2, 75..125), (3, 32..68), (5, 3..24)] {
@@ -185,7 +186,7 @@ fn a_point_of_another_order_escapes_each_choice_half_of_the_time() {
     }
 }
 
-/// The identity as R satisfies the equation with S = k·a, and is refused.
+/// R = identity satisfies the verification equation with S = k·a, but must be rejected.
 #[test]
 fn a_nonce_of_zero_is_refused() {
     let (honest, secret) = (honest(), Scalar::from_bytes_mod_order([3; 32]));
