@@ -1,9 +1,9 @@
-//! A cluster that begins anew on some of its replicas, because the others are lost or not to be gone on with.
+//! Restarts a cluster on a subset of its replicas, because the others are lost or must be excluded.
 //!
-//! Consensus cannot do this by itself: a majority that is gone cannot agree to anything. The decision is made outside,
-//! and each replica that goes on gets, in an empty folder, a log that begins behind one position with one set of members. All
-//! of them get the same; the application of each has been brought to what that position stands for. The cluster has another
-//! [`ClusterId`](crate::ClusterId) from then on, so that replicas of before and after never hear one another.
+//! Raft cannot do this by itself, since a lost majority cannot agree to anything. The decision is made externally. Each
+//! surviving replica then gets a new log in an empty folder, starting after the same position and with the same
+//! members. Each replica's application must already be at the state for that position. The new cluster has a different
+//! [`ClusterId`](crate::ClusterId), so old and new replicas never accept each other's messages.
 
 use std::collections::BTreeSet;
 
@@ -18,35 +18,35 @@ use crate::types::{LogPosition, MEMBERS_MAX, Member, NodeId, SNAPSHOT_BYTES_MAX}
 use crate::wal::repair::LogPlace;
 use crate::wal::{WalError, begin_log_behind};
 
-/// What the replicas that go on begin with; the same for each of them.
+/// The initial state of a restarted cluster. It must be the same on every surviving replica.
 #[derive(Debug, Clone)]
 pub struct NewBeginning {
-    /// Behind it the log begins: above every position that any replica has ever seen, in a term above every earlier one.
+    /// The position after which the log starts. Its index and term must exceed any that a replica has ever seen.
     pub position: LogPosition,
-    /// Who goes on, with addresses; learners too.
+    /// The surviving replicas and their addresses, including learners.
     pub members: Vec<Member>,
-    /// Which of them vote.
+    /// The members that vote.
     pub voters: BTreeSet<NodeId>,
-    /// The application's metadata for the position: what a replica that comes later is brought to it with.
+    /// The application's snapshot metadata for `position`. Replicas that join later use it to catch up.
     pub snapshot: Bytes,
 }
 
-/// Why a log was not begun.
+/// The reason a new log could not be created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BeginError {
-    /// The disk.
+    /// A disk operation failed.
     #[error(transparent)]
     Log(#[from] WalError),
-    /// A voter without an address, no voter at all, too many of anything.
+    /// The input is invalid: there are no voters, a voter has no address, or a size limit is exceeded.
     #[error("these cannot be the members of a cluster: {0}")]
     Members(String),
 }
 
-/// Writes log and snapshot into a folder that has none, durably.
+/// Durably writes a new log and snapshot into a folder that has neither.
 ///
 /// # Errors
-/// [`BeginError`].
+/// Returns [`BeginError`] if `beginning` is invalid or a disk operation fails.
 pub fn begin_anew(
     disk: &dyn Disk,
     place: &LogPlace,
@@ -73,7 +73,7 @@ pub fn begin_anew(
     disk.replace(&path, &file).map_err(io)
 }
 
-/// The members that the files beside a replica's log name, with their addresses; none where there are no readable files.
+/// Returns the members listed in the files next to a replica's log, or an empty list if none of them is readable.
 #[must_use]
 pub fn members_beside(disk: &dyn Disk, place: &LogPlace) -> Vec<Member> {
     known_members(disk, &place.folder)

@@ -1,13 +1,13 @@
-//! Bytes of the few structures that consensus itself stores and sends, little-endian, bounded on reading.
+//! Little-endian encoding of the few structures that this crate stores and sends. Decoding checks all sizes.
 //!
 //! A membership, version 1:
 //!
-//! | bytes | what |
+//! | bytes | contents |
 //! |---|---|
 //! | u8 | version, 1 |
-//! | u8 | number of voter sets: 1, or 2 in the middle of a change; 0 before the first one |
+//! | u8 | number of voter sets: normally 1, 2 during a change, 0 before the first membership |
 //! | each set | u16 number of ids, then each id as u64, ascending |
-//! | u16 | number of members, then each: u64 id, u16 length of the address, the address in UTF-8; ascending by id |
+//! | u16 | number of members, then for each, sorted by id: u64 id, u16 address length, address in UTF-8 |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use bytes::BufMut;
 use crate::error::Malformed;
 use crate::types::{ADDRESS_BYTES_MAX, LogPosition, MEMBERS_MAX, NodeId};
 
-/// Members of the cluster: who votes (two sets in the middle of a change), and each node's address.
+/// The cluster's voters (two sets during a membership change) and every member's address.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Membership {
     pub(crate) voters: Vec<BTreeSet<u64>>,
@@ -72,7 +72,7 @@ impl Membership {
     }
 }
 
-/// Lengths that are encoded were checked against the limits of `types` when they entered; saturation never happens.
+/// Narrows a length for encoding. This cannot fail, because lengths are checked on input against the limits in `types`.
 fn narrow<T: TryFrom<usize> + Default>(length: usize) -> T {
     debug_assert!(T::try_from(length).is_ok(), "a length beyond its limit reached the encoder");
     T::try_from(length).unwrap_or_default()
@@ -82,7 +82,7 @@ fn at_most(what: &'static str, bytes: usize, max: usize) -> Result<(), Malformed
     if bytes > max { Err(Malformed::TooLarge { what, bytes, max }) } else { Ok(()) }
 }
 
-/// `None` is one zero byte; `Some` is a one, then term, leader, index.
+/// Encodes `None` as a zero byte, and `Some` as a one byte followed by the term, leader and index.
 pub(crate) fn put_position(out: &mut Vec<u8>, position: Option<LogPosition>) {
     out.put_u8(position.is_some().into());
     if let Some(LogPosition { term, leader, index }) = position {
@@ -92,7 +92,7 @@ pub(crate) fn put_position(out: &mut Vec<u8>, position: Option<LogPosition>) {
     }
 }
 
-/// Reads little-endian values and never past the end.
+/// A bounds-checked reader of little-endian values.
 pub(crate) struct Reader<'a> {
     what: &'static str,
     rest: &'a [u8],

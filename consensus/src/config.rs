@@ -1,4 +1,4 @@
-//! Settings of one replica, their defaults, and what they must satisfy.
+//! A replica's settings, with their defaults and validation.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,58 +14,60 @@ use crate::error::StartError;
 use crate::network::Dialer;
 use crate::types::{ClusterId, NodeId};
 
-/// A leader is never taken for lost earlier, however short its heartbeats are: a busy machine may stop a process so long.
+/// The minimum silence before a leader is presumed lost, however short the heartbeat interval. A busy machine can pause
+/// a process for this long.
 const SILENCE_MIN: Duration = Duration::from_secs(1);
 
-/// Settings of one replica. Start from [`Config::new`] and change what must differ.
+/// A replica's settings. Start from [`Config::new`] and override fields as needed.
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// This replica.
+    /// This replica's id.
     pub node: NodeId,
-    /// The cluster it belongs to; messages and files of another cluster are refused.
+    /// The cluster it belongs to. Messages and files from another cluster are rejected.
     pub cluster: ClusterId,
-    /// The folder that holds the log and nothing else. One process at a time: the caller locks it.
+    /// A folder dedicated to the log. The caller must lock it, so that only one process uses it at a time.
     pub folder: PathBuf,
-    /// How often a leader shows that it lives, in milliseconds.
+    /// The interval between a leader's heartbeats, in milliseconds.
     pub heartbeat_ms: u64,
-    /// Shortest silence of the leader after which a follower stands for election, in milliseconds.
+    /// The minimum election timeout, in milliseconds: how long a follower waits for the leader before campaigning.
     pub election_ms_min: u64,
-    /// Longest such silence, in milliseconds; each follower draws between the two.
+    /// The maximum election timeout, in milliseconds. Each follower picks a random timeout between the two bounds.
     pub election_ms_max: u64,
     /// How long a call to a peer may take without progress, in milliseconds.
     pub rpc_timeout_ms: u64,
-    /// After how long [`propose`](crate::Consensus::propose) answers "unknown", in milliseconds.
+    /// How long [`propose`](crate::Consensus::propose) waits before reporting an unknown outcome, in milliseconds.
     pub propose_timeout_ms: u64,
-    /// After how long [`read_barrier`](crate::Consensus::read_barrier) gives up, in milliseconds.
+    /// How long [`read_barrier`](crate::Consensus::read_barrier) waits before giving up, in milliseconds.
     pub read_timeout_ms: u64,
-    /// Size of a segment of the log, in bytes; also how much of the disk is set aside in advance.
+    /// The size of a log segment, in bytes. Disk space is preallocated in units of this size.
     pub segment_bytes: u64,
-    /// How much of the newest part of the log is kept in memory, in bytes. Followers that are seconds behind are served from
-    /// it, others from the disk. Entries that came over the network hold the buffers of their messages, half as much again.
+    /// How much of the log's tail is cached in memory, in bytes. Followers that are a few seconds behind are served
+    /// from the cache, and others from disk. Entries received over the network keep their message buffers alive, which
+    /// adds about half again.
     pub cache_bytes: usize,
-    /// Free space below which proposals are refused, in bytes, not counting the segments set aside; below a quarter of
-    /// it a leader's entries are refused too.
+    /// The free disk space below which proposals are refused, in bytes, not counting preallocated segments. Below a
+    /// quarter of this, entries from the leader are refused too.
     pub disk_reserve_bytes: u64,
-    /// How many entries before the snapshot a compacted log keeps, so that a replica that was away for a short time is
-    /// sent entries instead of a snapshot.
+    /// How many entries before the snapshot to keep when compacting, so that a replica that was briefly offline can
+    /// catch up without a snapshot.
     pub log_entries_kept: u64,
-    /// How many bytes of entries before the snapshot it keeps at most: the two bounds hold together, and the rest of the
-    /// oldest segment comes on top.
+    /// The maximum size of the entries kept before the snapshot, in bytes. Both limits apply, and neither counts the
+    /// rest of the oldest segment.
     pub log_bytes_kept: u64,
-    /// Refuse calls whose connection does not carry a [`PeerIdentity`](crate::PeerIdentity). Only tests switch it off.
+    /// Whether to refuse calls whose connection has no [`PeerIdentity`](crate::PeerIdentity). Only tests disable this.
     pub require_peer_identity: bool,
-    /// Refuse to start where there is no log: for a replica that has had one.
+    /// Whether to refuse to start without a log. Set this for a replica that has had a log before.
     pub log_must_exist: bool,
-    /// Begin apart if nothing was ever recorded in the log: answer no replica until
-    /// [`take_part`](crate::Consensus::take_part). For callers who must first learn whether this replica has forgotten
-    /// what it voted and acknowledged.
+    /// Whether a replica whose log has never been written to ignores its peers until
+    /// [`take_part`](crate::Consensus::take_part) is called. This lets the caller first check whether the replica has
+    /// lost earlier votes and acknowledgements.
     pub apart_while_new: bool,
-    /// Sees payloads as soon as they are appended.
+    /// Receives payloads as soon as they are appended.
     pub observer: Option<Arc<dyn Observer>>,
 }
 
 impl Config {
-    /// The defaults: elections that survive a stalled fsync, 64 MiB segments.
+    /// Creates the default settings, with election timeouts that tolerate a stalled fsync and 64 MiB segments.
     #[must_use]
     pub fn new(node: NodeId, cluster: ClusterId, folder: impl Into<PathBuf>) -> Self {
         Self {
@@ -90,31 +92,32 @@ impl Config {
         }
     }
 
-    /// The settings of openraft that belong to these. The numbers in parentheses are issues in its tracker.
+    /// Builds the matching openraft configuration. Numbers in parentheses refer to openraft's issue tracker.
     pub(crate) fn openraft(&self) -> Result<Arc<openraft::Config>, StartError> {
         let config = openraft::Config {
             cluster_name: self.cluster.to_string(),
             heartbeat_interval: self.heartbeat_ms,
             election_timeout_min: self.election_ms_min,
             election_timeout_max: self.election_ms_max,
-            // A node that was cut off must not depose a healthy leader when it returns.
+            // A node that was partitioned must not depose a healthy leader when it returns.
             enable_pre_vote: Some(true),
-            // Followers get entries while the leader's own fsync is still running.
+            // Send entries to followers while the leader's own fsync is still running.
             broadcast_submitted_on_append: Some(true),
-            // A restarted leader stands for election like every other node.
+            // A restarted leader must win an election like any other node.
             enable_leader_restore: Some(false),
-            // A leader without a quorum falls silent, so that others may be elected (#2080).
+            // A leader without a quorum stops sending heartbeats, so that another node can be elected (#2080).
             quorum_loss_probe_interval: Some(self.election_ms_max.saturating_mul(2).saturating_add(self.heartbeat_ms)),
-            // Bytes bound a message first (MESSAGE_BYTES_MAX / 4); this bounds tiny entries.
+            // Messages are mainly limited by size (MESSAGE_BYTES_MAX / 4). This limit is for tiny entries.
             max_payload_entries: 4_096,
-            // Only tells when a learner counts as caught up; the log is sent as long as it reaches back far enough.
+            // This only decides when a learner counts as caught up. Entries are sent whenever the log still has them.
             replication_lag_threshold: 1_000,
-            // Snapshots are built and logs purged by `Consensus::compact` only: the caller knows what is durable.
+            // Only `Consensus::compact` builds snapshots and purges the log, because only the caller knows what is
+            // durable.
             snapshot_policy: openraft::SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: u64::MAX,
-            // Commands that wait while the application is busy: openraft stands still when there is no more room.
+            // Commands queue here while the application is busy. openraft stalls when the queue is full.
             state_machine_channel_size: Some(64 * 1024),
-            // A snapshot is metadata; an offer is answered before the installation has ended.
+            // A short timeout is enough: a snapshot is only metadata, and the reply does not wait for its installation.
             install_snapshot_timeout: self.rpc_timeout_ms.saturating_mul(4),
             backoff: "100ms 200ms 400ms ...1s".to_owned(),
             ..openraft::Config::default()
@@ -123,7 +126,7 @@ impl Config {
         Ok(Arc::new(valid))
     }
 
-    /// How long nothing may come from a leader, neither entries nor answers, before it is taken for lost.
+    /// Returns how long a leader may send neither entries nor replies before it is presumed lost.
     pub(crate) fn silence_max(&self) -> Duration {
         Duration::from_millis(self.election_ms_min.saturating_mul(2) / 3)
             .max(SILENCE_MIN)
@@ -145,16 +148,16 @@ impl Config {
     }
 }
 
-/// What consensus takes from outside, so that a simulation can replace it.
+/// The dependencies injected into a replica, so that a simulation can replace them.
 #[derive(Debug, Clone)]
 pub struct Seams {
-    /// Holds the log.
+    /// The file system that holds the log.
     pub disk: Arc<dyn Disk>,
-    /// Wall clock. Consensus decides nothing by it; it stands in log lines and file headers only.
+    /// The wall clock. It is only used in log messages and file headers, never for decisions.
     pub clock: Arc<dyn Clock>,
-    /// Salts for the checksums of the log. (Election timeouts are drawn by openraft's own runtime.)
+    /// The source of salts for the log's checksums. Election timeouts use openraft's own randomness.
     pub entropy: Arc<dyn Entropy>,
-    /// Runs reads, writes and syncs.
+    /// Runs blocking reads, writes and syncs.
     pub blocking: Arc<dyn Blocking>,
     /// Opens connections to peers.
     pub dialer: Arc<dyn Dialer>,

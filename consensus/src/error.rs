@@ -1,35 +1,35 @@
-//! Errors, sorted by who has to act: the caller (route, retry, give up) or the operator ([`Fatal`]).
+//! Errors, grouped by who has to act: the caller (by redirecting, retrying or giving up) or the operator ([`Fatal`]).
 
 use std::sync::Arc;
 
 use crate::types::{LogPosition, Member, NodeId};
 
-/// Consensus on this node has stopped and will not start again in this process. Says what happened and where.
+/// Consensus has stopped on this node and cannot resume until the process restarts. The message gives the cause.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("consensus stopped: {0}")]
 pub struct Fatal(Arc<str>);
 
 impl Fatal {
-    /// A fatal error with its story.
+    /// Creates a fatal error with a description of the cause.
     #[must_use]
     pub fn new(what: impl AsRef<str>) -> Self {
         Self(what.as_ref().into())
     }
 
-    /// What happened, without the prefix.
+    /// Returns the description, without the "consensus stopped" prefix.
     #[must_use]
     pub fn what(&self) -> &str {
         &self.0
     }
 }
 
-/// Why [`Consensus::start`](crate::Consensus::start) refused.
+/// The reason [`Consensus::start`](crate::Consensus::start) failed.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The configuration contradicts itself.
+    /// The configuration is invalid.
     #[error("configuration of consensus: {0}")]
     Config(String),
-    /// The write-ahead log cannot be opened; the message names file, offset and remedy.
+    /// The write-ahead log cannot be opened. The message gives the file, the offset and the remedy.
     #[error(transparent)]
     Log(#[from] crate::wal::WalError),
     /// The log and the application contradict each other, or the application failed while entries were re-applied.
@@ -37,30 +37,30 @@ pub enum StartError {
     Fatal(#[from] Fatal),
 }
 
-/// What became of a proposal that was not accepted.
+/// The reason a proposal failed. Each variant says whether the entry may have been appended.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Not appended: another node leads. Propose there.
+    /// Not appended, because this node is not the leader. Propose to the leader instead.
     #[error("not the leader; leader: {}", named(.leader))]
     NotLeader {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// Not appended: this node cannot take proposals now. Retry, here or elsewhere.
+    /// Not appended, because this node cannot take proposals now. Retry here or on another node.
     #[error("cannot take proposals now: {0}")]
     Unavailable(String),
-    /// Appended perhaps, and it may yet be committed or dropped. Retry only what the application recognises as the same.
+    /// The entry may have been appended and may still be committed. Only retry if the application detects duplicates.
     #[error("outcome unknown: {0}")]
     Unknown(String),
     /// Not appended: the payload is larger than [`PAYLOAD_BYTES_MAX`](crate::PAYLOAD_BYTES_MAX).
     #[error("payload of {bytes} bytes exceeds the {max} allowed")]
     TooLarge {
-        /// Its size.
+        /// The payload's size.
         bytes: usize,
         /// The limit.
         max: usize,
     },
-    /// Consensus stopped; what was in flight may have been committed by the others.
+    /// Consensus has stopped on this node. Other nodes may still have committed the proposal.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }
@@ -68,13 +68,13 @@ pub enum ProposeError {
 /// Why a linearizable read is not possible now. Nothing was changed; retrying is safe.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// No leader is known, or the one asked no longer leads.
+    /// No leader is known, or the node that was asked is no longer the leader.
     #[error("not the leader; leader: {}", named(.leader))]
     NotLeader {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// No quorum or no answer in time.
+    /// There is no quorum, or the request timed out.
     #[error("cannot read linearizably now: {0}")]
     Unavailable(String),
     /// Consensus stopped.
@@ -82,14 +82,14 @@ pub enum ReadError {
     Fatal(#[from] Fatal),
 }
 
-/// Why the application could not be brought to another replica's snapshot.
+/// The reason the application could not install another replica's snapshot.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InstallError {
-    /// Not now: no node could be reached, or what they sent was wrong. The state is as it was, or further on the way;
-    /// asked again when the leader offers a snapshot again.
+    /// A temporary failure: no node was reachable, or the data received was invalid. The state is unchanged or has
+    /// partly advanced. Installation is retried when the leader next offers a snapshot.
     #[error("interrupted: {0}")]
     Interrupted(String),
-    /// Never on this node; consensus stops.
+    /// A permanent failure on this node. Consensus stops.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }
@@ -97,10 +97,10 @@ pub enum InstallError {
 /// Why the log was not compacted. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CompactError {
-    /// The application has no snapshot to offer yet, so nothing could stand for what would be purged.
+    /// The application has no snapshot yet to replace the purged entries.
     #[error("the application has nothing to snapshot yet")]
     NothingToSnapshot,
-    /// Not now: the application is busy installing or applying. Retry later.
+    /// The application is busy installing a snapshot or applying entries. Retry later.
     #[error("cannot compact now: {0}")]
     Busy(String),
     /// Consensus stopped.
@@ -108,13 +108,13 @@ pub enum CompactError {
     Fatal(#[from] Fatal),
 }
 
-/// Why leadership did not pass to another replica. Nothing was lost; the caller may retry.
+/// The reason a leadership transfer failed. Nothing was lost, and the caller may retry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HandOverError {
-    /// No other voter answers, has room on its disk and has the whole log.
+    /// No other voter is reachable, has enough free disk space and has the whole log.
     #[error("nobody can take over leadership: {0}")]
     NoSuccessor(String),
-    /// No node took over in time; this node may still lead.
+    /// No node took over in time. This node may still be the leader.
     #[error("leadership did not pass on within {0:?}")]
     TimedOut(std::time::Duration),
     /// Consensus stopped.
@@ -122,46 +122,48 @@ pub enum HandOverError {
     Fatal(#[from] Fatal),
 }
 
-/// Why a change of the members, or the first list of them, was not accepted.
+/// The reason a membership change or the cluster's initialisation failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MembershipError {
-    /// Another node leads. Ask there.
+    /// This node is not the leader. Send the request to the leader instead.
     #[error("not the leader; leader: {}", named(.leader))]
     NotLeader {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// The list is refused: empty, too long, without this node, an unknown voter, an address that is too long…
+    /// The request is invalid. For example, the list is empty, is too long or omits this node, a voter is unknown, or
+    /// an address is too long.
     #[error("membership refused: {0}")]
     Refused(String),
     /// Another change is under way. Retry later.
     #[error("another change of the members is under way: {0}")]
     InProgress(String),
-    /// This learner would hold up every commit: it has not caught up, or does not answer. Retry later.
+    /// The learner is lagging or unreachable, so promoting it could stall commits. Retry later.
     #[error("{node} {}", lagging(*.lag, *.max))]
     Lagging {
         /// The learner.
         node: NodeId,
-        /// How many entries it lacks.
+        /// How many entries it is behind.
         lag: u64,
-        /// How many it may lack.
+        /// How many entries it is allowed to be behind.
         max: u64,
     },
-    /// A leader does not take away its own vote: it hands leadership on first. Ask the next leader.
+    /// A leader cannot demote or remove itself, so it is transferring leadership. Repeat the request on the next
+    /// leader.
     #[error("leadership is being handed on{}; ask the next leader", .successor.as_ref().map_or(String::new(), |to| format!(" to {to}")))]
     HandingOver {
-        /// Who is to lead, if a node was found; retry here otherwise.
+        /// The intended new leader. If none was found, retry on this node.
         successor: Option<Member>,
     },
     /// The cluster was initialized with other members.
     #[error("already initialized with other members ({present}); these were given: {given}")]
     Conflict {
-        /// Members in force.
+        /// The current members.
         present: String,
-        /// Members asked for.
+        /// The requested members.
         given: String,
     },
-    /// Not appended, or unknown whether; look at the status before retrying.
+    /// The change may or may not have been appended. Check the status before retrying.
     #[error("outcome unknown: {0}")]
     Unknown(String),
     /// Consensus stopped.
@@ -169,7 +171,7 @@ pub enum MembershipError {
     Fatal(#[from] Fatal),
 }
 
-/// A message from a peer could not be used.
+/// A peer's message or a stored record could not be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Malformed {
     #[error("{0} is missing")]

@@ -1,22 +1,22 @@
-//! The words of the public interface: identities, positions, members, status.
+//! The types of the public interface: identities, positions, members and status.
 
 use std::fmt;
 
 use bytes::Bytes;
 
-/// The largest payload of one entry, in bytes: a batch of the caller is at most 1 MiB, plus room for its framing.
+/// Maximum payload size of an entry, in bytes: 1 MiB for the caller's batch, plus its framing.
 pub const PAYLOAD_BYTES_MAX: usize = 1024 * 1024 + 128 * 1024;
 
-/// The largest message between two replicas, in bytes. Entries are gathered into a message up to a quarter of this.
+/// Maximum size of a message between replicas, in bytes. Senders batch entries up to a quarter of this.
 pub const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// The longest metadata of a snapshot, in bytes.
+/// Maximum size of a snapshot's metadata, in bytes.
 pub const SNAPSHOT_BYTES_MAX: usize = 64 * 1024;
 
-/// The longest address of a member, in bytes.
+/// Maximum length of a member's address, in bytes.
 pub const ADDRESS_BYTES_MAX: usize = 256;
 
-/// The largest number of members, learners included.
+/// Maximum number of members, including learners.
 pub const MEMBERS_MAX: usize = 128;
 
 /// Identifies a replica. Never reused: a node whose disk was lost comes back under a new id.
@@ -45,16 +45,16 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// Where an entry stands in the replicated log, and under which leadership it was appended.
+/// An entry's index in the replicated log, together with the term and leader that appended it.
 ///
-/// Ordered by leadership first, then by index. Among *committed* positions that is the order of the indexes.
+/// Positions are ordered by term and leader first, then by index. For *committed* entries, this matches index order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogPosition {
     /// Term of the leader that appended the entry.
     pub term: u64,
-    /// That leader.
+    /// The leader that appended the entry.
     pub leader: NodeId,
-    /// Index in the log, from 0, without gaps. Not an index of anything else.
+    /// The index in the Raft log, consecutive from 0. It is unrelated to any index that the application keeps.
     pub index: u64,
 }
 
@@ -64,12 +64,12 @@ impl fmt::Display for LogPosition {
     }
 }
 
-/// A replica as the others know it.
+/// A replica's id and network address.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
     /// Its id.
     pub id: NodeId,
-    /// Address of its listener for peers; what it means is the [`Dialer`](crate::Dialer)'s business.
+    /// The address of its peer listener. Only the [`Dialer`](crate::Dialer) interprets it.
     pub address: String,
 }
 
@@ -79,43 +79,43 @@ impl fmt::Display for Member {
     }
 }
 
-/// What an entry of the log is for.
+/// The type of a log entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum EntryKind {
     /// A payload that was proposed.
     Normal,
-    /// A new leader's first entry; carries nothing.
+    /// The empty entry that a new leader appends first.
     Blank,
-    /// A change of the members; of no concern to the application beyond its position.
+    /// A membership change. The application only needs to record its position.
     Membership,
 }
 
-/// A committed entry as the application gets it.
+/// A committed entry, as passed to the application.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Committed {
     /// Its position.
     pub position: LogPosition,
     /// Its kind.
     pub kind: EntryKind,
-    /// What was proposed; empty unless the kind is [`EntryKind::Normal`].
+    /// The proposed payload. Empty unless the kind is [`EntryKind::Normal`].
     pub payload: Bytes,
 }
 
 /// A proposal that was committed and applied on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Accepted {
-    /// Where it stands.
+    /// The entry's position in the log.
     pub position: LogPosition,
-    /// What the application answered.
+    /// The application's response.
     pub response: Bytes,
 }
 
-/// What a replica is doing.
+/// A replica's Raft role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
-    /// Receives the log, has no vote.
+    /// Receives the log but does not vote.
     Learner,
-    /// Receives the log, has a vote.
+    /// Receives the log and votes.
     Follower,
     /// Asks for votes.
     Candidate,
@@ -128,11 +128,11 @@ pub enum Role {
 /// A member in a [`Status`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberStatus {
-    /// Who.
+    /// The member's id and address.
     pub member: Member,
     /// Whether it votes.
     pub voter: bool,
-    /// Up to which index the leader knows this member's log to match; `None` unless this node leads.
+    /// The highest index known to be replicated to this member. `None` unless this node is the leader.
     pub matched: Option<u64>,
 }
 
@@ -141,11 +141,11 @@ pub struct MemberStatus {
 pub struct Status {
     /// This node.
     pub id: NodeId,
-    /// What it is doing.
+    /// Its current role.
     pub role: Role,
     /// The highest term it knows.
     pub term: u64,
-    /// The leader it follows (itself, when it leads).
+    /// The current leader, which may be this node.
     pub leader: Option<Member>,
     /// Index of the last entry in its log.
     pub last_log_index: Option<u64>,
@@ -153,39 +153,41 @@ pub struct Status {
     pub committed: Option<LogPosition>,
     /// Last entry it applied.
     pub applied: Option<LogPosition>,
-    /// Members in force, by ascending id; empty before [`Consensus::initialize`](crate::Consensus::initialize).
+    /// The current members, sorted by id. Empty before [`Consensus::initialize`](crate::Consensus::initialize).
     pub members: Vec<MemberStatus>,
-    /// Milliseconds since a quorum last answered this leader; `None` unless it leads and was answered.
+    /// Milliseconds since a quorum last acknowledged this leader. `None` if this node is not the leader or has had no
+    /// acknowledgement yet.
     pub quorum_ack_age_ms: Option<u64>,
-    /// A change of the voters is half done: both the old and the new ones must agree. Any change of the members on the
-    /// leader completes it first, and so does [`Consensus::settle_membership`](crate::Consensus::settle_membership).
+    /// Whether a change of voters is unfinished, so that both the old and the new voters must agree. Any membership
+    /// change on the leader completes it first, as does
+    /// [`Consensus::settle_membership`](crate::Consensus::settle_membership).
     pub joint: bool,
-    /// Position of the snapshot that stands for the purged part of the log.
+    /// The position of the snapshot that replaces the purged part of the log.
     pub snapshot: Option<LogPosition>,
-    /// Index up to which the log is gone.
+    /// The index of the last purged entry.
     pub purged: Option<u64>,
-    /// The application is being brought to this position by another replica's snapshot.
+    /// The position of the snapshot that the application is currently installing, if any.
     pub installing: Option<LogPosition>,
-    /// The disk holding the log is nearly full: proposals are refused, what is in flight still goes through.
+    /// Whether the log's disk is nearly full. New proposals are refused, but those in flight still complete.
     pub disk_low: bool,
-    /// The disk holding the log is full: entries of a leader are refused too, and this node stands for election only
-    /// when no other node does. Reads and votes go on.
+    /// Whether the log's disk is full. Entries from the leader are refused too, and this node only stands for election
+    /// if no other node does. Reads and votes still work.
     pub disk_full: bool,
 }
 
-/// What [`Consensus::compact`](crate::Consensus::compact) did.
+/// The result of [`Consensus::compact`](crate::Consensus::compact).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Compacted {
-    /// The snapshot that now stands for everything up to its position.
+    /// The position of the current snapshot.
     pub snapshot: LogPosition,
-    /// The log goes up to here, as soon as no replica is being sent any of it ([`Status::purged`] shows when); `None`
-    /// when nothing more is to be purged.
+    /// The index up to which the log will be purged once no replica is being sent those entries, or `None` if there is
+    /// nothing more to purge. [`Status::purged`] shows when the purge has happened.
     pub purging: Option<u64>,
 }
 
-/// The identity of the peer at the other end of a connection, as its certificate proves it.
+/// The identity of the peer on a connection, as authenticated by its certificate.
 ///
-/// The node's listener puts it into the extensions of each request; consensus compares it with the sender that the
-/// message names.
+/// The node's listener adds it to each request's extensions, and this crate checks it against the sender named in the
+/// message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PeerIdentity(pub NodeId);

@@ -1,4 +1,4 @@
-//! Compaction: a snapshot of metadata takes the place of the oldest part of the log.
+//! Log compaction, which replaces the oldest part of the log with a metadata snapshot.
 
 use std::time::Duration;
 
@@ -10,15 +10,17 @@ use crate::raft::{TypeConfig, position_from_raft};
 use crate::types::{Compacted, LogPosition};
 
 impl Consensus {
-    /// Takes the application's [`snapshot`](crate::Application::snapshot) and purges the log below it, but not above
-    /// `up_to_index`, and not the last entries before either: as many of them as both
-    /// [`log_entries_kept`](crate::Config::log_entries_kept) and [`log_bytes_kept`](crate::Config::log_bytes_kept) allow.
+    /// Takes the application's [`snapshot`](crate::Application::snapshot) and purges the log up to the snapshot or
+    /// `up_to_index`, whichever is lower. The last entries before that point are kept, as far as
+    /// [`log_entries_kept`](crate::Config::log_entries_kept) and [`log_bytes_kept`](crate::Config::log_bytes_kept)
+    /// allow.
     ///
-    /// The caller promises that its state holds, durably, everything up to `up_to_index`. Each replica compacts its own
-    /// log. Idempotent. Returns before the log is purged.
+    /// The caller must have made its state durable up to `up_to_index`. Each replica compacts its own log. The call is
+    /// idempotent, and returns without waiting for the purge.
     ///
     /// # Errors
-    /// [`CompactError`]; nothing was purged.
+    /// Returns [`CompactError`] if the application is busy or has no snapshot, or if consensus has stopped. Nothing is
+    /// purged in that case.
     pub async fn compact(&self, up_to_index: u64) -> Result<Compacted, CompactError> {
         let patience = Duration::from_millis(self.0.config.propose_timeout_ms);
         let compacted = tokio::time::timeout(patience, self.compact_now(up_to_index)).await;
@@ -45,7 +47,7 @@ impl Consensus {
         Ok(Compacted { snapshot, purging })
     }
 
-    /// Makes the application's snapshot the current one; returns where it is.
+    /// Makes the application's snapshot the current one and returns its position.
     async fn build_snapshot(&self) -> Result<LogPosition, CompactError> {
         let position = self.0.raft.with_state_machine(|machine| {
             let position = machine.snapshot_position();

@@ -1,5 +1,6 @@
-//! Every crash of a small life of a replica, in what stands beside its log: the members, the snapshot, an offer that is being
-//! installed. The log itself is cut byte by byte in `wal/tests/enumerate.rs`; here it is whole openraft that is started again.
+//! Crashes a replica at every point of a short scenario, and checks the files next to its log: the membership, the
+//! snapshot and an offered snapshot. These tests restart all of openraft. `wal/tests/enumerate.rs` tests the log
+//! itself, byte by byte.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -32,7 +33,7 @@ const CLUSTER: ClusterId = ClusterId([5; 32]);
 const ME: NodeId = NodeId(1);
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Keeps what it applied in one file, replaced before it answers: position, then a line a payload.
+/// An application that saves its state to a file before answering: the position, then one line per payload.
 struct Durable {
     disk: SimDisk,
     applied: Option<LogPosition>,
@@ -92,7 +93,7 @@ impl Application for Durable {
     }
 }
 
-/// No peer answers, and no connection is refused.
+/// A dialer whose connection attempts hang forever.
 #[derive(Debug)]
 struct Nobody;
 
@@ -139,7 +140,7 @@ fn member(id: u64) -> Member {
     Member { id: NodeId(id), address: format!("host-{id}:1") }
 }
 
-/// What a replica told, or was asked for: from `asked` on it may be so, from `told` on it is.
+/// The expected state after a step. It may be visible from disk operation `asked` on, and must be from `told` on.
 #[derive(Debug)]
 struct Told {
     asked: usize,
@@ -149,7 +150,7 @@ struct Told {
     snapshot: Option<u64>,
 }
 
-/// A replica that is alone with its vote: members come and go, the log is purged behind snapshots, the process restarts.
+/// A scenario with a single voter: learners join and leave, the log is compacted, and the process restarts.
 struct Alone {
     disk: SimDisk,
     told: Vec<Told>,
@@ -246,7 +247,7 @@ impl Alone {
         if snapshot < possible[0].snapshot || snapshot < status.purged {
             return Err(format!("told {:?}: snapshot {snapshot:?}, purged {:?}", possible[0].snapshot, status.purged));
         }
-        // It goes on, and what it shows now is durable.
+        // The replica must keep working, and its recovered state must be durable.
         consensus.propose(payload(kept.len())).await.map_err(|error| error.to_string())?;
         consensus.add_learner(member(9)).await.map_err(|error| error.to_string())?;
         consensus.compact(u64::MAX).await.map_err(|error| error.to_string())?;
@@ -278,17 +279,17 @@ fn every_crash_of_a_replica_whose_members_change_and_whose_log_is_purged_keeps_b
     assert!(crashes > 500, "{crashes}");
 }
 
-/// A replica that follows node 2, is offered its snapshots, and gets what comes behind them.
+/// A scenario in which a replica follows node 2, installs its snapshots and receives the entries after them.
 struct Follower {
     disk: SimDisk,
-    /// Index that was told to be applied, with the length of the journal then.
+    /// For each acknowledged step, the length of the disk journal and the applied index.
     told: Vec<(usize, u64)>,
 }
 
 const TERM: u64 = 3;
-/// Its log begins with entries of an earlier leadership.
+/// The term of the first entries in the log.
 const EARLIER_TERM: u64 = 1;
-/// In between, node 3 led for a moment and committed nothing.
+/// A term in which node 3 briefly led and committed nothing.
 const VAIN_TERM: u64 = 2;
 
 const fn at(index: u64) -> LogPosition {
@@ -301,7 +302,7 @@ fn membership(ids: &[u64]) -> Membership {
     Membership { voters: vec![[1, 2, 3].into()], addresses }
 }
 
-/// The members at that place of the leader's log.
+/// Returns the membership at `index` in the leader's log, and the index of the entry that set it.
 fn members_at(index: u64) -> (u64, &'static [u64]) {
     match index {
         0..6 => (0, &[1, 2, 3]),
@@ -318,7 +319,7 @@ fn entry(index: u64) -> Entry {
     Entry { position: at(index), kind, payload }
 }
 
-/// The state after everything up to `index` was applied.
+/// Returns the application's state after applying everything up to `index`.
 fn held(index: u64) -> Vec<String> {
     let normal = (0..=index).map(entry).filter(|entry| entry.kind == EntryKind::Normal);
     normal.map(|entry| String::from_utf8(entry.payload.to_vec()).unwrap()).collect()
@@ -347,7 +348,7 @@ async fn append(consensus: &Consensus, indexes: std::ops::RangeInclusive<u64>) -
     wait(consensus, "applied entries", |status| status.applied >= Some(last)).await.map(drop)
 }
 
-/// What the leader of `term` sends.
+/// Delivers entries as the leader of `term` would.
 async fn append_in(
     consensus: &Consensus,
     term: u64,
@@ -372,8 +373,8 @@ impl Follower {
         self.told.push((self.disk.recorded(), index));
     }
 
-    /// A log of its own up to 3 and what was never committed behind it, a snapshot at 10, entries behind that (and, at 20, a
-    /// purge of its own), a snapshot at 30.
+    /// Runs the scenario: entries up to 3, uncommitted entries after them, a snapshot at 10, entries up to 20, a local
+    /// compaction, and a snapshot at 30.
     async fn story() -> Self {
         let disk = SimDisk::new(1);
         disk.record();
@@ -404,7 +405,7 @@ impl Follower {
         let kept = Durable::open(disk).applied;
         let status = wait(&consensus, "a first look", |status| status.applied >= kept).await?;
         let applied = status.applied.map(|position| position.index);
-        // What was told by appending may have to be committed again; what a snapshot brought is there.
+        // Appended entries may need to be committed again, but an installed snapshot must still be applied.
         if applied.max(status.last_log_index) < told {
             return Err(format!("told {told:?}, has {applied:?}, log up to {:?}", status.last_log_index));
         }
@@ -412,7 +413,7 @@ impl Follower {
             let (_, expected) = members_at(applied);
             wait(&consensus, "members", |status| !status.members.is_empty()).await?;
             let found = ids(&consensus.status());
-            // Ahead of the application they may be: openraft takes members up when they are in the log.
+            // The membership may be ahead of the application, because openraft adopts it as soon as it is in the log.
             let later = status.last_log_index.map(|last| members_at(last).1);
             if found != expected && Some(found.as_slice()) != later {
                 return Err(format!("applied {applied}, and the members are {found:?}, not {expected:?}"));
@@ -425,7 +426,7 @@ impl Follower {
         if snapshot > applied || status.purged > applied {
             return Err(format!("applied {applied:?}, snapshot {snapshot:?}, purged {:?}", status.purged));
         }
-        // The leader goes on; its log begins behind 30.
+        // The leader continues, with a log that starts after 30.
         offer(&consensus, 30).await?;
         append(&consensus, 31..=36).await?;
         let before = consensus.status();

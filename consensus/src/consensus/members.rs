@@ -1,9 +1,9 @@
-//! Members: the first list of a cluster, and its changes one at a time.
+//! Cluster membership: the initial members, and changes to them, one at a time.
 //!
-//! Every change is made by the leader and is idempotent, so that a loop may ask for what should be until it is: what is
-//! so already is answered with the position of the members in force. A change of the voters passes through a time in
-//! which both the old and the new ones must agree; a leader lost in there leaves it half done, and the next change
-//! completes it first.
+//! Only the leader makes changes. Every change is idempotent, so a reconciliation loop can keep requesting the desired
+//! state. A request that is already satisfied returns the position of the current membership. A change of voters goes
+//! through a joint configuration, in which both the old and the new voters must agree. If the leader is lost during
+//! that phase, the next change first completes the unfinished one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,20 +18,21 @@ use crate::error::MembershipError;
 use crate::raft::{TypeConfig, position_from_raft};
 use crate::types::{ADDRESS_BYTES_MAX, LogPosition, MEMBERS_MAX, Member, MemberStatus, NodeId, Role, Status};
 
-/// How many entries a member may lack to become a voter: one that lacks the whole log would be counted in every quorum
-/// and hold up every commit until it has it.
+/// The maximum number of entries a learner may lag behind when it is promoted. A voter that is far behind still counts
+/// towards the quorum, and can stall commits until it catches up.
 const VOTER_LAG_MAX: u64 = 1_000;
 
 type Written = Result<ClientWriteResponse<TypeConfig>, RaftError<TypeConfig, ClientWriteError<TypeConfig>>>;
 
 impl Consensus {
-    /// Gives a fresh cluster its first members, all of them voters. Every node may call it with the same list, at every
-    /// start: a node that already lives with exactly these members answers `Ok`, and so does one that has voted but not
-    /// yet heard of any members.
+    /// Initialises a new cluster with `members`, all of them voters.
+    ///
+    /// Every node may call this with the same list at every start. It succeeds if the node already has exactly these
+    /// members, or if it has voted but not yet received a membership.
     ///
     /// # Errors
-    /// [`MembershipError::Conflict`] when the cluster lives with other members, as it does once they were changed: the
-    /// cluster goes on undisturbed. [`MembershipError::Refused`] for a list that cannot be.
+    /// Returns [`MembershipError::Conflict`] if the cluster has different members, which is normal after a membership
+    /// change and does not affect the cluster. Returns [`MembershipError::Refused`] if the list is invalid.
     pub async fn initialize(&self, members: Vec<Member>) -> Result<(), MembershipError> {
         let given = self.checked(members)?;
         if self.is_apart() {
@@ -42,7 +43,7 @@ impl Consensus {
         }
         match self.0.raft.initialize(given.clone()).await {
             Ok(()) => Ok(()),
-            // Entries or a vote of another node came first; it was given the same list.
+            // Entries or a vote request arrived first, from a node that was given the same list.
             Err(RaftError::APIError(InitializeError::NotAllowed(_))) => self.present(&given).map(drop),
             Err(RaftError::APIError(error)) => Err(MembershipError::Refused(error.to_string())),
             Err(RaftError::Fatal(fatal)) => Err(self.fatal(&fatal).into()),
@@ -67,7 +68,7 @@ impl Consensus {
         Ok(given)
     }
 
-    /// Whether these members are in force; an error when others are.
+    /// Returns `true` if `given` is the current membership, `false` if there is none yet, and an error if it differs.
     fn present(&self, given: &BTreeMap<u64, BasicNode>) -> Result<bool, MembershipError> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
@@ -81,12 +82,15 @@ impl Consensus {
         Err(MembershipError::Conflict { present: listed(&present), given: listed(given) })
     }
 
-    /// Adds a member that receives the log without a vote; returns when the change is committed, not when the learner
-    /// has caught up (see [`MemberStatus::matched`](crate::MemberStatus::matched)). A member already: nothing is
-    /// changed, a voter stays one.
+    /// Adds a learner, which receives the log but does not vote. Does nothing if the node is already a member, so a
+    /// voter is not demoted.
+    ///
+    /// Returns once the change is committed, without waiting for the learner to catch up (see
+    /// [`MemberStatus::matched`](crate::MemberStatus::matched)).
     ///
     /// # Errors
-    /// [`MembershipError`]; a known id with another address is refused.
+    /// Returns [`MembershipError`] if this node is not the leader, the change cannot be committed, or the member is
+    /// invalid. An existing id with a different address is refused.
     pub async fn add_learner(&self, member: Member) -> Result<LogPosition, MembershipError> {
         check_address(&member)?;
         let status = self.settled().await?;
@@ -102,10 +106,10 @@ impl Consensus {
         self.change(ChangeMembers::AddNodes([(member.id.0, BasicNode { addr: member.address })].into()), true).await
     }
 
-    /// Gives a learner that has caught up a vote. A voter already: nothing is changed.
+    /// Promotes a learner that has caught up to a voter. Does nothing if it is already a voter.
     ///
     /// # Errors
-    /// [`MembershipError::Lagging`] until it has caught up and answers; refused for a node that is no member.
+    /// Returns [`MembershipError::Lagging`] until the learner has caught up and responds. A non-member is refused.
     pub async fn promote(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
         let status = self.settled().await?;
         if known(&status, node)?.voter {
@@ -115,11 +119,10 @@ impl Consensus {
         self.change(ChangeMembers::AddVoterIds([node.0].into()), true).await
     }
 
-    /// Takes a voter's vote away; it goes on receiving the log. A learner already: nothing is changed.
+    /// Demotes a voter to a learner, which still receives the log. Does nothing if it is already a learner.
     ///
     /// # Errors
-    /// [`MembershipError::HandingOver`] when it is this leader itself; refused for the last voter, and for somebody who
-    /// is no member.
+    /// Returns [`MembershipError::HandingOver`] if `node` is this leader. The last voter and non-members are refused.
     pub async fn demote(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
         let status = self.settled().await?;
         if !known(&status, node)?.voter {
@@ -129,11 +132,11 @@ impl Consensus {
         self.change(ChangeMembers::RemoveVoters([node.0].into()), true).await
     }
 
-    /// Removes a member, voter or learner; it is sent nothing more, and may not even learn that it was removed. No
-    /// member any more: nothing is changed.
+    /// Removes a voter or learner. Does nothing if it is not a member. The node receives no more messages, so it may
+    /// never learn that it was removed.
     ///
     /// # Errors
-    /// [`MembershipError::HandingOver`] when it is this leader itself; refused for the last voter.
+    /// Returns [`MembershipError::HandingOver`] if `node` is this leader. Removing the last voter is refused.
     pub async fn remove(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
         let status = self.settled().await?;
         let Some(leaving) = find(&status, node) else { return self.in_force().await };
@@ -144,13 +147,15 @@ impl Consensus {
         self.change(ChangeMembers::RemoveVoters([node.0].into()), false).await
     }
 
-    /// Makes `voters` the only voters, in one step (by way of a time in which both the old and the new ones must
-    /// agree): so is one voter replaced by another. Each must be a member already, and new ones must have caught up.
-    /// Voters that are not listed become learners, or leave if `keep_others_as_learners` is false. So already: nothing
-    /// is changed.
+    /// Replaces the set of voters in a single change, using a joint configuration. Use this to swap one voter for
+    /// another. Does nothing if `voters` is already the current set.
+    ///
+    /// Every listed node must be a member, and new voters must have caught up. Unlisted voters become learners, or are
+    /// removed if `keep_others_as_learners` is false.
     ///
     /// # Errors
-    /// [`MembershipError`]; [`MembershipError::HandingOver`] when this leader is not among them.
+    /// Returns [`MembershipError`] if those conditions are not met or the change cannot be committed, and
+    /// [`MembershipError::HandingOver`] if this leader is not in `voters`.
     pub async fn change_membership(
         &self,
         voters: Vec<NodeId>,
@@ -176,22 +181,23 @@ impl Consensus {
         self.change(ChangeMembers::ReplaceAllVoters(voters), keep_others_as_learners).await
     }
 
-    /// Completes a change of the voters that a former leader left half done ([`Status::joint`]).
+    /// Completes a change of voters that a previous leader left unfinished ([`Status::joint`]).
     ///
     /// # Errors
-    /// [`MembershipError`]; retry.
+    /// Returns [`MembershipError`] if this node is not the leader or the change cannot be committed. It is safe to
+    /// retry.
     pub async fn settle_membership(&self) -> Result<LogPosition, MembershipError> {
         self.settled().await?;
         self.in_force().await
     }
 
-    /// The status of this leader, with no change half done.
+    /// Checks that this node is the leader, completes any unfinished change, and returns the status.
     async fn settled(&self) -> Result<Status, MembershipError> {
         let status = self.leading()?;
         if !status.joint {
             return Ok(status);
         }
-        // An empty change makes the newer of the two sets the only one. Voters of the older one stay as learners.
+        // An empty change ends the joint configuration. Voters that are only in the old set become learners.
         self.change(ChangeMembers::AddVoterIds(BTreeSet::new()), true).await?;
         self.leading()
     }
@@ -204,7 +210,7 @@ impl Consensus {
         }
     }
 
-    /// Waits until the members in force are committed, and returns their position.
+    /// Waits until the current membership is committed, and returns its position.
     async fn in_force(&self) -> Result<LogPosition, MembershipError> {
         let position = self.metrics().membership_config.log_id().map(position_from_raft);
         let position = position.ok_or_else(|| MembershipError::Refused("there are no members yet".to_owned()))?;
@@ -235,8 +241,8 @@ impl Consensus {
         }
     }
 
-    /// Whether `node`, if it is a learner, may become a voter. The change needs a quorum of the new voters, and so does the one
-    /// that would take it back. A node that answers brings the vote that the larger quorum takes.
+    /// Checks that `node` is a voter or can safely become one. It must be reachable, because both the promotion and any
+    /// attempt to undo it need a quorum of the enlarged set of voters, which may depend on its vote.
     async fn check_can_vote(&self, status: &Status, node: NodeId) -> Result<(), MembershipError> {
         let known = known(status, node)?;
         if known.voter {
@@ -244,7 +250,7 @@ impl Consensus {
         }
         let next = |index: Option<u64>| index.map_or(0, |index| index.saturating_add(1));
         let lag = next(status.last_log_index).saturating_sub(next(known.matched));
-        // While the log is short even a node that has never been reached lacks little of it.
+        // While the log is short, even a node that was never reached has little lag, so allow it none.
         let max = if known.matched.is_some() { VOTER_LAG_MAX } else { 0 };
         if lag > max || !self.0.peers.answers(&known.member).await {
             return Err(MembershipError::Lagging { node, lag, max });
@@ -252,7 +258,7 @@ impl Consensus {
         Ok(())
     }
 
-    /// Whether `node`, a voter, may lose its vote.
+    /// Checks that the voter `node` can be demoted or removed.
     async fn check_can_leave(&self, status: &Status, node: NodeId) -> Result<(), MembershipError> {
         if status.members.iter().filter(|known| known.voter).count() == 1 {
             return Err(MembershipError::Refused(format!("{node} is the last voter")));
@@ -263,7 +269,7 @@ impl Consensus {
         Ok(())
     }
 
-    /// Hands leadership on, so that the next leader can take this one's vote.
+    /// Starts a leadership transfer, so that the next leader can demote or remove this node.
     async fn handing_over(&self, status: &Status) -> MembershipError {
         let successor = self.successor(status, None).await;
         if let Some(successor) = &successor

@@ -1,4 +1,4 @@
-//! What a simulation may look at: the log of this replica as it stands. Reading only; never part of a product build.
+//! Read-only access to a replica's log, for simulations. It is never included in production builds.
 
 use std::ops::Range;
 
@@ -8,16 +8,16 @@ use crate::types::{EntryKind, LogPosition, NodeId};
 /// An entry of the log, without its payload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EntrySeen {
-    /// Where it stands.
+    /// The entry's position.
     pub position: LogPosition,
-    /// What it is for.
+    /// The entry's kind.
     pub kind: EntryKind,
     /// CRC-32C of its payload.
     pub digest: u32,
 }
 
 impl Consensus {
-    /// Changes whenever the log does: entries, ballots, marks, truncations, purges.
+    /// Returns a counter that changes on every append, vote, commit mark, truncation and purge.
     #[must_use]
     pub fn log_version(&self) -> u64 {
         self.0.wal.with_view(crate::wal::View::version)
@@ -50,13 +50,13 @@ impl Consensus {
         })
     }
 
-    /// The ballot of this replica: term, for whom, and whether a quorum granted it.
+    /// Returns this replica's Raft vote: the term, the node it voted for, and whether a quorum granted the vote.
     #[must_use]
     pub fn log_ballot(&self) -> Option<(u64, NodeId, bool)> {
         self.0.wal.with_view(|view| view.vote.map(|vote| (vote.term, vote.node, vote.committed)))
     }
 
-    /// How far the log is known to be committed.
+    /// Returns the last position that is known to be committed.
     #[must_use]
     pub fn log_committed(&self) -> Option<LogPosition> {
         self.0.wal.with_view(|view| view.committed)

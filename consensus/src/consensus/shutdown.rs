@@ -1,4 +1,4 @@
-//! After a shutdown nothing of this replica writes any more.
+//! Tests that a replica writes nothing after it has shut down.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,11 +16,11 @@ use crate::{
     Application, ClusterId, Committed, Config, EntryKind, Fatal, LogPosition, Member, NodeId, Seams, TcpDialer,
 };
 
-/// An application that is slow: each call waits until it is let through.
+/// An application whose `apply` calls block until the test releases them.
 struct Slow {
-    /// Calls that may end.
+    /// The number of calls that may finish.
     let_through: watch::Receiver<usize>,
-    /// Calls that began, and those that ended.
+    /// The number of calls that have started, and the number that have finished.
     calls: watch::Sender<(usize, usize)>,
 }
 
@@ -57,7 +57,7 @@ async fn shutdown_waits_for_what_is_being_applied_and_nothing_is_applied_afterwa
     consensus.initialize(vec![Member { id: me, address: "me".to_owned() }]).await.unwrap();
     consensus.propose(Bytes::from_static(b"applied at once")).await.unwrap();
 
-    // A backlog: one entry is being applied, others are committed behind it.
+    // Build a backlog: one entry is being applied while later ones are committed.
     let ended = calls.borrow().1;
     let_through.send_replace(ended);
     for number in 0..20 {

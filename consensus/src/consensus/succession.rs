@@ -1,11 +1,11 @@
-//! A leader whose process has ended is replaced at once.
+//! Fast failover when the leader's process has exited.
 //!
-//! A silent leader may only be slow, so it is asked first ([`silence`](super::silence)). A process that has ended is
-//! not slow. Its streams break off, and its address refuses connections. A follower that sees both ends the lease for
-//! itself and stands for election, in turns by node id, so that two of them do not split the votes.
+//! A silent leader might only be slow, so it is probed first ([`silence`](super::silence)). An exited process is easier
+//! to recognise: its streams close and its address refuses connections. A follower that sees both ends the leader's
+//! lease locally and starts an election. Followers take turns in order of node id to avoid a split vote.
 //!
-//! A leader that lives keeps its place, even if one follower takes it for lost: the rehearsal of the vote asks the others, and
-//! they refuse while they hear the leader.
+//! A live leader is not deposed if one follower wrongly presumes it lost, because the other followers reject the
+//! pre-vote while they still hear from the leader.
 
 use std::time::Duration;
 
@@ -16,16 +16,16 @@ use super::Consensus;
 use crate::error::Fatal;
 use crate::types::{Member, NodeId, Role, Status};
 
-/// When the leader's address is tried after its streams have ended, ms after the time before: a process that ends may close its
-/// connections before it stops listening.
+/// Delays in milliseconds between probes of the leader's address after its streams have closed. One probe is not
+/// enough, because an exiting process may close its connections before it stops listening.
 const LOOKS: [u64; 5] = [0, 20, 50, 100, 300];
-/// After how long the next follower stands, if there was no election yet.
+/// How long each follower's turn lasts before the next one starts an election.
 const TURN: Duration = Duration::from_millis(600);
-/// How often one stands in its turn: the others may notice a little later.
+/// Election attempts per turn. The other followers may notice the loss slightly later and reject the first ones.
 const ATTEMPTS: u32 = 4;
 
 impl Consensus {
-    /// Starts the task that looks after the leader whenever one of its streams has ended.
+    /// Starts the task that checks on the leader whenever one of its streams closes.
     pub(super) fn succeed(&self) {
         tokio::spawn(self.clone().replace_lost_leaders(self.0.streams.subscribe()));
     }
@@ -47,7 +47,7 @@ impl Consensus {
         }
     }
 
-    /// The leader, if all its streams have ended and its address refuses connections.
+    /// Returns the current status and leader if all of the leader's streams are closed and it refuses connections.
     async fn lost_leader(&self, streams: &mut watch::Receiver<usize>) -> Option<(Status, Member)> {
         for pause in LOOKS {
             tokio::time::sleep(Duration::from_millis(pause)).await;
@@ -61,8 +61,8 @@ impl Consensus {
         None
     }
 
-    /// Ends the lease of a lost leader here, and stands for election when it is this replica's turn. `lost` is the status
-    /// from which the loss was seen.
+    /// Ends a lost leader's lease on this replica, and starts an election when it is this replica's turn. `lost` is the
+    /// status at the time the loss was detected.
     pub(super) async fn replace(&self, lost: &Status, leader: &Member) -> Result<(), Fatal> {
         self.end_lease(leader.id).await?;
         let others = lost.members.iter().filter(|known| known.voter && known.member.id != leader.id);
@@ -74,7 +74,7 @@ impl Consensus {
         tokio::time::sleep(TURN * turn).await;
         for _ in 0..ATTEMPTS {
             let now = self.status();
-            // Another term: there was an election, or there is one. This replica may also have a reason not to lead.
+            // Stop if the leader is back, an election has changed the term, or this replica is unfit to lead.
             let back = self.0.last_heard.hears(leader.id);
             if back || now.term != lost.term || now.disk_full || *self.0.unfit.borrow() {
                 return Ok(());
@@ -85,8 +85,8 @@ impl Consensus {
         Ok(())
     }
 
-    /// Lets this replica vote for another one while the lease of `leader` lasts. openraft does that where leadership is
-    /// handed over; here it is handed to the lost leader itself, so that no election comes of it.
+    /// Allows this replica to vote for another node before `leader`'s lease expires. openraft permits that during a
+    /// leadership transfer, so this fakes a transfer to the lost leader itself, which triggers no election.
     async fn end_lease(&self, leader: NodeId) -> Result<(), Fatal> {
         self.0.last_heard.lose(leader);
         let metrics = self.0.raft.metrics();

@@ -1,4 +1,5 @@
-//! Says once that a replica does not answer, and once that it answers again: the calls in between would fill the log.
+//! Logs once when a replica becomes unreachable and once when it recovers. Logging every failed call would flood the
+//! log.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -9,21 +10,21 @@ use tokio::time::Instant;
 
 use crate::types::NodeId;
 
-/// Directives for the filter of `tracing` by which openraft's lines go with this crate's: it warns of every call to a
-/// replica that is away, this crate once when the replica goes and once when it is back.
+/// `tracing` filter directives that silence openraft's warning for every call to an unreachable replica. This crate
+/// logs one message when the replica fails and one when it recovers instead.
 pub const LOG_DIRECTIVES: &str = "openraft=warn,openraft::core::heartbeat=error,openraft::core::raft_core=error,\
                                   openraft::engine::handler::replication_handler=error,openraft::replication=error";
 
-/// A replica answers again once no call to it has failed for so long. One that answers heartbeats and refuses entries
-/// is reported once, not with every call.
+/// A replica counts as recovered after this long without a failed call. One that answers heartbeats but rejects entries
+/// is therefore reported only once.
 const SETTLED: Duration = Duration::from_secs(5);
 
-/// Replicas that do not answer, with the time of the last failure.
+/// The unreachable replicas, each with the time of its latest failure.
 #[derive(Debug, Default)]
 pub(super) struct Contact(Mutex<BTreeMap<NodeId, Instant>>);
 
 impl Contact {
-    /// A call to `node` failed. True if that is news.
+    /// Records a failed call to `node`. Returns `true` if it was considered reachable until now.
     pub(super) fn failed(&self, node: NodeId, why: &dyn Display) -> bool {
         let mut silent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let news = silent.insert(node, Instant::now()).is_none();
@@ -33,7 +34,7 @@ impl Contact {
         news
     }
 
-    /// `node` answered a call. True if that is news.
+    /// Records a successful call to `node`. Returns `true` if it has now recovered.
     pub(super) fn answered(&self, node: NodeId) -> bool {
         let mut silent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let news = silent.get(&node).is_some_and(|failed| failed.elapsed() >= SETTLED);

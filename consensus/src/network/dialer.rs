@@ -1,4 +1,4 @@
-//! How connections to peers are opened. TLS is the caller's: consensus sees bytes only.
+//! Opens connections to peers. The caller is responsible for TLS; this crate only sees a byte stream.
 
 use std::fmt::Debug;
 use std::io;
@@ -17,15 +17,15 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 /// Opens connections to peers.
 #[async_trait]
 pub trait Dialer: Debug + Send + Sync + 'static {
-    /// Connects to `node` at `address`, and proves that it is `node` where the deployment demands it: an address may
-    /// have passed to another machine.
+    /// Connects to `node` at `address`. If the deployment requires authentication, this must also verify that the peer
+    /// is `node`, because the address may have been reassigned to another machine.
     ///
     /// # Errors
-    /// Any; consensus tries again later.
+    /// May return any I/O error. Consensus retries later.
     async fn dial(&self, node: NodeId, address: &str) -> io::Result<Box<dyn Stream>>;
 }
 
-/// Plain TCP without identity, for tests.
+/// Plain, unauthenticated TCP, for tests.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TcpDialer;
 

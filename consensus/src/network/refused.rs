@@ -1,4 +1,5 @@
-//! What a replica that refuses connections costs the others. Time is simulated, connections stay in memory.
+//! Tests the load that a replica which refuses connections puts on its peers, using simulated time and in-memory
+//! connections.
 
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -7,7 +8,7 @@ use std::time::Duration;
 use super::LOG_DIRECTIVES;
 use super::wires::{Wires, cluster, leader, propose};
 
-/// What is logged, line by line.
+/// Captured log output.
 #[derive(Clone, Default)]
 struct Lines(Arc<Mutex<Vec<u8>>>);
 
@@ -22,17 +23,17 @@ impl io::Write for Lines {
     }
 }
 
-/// openraft waits only inside the requests that it hands over: a connection that is refused before any of them is taken
-/// was tried again at once, thousands of times a second.
+/// openraft only backs off inside the requests that it supplies. A connection that was refused before any request had
+/// been taken used to be retried immediately, thousands of times per second.
 #[tokio::test(start_paused = true)]
 async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_reported_once() {
     const SECONDS: usize = 30;
     let (lines, filter) = (Lines::default(), format!("info,{LOG_DIRECTIVES}"));
     let writer = lines.clone();
     let subscriber = tracing_subscriber::fmt().with_env_filter(filter).with_writer(move || writer.clone()).finish();
-    // While there is one subscriber only, `tracing` switches a line off for all if another test's thread reaches it first.
+    // With only one subscriber, `tracing` disables a call site globally if another test's thread reaches it first.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::default());
-    // One thread runs everything here.
+    // A thread-local subscriber is enough, because the whole test runs on one thread.
     let _logging = tracing::subscriber::set_default(subscriber);
     let wires = Arc::new(Wires::default());
     let running = cluster(&wires, 2).await;
@@ -43,7 +44,7 @@ async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_re
     let before = *refused.borrow();
     tokio::select! {
         () = tokio::time::sleep(Duration::from_secs(SECONDS as u64)) => {}
-        // Without a pause simulated time would never go on.
+        // Without a backoff, simulated time would never advance, so also stop after too many attempts.
         _ = refused.wait_for(|count| *count > before + 10 * SECONDS) => {}
     }
     let tried = *wires.refused.borrow() - before;
@@ -51,6 +52,6 @@ async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_re
     propose(leader, b"and they go on").await;
     let lines = String::from_utf8(lines.0.lock().unwrap().clone()).unwrap();
     let reports = lines.lines().filter(|line| line.contains("does not take calls") && line.contains("n3")).count();
-    // Both of the others have called it, to be elected or as the leader.
+    // Each of the other two nodes may have called it, as a candidate or as the leader.
     assert!((1..=2).contains(&reports) && lines.lines().count() < SECONDS, "{lines}");
 }

@@ -1,4 +1,4 @@
-//! Between the messages of `proto/raft.proto` and openraft's types. Decoding checks everything a peer may get wrong.
+//! Conversions between the messages in `proto/raft.proto` and openraft's types. Decoding validates all peer input.
 
 use bytes::Bytes;
 use openraft::raft::{
@@ -16,10 +16,10 @@ use crate::raft::{
 use crate::types::{LogPosition, MEMBERS_MAX, NodeId, PAYLOAD_BYTES_MAX, SNAPSHOT_BYTES_MAX};
 use crate::wal;
 
-/// Entries in one message; a sender gathers a quarter of this.
+/// Maximum number of entries accepted in one message. A sender includes at most a quarter of this.
 const ENTRIES_MAX: usize = 16 * 1024;
 
-/// How an append ended, on the wire.
+/// Wire codes for the outcome of an append or a leadership transfer.
 mod outcome {
     pub(super) const SUCCESS: u32 = 0;
     pub(super) const PARTIAL: u32 = 1;
@@ -200,7 +200,7 @@ pub(super) fn snapshot_request_back(request: proto::SnapshotRequest) -> Result<(
     bounded("state of a snapshot", request.state.len(), SNAPSHOT_BYTES_MAX)?;
     bounded("members of a snapshot", request.membership.len(), 1024 * MEMBERS_MAX)?;
     let membership = Membership::decode(&request.membership)?;
-    // Before the first membership there is none: openraft's own empty value.
+    // Before the first membership exists, use openraft's empty default.
     let membership = if membership.voters.is_empty() { Default::default() } else { membership_to_raft(membership)? };
     let last_membership = StoredMembership::new(request.membership_position.as_ref().map(log_id), membership);
     let meta = SnapshotMeta { last_log_id: request.last.as_ref().map(log_id), last_membership };
@@ -269,7 +269,7 @@ pub(super) fn transfer_reply_back(
     }
 }
 
-/// The 32 bytes of a cluster id and the two ends of a call.
+/// Builds a message envelope with the cluster id, the sender and the target.
 pub(super) fn envelope(cluster: crate::ClusterId, sender: NodeId, target: NodeId) -> proto::Envelope {
     proto::Envelope { cluster: Bytes::copy_from_slice(&cluster.0), sender: sender.0, target: target.0 }
 }

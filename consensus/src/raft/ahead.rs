@@ -1,4 +1,4 @@
-//! Starts at which log and application differ, as crashes around an installation leave them.
+//! Tests startup when the log and the application disagree, as they can after a crash during snapshot installation.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ const FOLDER: &str = "/node";
 const CLUSTER: ClusterId = ClusterId([5; 32]);
 const ME: NodeId = NodeId(1);
 
-/// An application that was brought somewhere.
+/// An application whose only state is its applied position.
 struct At(Option<LogPosition>);
 
 #[async_trait]
@@ -37,7 +37,7 @@ impl Application for At {
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
 
-    /// Arrives once; on the way further the line is dead.
+    /// Succeeds the first time, and fails with a lost connection after that.
     async fn install(&mut self, position: LogPosition, _: Bytes) -> Result<(), InstallError> {
         match self.0 {
             None => self.0 = Some(position),
@@ -75,7 +75,7 @@ async fn open(disk: &MemDisk) -> Wal {
     Wal::open(outside, settings).await.unwrap()
 }
 
-/// A log of the given (term, index), the first of which says who the members are.
+/// Writes a log with the given (term, index) entries. The entry at index 0 sets the membership.
 async fn log(disk: &MemDisk, entries: &[(u64, u64)], purged: Option<LogPosition>) {
     let wal = open(disk).await;
     for (term, index) in entries {
@@ -102,12 +102,12 @@ fn files(disk: &MemDisk) -> Files {
     Files::new(Arc::new(disk.clone()), Arc::new(Inline), FOLDER.into())
 }
 
-/// What was offered before the application was brought to `position`.
+/// Writes the offer file for a snapshot at `position`, as happens before an installation.
 async fn offer(disk: &MemDisk, position: LogPosition) {
     files(disk).write_offer(&snapshot(position)).await.unwrap();
 }
 
-/// Starts on what is there; the status once the members are known.
+/// Starts a replica on `disk` and returns its status once the members are known.
 async fn start(disk: &MemDisk, applied: Option<LogPosition>) -> Result<Status, StartError> {
     let seams = Seams {
         disk: Arc::new(disk.clone()),
@@ -150,8 +150,8 @@ async fn an_application_brought_beyond_the_log_or_past_entries_that_were_never_c
     }
 }
 
-/// openraft refuses the snapshot to which the application was brought if another replica leads by then. The new leader offers a
-/// later one, and this node stops on the way there.
+/// openraft rejects a snapshot that the application has installed if the leader changed in the meantime. The new leader
+/// then offers a later snapshot, and this node stops while installing it.
 #[tokio::test]
 async fn the_members_at_a_snapshot_that_was_reached_outlast_the_next_offer() {
     let disk = MemDisk::default();
@@ -166,8 +166,8 @@ async fn the_members_at_a_snapshot_that_was_reached_outlast_the_next_offer() {
     assert_eq!(status.snapshot, Some(at(3, 10)));
 }
 
-/// A leader wanted other members, reached only this node with that, and was replaced. This node was away until the others' logs
-/// began behind its own, and stopped once its application had been brought to a snapshot.
+/// A leader replicated a membership change only to this node and was then replaced. This node stayed offline until the
+/// others had purged past its log, and stopped just after its application had installed a snapshot.
 #[tokio::test]
 async fn members_that_were_never_committed_do_not_outlive_the_way_to_a_snapshot() {
     let disk = MemDisk::default();
@@ -192,13 +192,13 @@ async fn a_log_that_holds_the_applications_position_is_left_alone() {
     log(&disk, &run(1, 0..=20), None).await;
     let status = start(&disk, Some(at(1, 10))).await.unwrap();
     assert_eq!((status.applied, status.purged, status.last_log_index), (Some(at(1, 10)), None, Some(20)));
-    // An offer that the application never reached means nothing.
+    // An offer that the application never installed is ignored.
     let disk = MemDisk::default();
     log(&disk, &run(1, 0..=20), None).await;
     offer(&disk, at(3, 50)).await;
     let status = start(&disk, Some(at(1, 10))).await.unwrap();
     assert_eq!((status.applied, status.snapshot, status.last_log_index), (Some(at(1, 10)), None, Some(20)));
-    // Purged exactly up to the application.
+    // The log is purged exactly up to the application's position.
     let disk = MemDisk::default();
     log(&disk, &run(1, 0..=20), Some(at(1, 10))).await;
     offer(&disk, at(1, 10)).await;

@@ -1,4 +1,4 @@
-//! Between openraft's types and ours.
+//! Conversions between openraft's types and this crate's.
 
 use std::collections::BTreeMap;
 

@@ -1,16 +1,16 @@
-//! The small files beside the log: who the members are, and which snapshot stands for what was purged.
+//! The small files next to the log, which hold the membership and the snapshot that replaces the purged entries.
 //!
-//! | file | holds | written |
+//! | file | contents | written before |
 //! |---|---|---|
-//! | `membership` | the members as last applied | before the application sees the entry that changed them |
-//! | `snapshot` | the current snapshot: position, members as of it, metadata of the application | before the log it covers is purged |
-//! | `snapshot.offer` | another replica's snapshot, the same way | before the application starts to install it |
+//! | `membership` | the last applied membership | the application sees the entry that changed it |
+//! | `snapshot` | the current snapshot: position, membership and application metadata | the log it covers is purged |
+//! | `snapshot.offer` | another replica's snapshot, in the same format | the application starts to install it |
 //!
-//! Each is replaced atomically. Their bytes: `magic ‖ crc of the rest u32 ‖ rest`.
+//! Each file is replaced atomically. The format is `magic ‖ crc of the rest u32 ‖ rest`.
 //!
-//! A crash while the application installs leaves an offer ahead of the application: it means nothing then. A crash after
-//! the application has arrived leaves an offer at or behind it: then the offer *is* the snapshot, and its members are the
-//! ones in force there ([`Files::read`]).
+//! A crash during installation leaves an offer that is ahead of the application, and it is ignored. A crash after
+//! installation leaves an offer at or before the application's position. The offer then *becomes* the snapshot, and
+//! supplies the membership at that position ([`Files::read`]).
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -28,13 +28,13 @@ use crate::codec::{Membership, Reader, put_position};
 use crate::error::{Fatal, Malformed};
 use crate::types::{LogPosition, Member, NodeId, SNAPSHOT_BYTES_MAX};
 
-/// No membership is longer: 128 members with addresses of 256 bytes.
+/// An upper bound on an encoded membership, which has at most 128 members with 256-byte addresses.
 const MEMBERSHIP_BYTES_MAX: usize = 64 * 1024;
 const FILE_BYTES_MAX: u64 = (MEMBERSHIP_BYTES_MAX + SNAPSHOT_BYTES_MAX + 1024) as u64;
 const MEMBERSHIP_MAGIC: &[u8; 8] = b"TAMGAMEM";
 const SNAPSHOT_MAGIC: &[u8; 8] = b"TAMGASNP";
 
-/// What the files say, as far as they could be read.
+/// The contents of the files that could be read.
 #[derive(Debug, Default)]
 pub(super) struct Found {
     pub(super) membership: Option<StoredMembership>,
@@ -55,15 +55,15 @@ impl Files {
         Self { disk, blocking, folder }
     }
 
-    /// Reads what is there; `applied` is the application's position.
+    /// Reads the files that exist. `applied` is the application's position.
     pub(super) async fn read(&self, applied: Option<LogPosition>) -> Result<Found, Fatal> {
         let membership = self.load("membership", decode_membership).await;
         let snapshot = self.settle_offer(applied).await.map_err(|error| self.fatal("snapshot", &error))?;
         Ok(Found { membership, snapshot })
     }
 
-    /// The newest snapshot that the application has reached. If that is the offer it takes the snapshot's place, so that the
-    /// next offer does not take its members away.
+    /// Returns the newest snapshot that the application has reached. If that is the offer, it is saved as the snapshot,
+    /// so that its membership is not lost when the next offer overwrites it.
     pub(super) async fn settle_offer(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;
@@ -72,7 +72,7 @@ impl Files {
         if let Some(offer) = offer
             && snapshot.as_ref().is_none_or(|snapshot| position_of(snapshot) < position_of(&offer))
         {
-            // The application arrived, and openraft did not hear of it: the last run ended, or another replica led by then.
+            // The application installed it but openraft never recorded that, because of a restart or a new leader.
             self.write_snapshot(&offer).await?;
             return Ok(Some(offer));
         }
@@ -116,7 +116,7 @@ impl Files {
     }
 }
 
-/// The bytes of a `snapshot` file whose members are those at its own position.
+/// Encodes a `snapshot` file whose membership takes effect at the snapshot's own position.
 pub(crate) fn snapshot_file(position: LogPosition, members: Membership, metadata: Bytes) -> Result<Vec<u8>, Malformed> {
     let at = Some(position_to_raft(position));
     let last_membership = StoredMembership::new(at, membership_to_raft(members)?);
@@ -124,7 +124,7 @@ pub(crate) fn snapshot_file(position: LogPosition, members: Membership, metadata
     Ok(encode_snapshot(&snapshot))
 }
 
-/// The members that the newest readable file in a replica's folder names.
+/// Returns the newest membership found in the readable files of a replica's folder.
 pub(crate) fn known_members(disk: &dyn Disk, folder: &Path) -> Vec<Member> {
     let read = |name: &str| disk.read(&folder.join(name), FILE_BYTES_MAX).ok();
     let applied = read("membership").and_then(|bytes| decode_membership(&bytes).ok());
@@ -143,7 +143,7 @@ fn seal(magic: &[u8; 8], body: &[u8]) -> Vec<u8> {
     [magic.as_slice(), &crc32c::crc32c(body).to_le_bytes(), body].concat()
 }
 
-/// The body of a file whose magic and checksum hold.
+/// Checks a file's magic number and checksum, and returns its body.
 fn unseal<'a>(what: &'static str, magic: &[u8; 8], bytes: &'a [u8]) -> Result<&'a [u8], Malformed> {
     let mut reader = Reader::new(what, bytes);
     if reader.take(magic.len())? != magic {
@@ -154,7 +154,7 @@ fn unseal<'a>(what: &'static str, magic: &[u8; 8], bytes: &'a [u8]) -> Result<&'
     if crc32c::crc32c(body) == crc { Ok(body) } else { Err(Malformed::Missing("a matching checksum of a file")) }
 }
 
-/// `position of the entry ‖ membership`.
+/// Encodes `position of the entry ‖ membership`.
 fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
     let mut body = Vec::new();
     put_position(&mut body, stored.log_id().map(position_from_raft));
@@ -169,7 +169,7 @@ fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, Malformed> {
     Ok(StoredMembership::new(position, membership_to_raft(Membership::decode(body.rest())?)?))
 }
 
-/// `position ‖ position of the members' entry ‖ length of the members u32 ‖ members ‖ metadata`.
+/// Encodes `position ‖ position of the membership entry ‖ membership length u32 ‖ membership ‖ metadata`.
 fn encode_snapshot(snapshot: &Snapshot) -> Vec<u8> {
     let members = membership_from_raft(snapshot.meta.last_membership.membership()).encode();
     let mut body = Vec::new();

@@ -1,13 +1,14 @@
-//! Takes other replicas' snapshots: the long part beside openraft, then openraft itself.
+//! Installs snapshots from other replicas. The slow part runs outside openraft, which is only told afterwards.
 //!
 //! ```text
-//! leader ─ Snapshot ─► Installer::offer ─► StateMachine::prepare (minutes; heartbeats, votes go on)
-//!          ◄─ "installing", again in a second                 │ done
-//!                                          openraft: log dropped, members taken over ◄┘
-//! leader ─ Snapshot ─► already there ─► success: entries follow
+//! leader ─ Snapshot ─► Installer::offer ─► StateMachine::prepare (minutes; heartbeats and votes continue)
+//!          ◄─ "installing", retry in a second                 │ done
+//!                                    openraft drops the log and adopts the membership
+//! leader ─ Snapshot ─► already installed ─► success: entries follow
 //! ```
-//! One installation at a time. A leader whose offer is not settled at once is told to come again; its next offer may be
-//! a later snapshot, for which the application then only needs the difference.
+//!
+//! Only one installation runs at a time. If it does not finish quickly, the leader is told to retry. Its next offer may
+//! be a later snapshot, in which case the application only needs to fetch the difference.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,14 +20,14 @@ use tokio::sync::Mutex;
 use super::{Raft, Signals, Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::error::{Fatal, InstallError};
 
-/// What became of an offer.
+/// The outcome of a snapshot offer.
 #[derive(Debug)]
 pub(crate) enum Offered {
     /// openraft's answer.
     Answer(SnapshotResponse<TypeConfig>),
-    /// Not yet; why.
+    /// The snapshot is not installed yet, for the given reason. The leader should retry.
     Later(String),
-    /// Consensus has stopped; why.
+    /// Consensus has stopped, for the given reason.
     Stopped(String),
 }
 
@@ -35,9 +36,9 @@ pub(crate) enum Offered {
 pub(crate) struct Installer {
     raft: Raft,
     signals: Signals,
-    /// How long an offer is kept waiting for its installation.
+    /// How long to wait for an installation before telling the leader to retry.
     patience: Duration,
-    /// Held by the installation under way.
+    /// Locked while an installation is running.
     busy: Arc<Mutex<()>>,
 }
 
@@ -46,7 +47,7 @@ impl Installer {
         Self { raft, signals, patience, busy: Arc::default() }
     }
 
-    /// Takes `snapshot`, offered by the leader of `vote`.
+    /// Handles a snapshot offered by the leader with this `vote`.
     pub(crate) async fn offer(&self, vote: Vote, snapshot: Snapshot) -> Offered {
         let stale = {
             let metrics = self.raft.metrics();
@@ -54,14 +55,14 @@ impl Installer {
             metrics.vote > vote || metrics.last_applied >= snapshot.meta.last_log_id
         };
         if stale {
-            // Nothing is installed; openraft says so at once.
+            // There is nothing to install, so openraft answers immediately.
             return self.tell(vote, snapshot).await;
         }
         let Ok(busy) = Arc::clone(&self.busy).try_lock_owned() else {
             return Offered::Later(self.under_way());
         };
         let this = self.clone();
-        // A task of its own: it goes on when the leader's patience, or the connection, ends.
+        // Use a separate task, so that the installation survives a timeout or a dropped connection.
         let mut work = tokio::spawn(async move {
             let offered = this.install(vote, snapshot).await;
             drop(busy);
@@ -95,8 +96,8 @@ impl Installer {
         }
     }
 
-    /// The state machine went away: on the way to a stop, or because the application panicked. openraft would notice the
-    /// latter only when it next has something to apply.
+    /// Handles the loss of the state machine, caused by a shutdown or by a panic in the application. A panic is
+    /// reported here because openraft would not notice it until the next entry is applied.
     fn ended(&self, why: &str) -> Offered {
         let story = Fatal::new(format!("the state machine ended while a snapshot was being installed ({why})"));
         if !*self.signals.stop.borrow() {

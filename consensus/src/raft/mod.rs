@@ -1,5 +1,5 @@
-//! The glue to openraft: type configuration, log storage, state machine. openraft's types stay in here and in
-//! `network`.
+//! The openraft integration: type configuration, log storage and state machine. openraft's types are kept to this
+//! module and `network`.
 
 mod convert;
 mod files;
@@ -30,7 +30,7 @@ pub(crate) use state_machine::{Signals, StateMachine};
 pub(crate) use status::{Local, follow, leader_of, status_of};
 
 openraft::declare_raft_types!(
-    /// The types openraft works with here: opaque payloads, members with an address.
+    /// openraft's type configuration: payloads are opaque bytes, and each member has an address.
     pub(crate) TypeConfig:
         D = Payload,
         R = Answer,
@@ -49,16 +49,16 @@ pub(crate) type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<Type
 pub(crate) type Snapshot = openraft::type_config::alias::SnapshotOf<TypeConfig, Bytes>;
 pub(crate) type RaftMembership = openraft::Membership<u64, openraft::BasicNode>;
 
-/// What became of a proposal that was committed.
+/// The outcome of a committed proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Answer {
     /// The application's response.
     Applied(Bytes),
-    /// Another replica's snapshot brought it.
+    /// The entry was covered by an installed snapshot, so the application's response is unknown.
     Superseded,
 }
 
-/// What is proposed; opaque.
+/// An opaque proposed payload.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Payload(pub(crate) Bytes);
 

@@ -1,7 +1,7 @@
-//! Snapshots are metadata: a position, the members at it, and a few opaque bytes of the application.
+//! Snapshots, which hold only metadata: a position, the membership there, and a few opaque application bytes.
 //!
-//! Where a snapshot's bytes are empty it says only how far the log was purged, not how to get there: whoever is offered
-//! it waits for a better one (see [`usable`]).
+//! A snapshot without application bytes only records how far the log was purged. It cannot be installed, so a replica
+//! that is offered one waits for a better one (see [`usable`]).
 
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -27,12 +27,12 @@ impl SnapshotState {
     }
 }
 
-/// Whether the application of another replica can do something with it.
+/// Returns whether another replica's application can install this snapshot.
 pub(crate) fn usable(snapshot: &Snapshot) -> bool {
     !snapshot.snapshot.is_empty()
 }
 
-/// Holds a snapshot as it was when the builder was asked for.
+/// Persists the snapshot that was captured when this builder was created.
 #[derive(Debug)]
 pub(crate) struct Builder {
     pub(super) snapshot: Snapshot,
@@ -47,13 +47,13 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         match self.files.write_snapshot(&self.snapshot).await {
             Ok(()) => {}
-            // The file only spares work at the next start; a full disk is no reason not to make room by purging.
+            // The file only saves work at the next start. A full disk must not prevent the purge that frees space.
             Err(error) if error.kind() == io::ErrorKind::StorageFull => {
                 tracing::warn!(%error, "the snapshot's file could not be written; it is kept in memory");
             }
             Err(error) => return Err(io::Error::other(self.files.fatal("snapshot", &error))),
         }
-        // Crash here, or before openraft purges: the log is still whole, the snapshot covers less than it could.
+        // A crash here, or before openraft purges, is harmless: the log is still complete.
         self.current.set(self.snapshot.clone());
         Ok(self.snapshot.clone())
     }

@@ -1,14 +1,14 @@
-//! openraft's state machine over the caller's application, and the members as last applied.
+//! Implements openraft's state machine on top of the caller's application, and tracks the applied membership.
 //!
-//! The application keeps its own position. The members are kept in [`Files`], replaced **before** the application sees
-//! the entry: so at any crash the file is at least as new as the application, which is what openraft asks for (it scans
-//! the log behind the applied position anyway). Should the file be lost or damaged, the members are found again in the
-//! log or in the snapshot that stands for its purged part.
+//! The application stores its own position. The membership is stored in [`Files`], and is written **before** the
+//! application sees the entry. After any crash, the file is therefore at least as new as the application, as openraft
+//! requires (it scans the log after the applied position anyway). If the file is lost or damaged, the membership is
+//! recovered from the log or the snapshot.
 //!
-//! Another replica's snapshot is installed in two steps: [`StateMachine::prepare`] brings the application to it, for as
-//! long as that takes and without openraft knowing; then openraft is told, and [`install_snapshot`] has nothing left to
-//! do. (openraft runs nothing else, not even the answer to a heartbeat, between the command to install a snapshot and
-//! its end.) In between the application is ahead of openraft: entries it already has are not applied again.
+//! Another replica's snapshot is installed in two steps. First, [`StateMachine::prepare`] brings the application up to
+//! it without involving openraft, however long that takes. Then openraft is told, and [`install_snapshot`] returns
+//! quickly. The split is needed because openraft does nothing else while it installs a snapshot, not even answering
+//! heartbeats. Between the two steps the application is ahead of openraft, and entries it already has are skipped.
 //!
 //! [`install_snapshot`]: RaftStateMachine::install_snapshot
 
@@ -32,23 +32,23 @@ use crate::error::{Fatal, InstallError};
 use crate::types::{Committed, EntryKind, LogPosition, SNAPSHOT_BYTES_MAX};
 use crate::wal::Wal;
 
-/// Entries handed to the application at a time.
+/// Maximum number of entries per call to the application.
 const APPLY_ENTRIES_MAX: usize = 512;
-/// Bytes handed to the application at a time, give or take one entry.
+/// Maximum payload bytes per call to the application. The last entry may exceed the limit.
 const APPLY_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// What others watch and ask of the state machine.
+/// Channels for observing and controlling the state machine.
 #[derive(Debug, Clone)]
 pub(crate) struct Signals {
-    /// Becomes `Some` when the application, or a file, failed.
+    /// Becomes `Some` when the application or a file operation fails.
     pub(crate) failed: watch::Sender<Option<Fatal>>,
-    /// Where the application is being brought to.
+    /// The position of the snapshot that is being installed.
     pub(crate) installing: watch::Sender<Option<LogPosition>>,
-    /// Set to end an installation.
+    /// Set to abort an installation.
     pub(crate) stop: watch::Sender<bool>,
-    /// Set once openraft has ended: what is left to apply comes again at the next start.
+    /// Set once openraft has stopped. Entries that are still unapplied are replayed at the next start.
     pub(crate) over: watch::Sender<bool>,
-    /// Watched by all that write for the state machine: without watchers nothing is written any more.
+    /// Everything that writes for the state machine holds a receiver. Once none is left, there are no more writes.
     pub(crate) writers: watch::Sender<()>,
 }
 
@@ -64,18 +64,18 @@ impl Default for Signals {
     }
 }
 
-/// The application, guarded by what openraft needs to know of it.
+/// Wraps the application with the state that openraft needs.
 pub(crate) struct StateMachine {
-    /// Never locked: only the exclusive access of `get_mut` is used, so that an application need not be `Sync`.
+    /// Never locked, only accessed with `get_mut`. The mutex is there so that the application need not be `Sync`.
     application: Mutex<Box<dyn Application>>,
-    /// The members as they changed, ascending; the last ones are in force. Older ones are kept while a snapshot may
-    /// need them.
+    /// The membership history, oldest first. The last one is current; older ones are kept while a snapshot may need
+    /// them.
     memberships: Vec<StoredMembership>,
-    /// The application's position. Ahead of openraft's between preparing and installing a snapshot.
+    /// The application's position. It is ahead of `known` between preparing and installing a snapshot.
     applied: Option<LogPosition>,
-    /// What openraft has been told.
+    /// The applied position as openraft knows it.
     known: Option<LogPosition>,
-    /// Where the log began when it was opened: no snapshot may end before.
+    /// The position after which the log started when it was opened. A snapshot must reach at least this far.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: Files,
@@ -83,13 +83,15 @@ pub(crate) struct StateMachine {
     writes: Writes,
 }
 
-/// Held by whatever writes for the state machine. openraft does not wait for its state machine when it shuts down;
-/// [`Consensus::shutdown`](crate::Consensus::shutdown) does, until the last of these is dropped.
+/// A guard held by everything that writes for the state machine. openraft does not wait for its state machine on
+/// shutdown, so [`Consensus::shutdown`](crate::Consensus::shutdown) waits until the last guard is dropped.
 pub(super) type Writes = watch::Receiver<()>;
 
-/// Drops members as of entries that neither log nor application has. openraft applies what a quorum has made durable, also
-/// before this node has: then the file survives a power loss and the entry does not. The entry comes again, and openraft
-/// relies on its members being newer than those it knows. They stay only where nothing else says who the members are.
+/// Drops memberships whose entries are in neither the log nor the application, unless no other membership is known.
+///
+/// openraft applies an entry once a quorum has made it durable, possibly before this node has. The membership file can
+/// then survive a power loss while the entry does not. The entry will be replicated again, and openraft requires its
+/// membership to be newer than the one it knows.
 fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
     let is_there = |stored: &StoredMembership| stored.log_id().map(|id| id.index) <= reached;
     if memberships.iter().any(is_there) {
@@ -97,15 +99,17 @@ fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
     }
 }
 
-/// Drops members that stand in the log before a snapshot which does not know them. An application that was brought beyond the
-/// log leaves a log that may end with what was never committed. By such members this node could elect a second leader.
+/// Drops memberships from the log that precede the snapshot but are newer than the snapshot's own membership.
+///
+/// If the application has installed a snapshot beyond the end of the log, the log may end with uncommitted entries.
+/// Using an uncommitted membership could let this node elect a second leader.
 fn forget_uncommitted(memberships: &mut Vec<StoredMembership>, snapshot: &SnapshotMeta) {
     let (upto, newest) = (snapshot.last_log_id.map(|id| id.index), snapshot.last_membership.log_id());
     memberships.retain(|stored| stored.log_id().map(|id| id.index) > upto || stored.log_id() <= newest);
 }
 
 impl StateMachine {
-    /// Takes the application over and finds the members as of its position.
+    /// Takes ownership of the application and recovers the membership at its position.
     pub(crate) async fn open(application: Box<dyn Application>, wal: &Wal, files: Files) -> Result<Self, Fatal> {
         let applied = application.applied();
         drop_uncommitted(wal, applied)?;
@@ -121,7 +125,8 @@ impl StateMachine {
         memberships.dedup_by_key(|stored| *stored.log_id());
         memberships.retain(|stored| stored.log_id().is_some());
         forget_ahead(&mut memberships, applied.max(last).map(|reached| reached.index));
-        // Where the log will begin: openraft purges what the application has and the log has not.
+        // Work out where the log will start. openraft purges it up to the application's position if that is past its
+        // end.
         let begins = purged.max(applied.filter(|applied| Some(applied.index) > last.map(|last| last.index)));
         if memberships.is_empty() && begins.is_some() {
             let what = "neither the log nor the files beside it say who the members are; give this node a fresh folder \
@@ -160,13 +165,13 @@ impl StateMachine {
         self.memberships.last().cloned().unwrap_or_default()
     }
 
-    /// Stores the members, unless newer ones are known.
+    /// Stores a membership if it is newer than the current one.
     async fn store_membership(&mut self, membership: StoredMembership) -> io::Result<()> {
         if membership.log_id() <= self.membership().log_id() {
             return Ok(());
         }
         let written = self.files.write_membership(&membership).await;
-        // Crash here: the members are newer than the application; it gets the entry again.
+        // After a crash here, the membership file is ahead of the application, which gets the entry again.
         self.memberships.push(membership);
         written.map_err(|error| io::Error::other(self.fail(self.files.fatal("membership", &error))))
     }
@@ -183,7 +188,7 @@ impl StateMachine {
                 self.store_membership(StoredMembership::new(Some(entry.log_id), membership.clone())).await?;
             }
             if self.applied.is_some_and(|applied| entry.log_id.index <= applied.index) {
-                // A snapshot brought it already. What the application answered is not known here.
+                // An installed snapshot already covers this entry, so the application's response is unknown.
                 responder.into_iter().for_each(|responder| responder.send(Answer::Superseded));
                 continue;
             }
@@ -211,13 +216,13 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Position of the snapshot that could be built now.
+    /// Returns the position of the snapshot that could be built now.
     pub(crate) fn snapshot_position(&mut self) -> Option<LogPosition> {
         self.offerable().and_then(|snapshot| snapshot.meta.last_log_id).map(position_from_raft)
     }
 
-    /// The application's snapshot with the members as of it. `None` when it has none, or when the application is ahead
-    /// of openraft, or when the members as of it are no longer known.
+    /// Returns the application's snapshot together with the membership at its position. Returns `None` if the
+    /// application has no snapshot or is ahead of openraft, or if that membership is no longer known.
     fn offerable(&mut self) -> Option<Snapshot> {
         if self.applied != self.known {
             return None;
@@ -235,7 +240,7 @@ impl StateMachine {
         Some(Snapshot { meta, snapshot: bytes })
     }
 
-    /// A snapshot that only says how far the log was purged.
+    /// Returns a snapshot without application bytes, which only records how far the log was purged.
     fn bare(&self) -> Snapshot {
         let meta = SnapshotMeta { last_log_id: self.known.map(position_to_raft), last_membership: self.membership() };
         Snapshot { meta, snapshot: Bytes::new() }
@@ -246,7 +251,7 @@ impl StateMachine {
         Builder { snapshot, current, files, _writes: self.writes.clone() }
     }
 
-    /// Brings the application to `offered`; openraft hears of it only afterwards.
+    /// Installs `offered` in the application. openraft is only told afterwards.
     pub(crate) async fn prepare(&mut self, offered: &Snapshot) -> Result<(), InstallError> {
         let Some(position) = offered.meta.last_log_id.map(position_from_raft) else { return Ok(()) };
         if self.applied.is_some_and(|applied| applied.index >= position.index) {
@@ -266,7 +271,7 @@ impl StateMachine {
             }
             Err(error) => return Err(self.fail(self.files.fatal("snapshot.offer", &error)).into()),
         }
-        // Crash from here on: an offer ahead of the application; it means nothing, and the leader offers again.
+        // A crash during installation leaves an offer ahead of the application. It is ignored, and the leader retries.
         self.signals.installing.send_replace(Some(position));
         let mut stop = self.signals.stop.subscribe();
         let installed = tokio::select! {
@@ -285,7 +290,8 @@ impl StateMachine {
             let what = format!("the application is at {applied:?} after installing the snapshot of {position}");
             return Err(self.fail(Fatal::new(what)).into());
         }
-        // Crash here: the offer is at the application's position; the next start takes it for the snapshot.
+        // After a crash here, the offer matches the application's position, and the next start adopts it as the
+        // snapshot.
         self.applied = applied;
         Ok(())
     }
@@ -351,8 +357,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok(())
     }
 
-    /// The snapshot to send to a replica that lacks the purged part of the log. One that only says how far the log was
-    /// purged gives way to a better one as soon as the application has it.
+    /// Returns the snapshot for a replica that needs purged entries. A snapshot without application bytes is replaced
+    /// as soon as the application can supply a usable one.
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let Some(current) = self.snapshot.get() else { return Ok(None) };
         if !usable(&current)
@@ -366,7 +372,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
-/// Members as they changed up to `applied`, as far as the log says.
+/// Reads the membership entries up to `applied` that are still in the log.
 async fn from_log(wal: &Wal, applied: Option<LogPosition>) -> Result<Vec<StoredMembership>, Fatal> {
     let Some(applied) = applied else { return Ok(Vec::new()) };
     let mut found = Vec::new();
@@ -380,8 +386,9 @@ async fn from_log(wal: &Wal, applied: Option<LogPosition>) -> Result<Vec<StoredM
     Ok(found)
 }
 
-/// Makes log and application agree after a snapshot was installed and the process ended before openraft heard of it:
-/// what the log then holds instead of the application's position was never committed, nor was anything behind it.
+/// Reconciles the log with the application after a snapshot was installed but the process stopped before openraft
+/// recorded it. If the log has a different entry at the application's position, neither that entry nor any later one
+/// was committed.
 fn drop_uncommitted(wal: &Wal, applied: Option<LogPosition>) -> Result<(), Fatal> {
     let (purged, live, last) = wal.with_view(|view| (view.purged, view.range(), view.last()));
     let here = wal.with_view(|view| view.position(applied?.index));
@@ -404,7 +411,7 @@ fn drop_uncommitted(wal: &Wal, applied: Option<LogPosition>) -> Result<(), Fatal
     let overtaken = last.is_some_and(|last| last.index < applied.index && last > applied);
     if (divergent || overtaken) && !live.is_empty() {
         tracing::warn!(%applied, "the application was brought beyond entries that were never committed; they are dropped");
-        // Everything live is either covered by the application or was never committed.
+        // Drop all entries: each one is either covered by the application or uncommitted.
         wal.truncate(live.start.checked_sub(1))?;
     }
     Ok(())
@@ -412,7 +419,7 @@ fn drop_uncommitted(wal: &Wal, applied: Option<LogPosition>) -> Result<(), Fatal
 
 async fn set(flag: &mut watch::Receiver<bool>) {
     if flag.wait_for(|set| *set).await.is_err() {
-        // Its only writer has ended.
+        // The sender is gone, so the flag will never be set.
         std::future::pending::<()>().await;
     }
 }

@@ -44,7 +44,7 @@ impl Application for Plain {
     }
 }
 
-/// Where each store of a run lives.
+/// The storage backend for a run of the suite.
 enum StoreKind {
     Memory,
     Folder { segment_bytes: u64, cache_bytes: usize },

@@ -1,4 +1,4 @@
-//! A log that begins behind a position, in a folder that has none.
+//! Creates a log that starts after a given position, in a folder that has no log.
 
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
@@ -10,8 +10,8 @@ use super::repair::rewrite::write_first;
 use super::segment::{Label, io, path_of};
 use crate::types::LogPosition;
 
-/// Writes a log whose entries up to `position` are applied and gone, durably. The node has voted for itself in that term, so
-/// whatever follows belongs to a later one.
+/// Durably writes a log in which everything up to `position` is committed and purged. It records that the node voted
+/// for itself in that term, so any new entries belong to a later term.
 pub(crate) fn begin_log_behind(
     disk: &dyn Disk,
     place: &LogPlace,

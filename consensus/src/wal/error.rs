@@ -1,4 +1,4 @@
-//! What can be wrong with the log on disk.
+//! Errors from the write-ahead log.
 
 use std::io;
 use std::path::PathBuf;
@@ -6,17 +6,17 @@ use std::path::PathBuf;
 /// The log cannot be opened, read or written. Each message names the file and what the operator can do.
 #[derive(Debug, thiserror::Error)]
 pub enum WalError {
-    /// The disk refused.
+    /// A disk operation failed.
     #[error("{doing} {path}: {source}; consensus stops and must be restarted after the disk was checked", path = .path.display())]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         doing: &'static str,
-        /// On which file or folder.
+        /// The file or folder involved.
         path: PathBuf,
-        /// What the disk said.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// Bytes that had been synced are not what was written.
+    /// Data that had been synced is corrupt or missing.
     #[error(
         "{path} is damaged at byte {offset}: {what}; nothing was changed. This is not a torn write. Check the disk; \
          then `tamga-node repair --config FILE` says whether this node may come back under its id, and repairs it",
@@ -25,12 +25,12 @@ pub enum WalError {
     Damaged {
         /// The file.
         path: PathBuf,
-        /// Where in it.
+        /// The byte offset of the damage.
         offset: u64,
-        /// What is wrong.
+        /// A description of the damage.
         what: String,
     },
-    /// There is no log where one has to be.
+    /// The log is missing, although this node has had one before.
     #[error("{path} holds no log, but this node has had one", path = .path.display())]
     Gone {
         /// The folder.
@@ -41,7 +41,7 @@ pub enum WalError {
     Foreign {
         /// The file.
         path: PathBuf,
-        /// What differs.
+        /// A description of the mismatch.
         what: String,
     },
 }

@@ -1,4 +1,4 @@
-//! Frames: one group commit each, and the judgement over a bad one.
+//! Frames, each holding one group commit, and the logic that tells a torn write from corruption.
 
 use crate::error::Malformed;
 
@@ -9,12 +9,12 @@ const ALIGN: usize = 8;
 const END_MARK: u8 = 0xa5;
 const SECTOR_BYTES: usize = 512;
 
-/// Length of a frame with a body of `body` bytes: at least one byte follows the body, the end mark.
+/// Returns the length of a frame with a body of `body` bytes, including the header, padding and end mark.
 pub(crate) const fn frame_bytes(body: usize) -> usize {
     (FRAME_HEADER_BYTES + body + 1).next_multiple_of(ALIGN)
 }
 
-/// Completes `out`, which holds room for the header and then the body, to a frame for `offset` of the segment.
+/// Turns `out` into a complete frame for `offset` in the segment. `out` must hold space for the header, then the body.
 pub(crate) fn seal(seed: u32, offset: u64, number: u64, out: &mut Vec<u8>) {
     debug_assert!(out.len() >= FRAME_HEADER_BYTES);
     let body = out.len() - FRAME_HEADER_BYTES;
@@ -36,7 +36,7 @@ fn header_checksum(seed: u32, offset: u64, fields: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c_append(seed, &offset.to_le_bytes()), fields)
 }
 
-/// A header whose checksum holds.
+/// A frame header with a valid checksum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) number: u64,
@@ -59,26 +59,26 @@ impl Header {
     }
 }
 
-/// What stands at an offset of a segment.
+/// What was found at an offset in a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Found<'a> {
-    /// A good frame.
+    /// A valid frame.
     Frame { number: u64, body: &'a [u8], end: usize },
     /// Zeros up to the end of the segment.
     End,
-    /// A write that never finished: zero everything from here on and go on.
+    /// An unfinished write. The caller should zero the rest of the segment and continue.
     Torn,
-    /// Bytes that no unfinished write leaves behind.
+    /// Corruption that an unfinished write cannot explain.
     Damaged(&'static str),
 }
 
-/// End of the last byte of `segment` that is not zero.
+/// Returns the length of `segment` without its trailing zeros.
 pub(crate) fn used_bytes(segment: &[u8]) -> usize {
     segment.iter().rposition(|byte| *byte != 0).map_or(0, |at| at + 1)
 }
 
-/// Judges what stands at `offset` of `segment`, of which `used` bytes are in use ([`used_bytes`]). `last` says that no
-/// segment follows.
+/// Classifies the data at `offset` in `segment`. `used` comes from [`used_bytes`], and `last` says whether this is the
+/// newest segment.
 pub(crate) fn find(seed: u32, segment: &[u8], offset: usize, used: usize, last: bool) -> Found<'_> {
     if offset >= used {
         return Found::End;
@@ -114,30 +114,30 @@ fn complete(seed: u32, segment: &[u8], offset: usize, header: Header) -> Option<
     good.then_some(((header.number, body), end))
 }
 
-/// Whether a good frame starts anywhere in `from..to`. A payload cannot imitate one: it does not know the salt.
+/// Returns whether a valid frame starts in `from..to`. A payload cannot imitate one, because the salt is unknown to it.
 fn any_frame(seed: u32, segment: &[u8], from: usize, to: usize) -> bool {
     next_good(seed, segment, from, to).is_some()
 }
 
-/// Where in `from..to` the first good frame starts.
+/// Returns the offset of the first valid frame that starts in `from..to`.
 pub(crate) fn next_good(seed: u32, segment: &[u8], from: usize, to: usize) -> Option<usize> {
     let good = |offset| complete(seed, segment, offset, Header::read(seed, segment, offset)?);
     (from.next_multiple_of(ALIGN)..to).step_by(ALIGN).find(|offset| good(*offset).is_some())
 }
 
-/// Number and body length of the frame that starts `bytes`, which stand at `offset` of the segment, if its header is
-/// sound. For repair: the rest of the frame may not be.
+/// Returns the number and body length of the frame at the start of `bytes`, if its header is valid. `offset` is the
+/// position of `bytes` in the segment. Repair uses this when the rest of the frame may be corrupt.
 pub(crate) fn header_at(seed: u32, bytes: &[u8], offset: usize) -> Option<(u64, usize)> {
     let fields = bytes.get(..FRAME_HEADER_BYTES)?;
     let header = Header::parse(seed, fields, offset)?;
     Some((header.number, header.body))
 }
 
-/// Whether the bad frame at `offset` looks like a write into zeros that did not reach the disk whole.
+/// Returns whether the invalid frame at `offset` looks like a partial write to a zeroed file.
 fn unfinished(segment: &[u8], offset: usize, used: usize, header: Option<Header>) -> bool {
     let Some(header) = header else {
-        // Without its header the frame's length is unknown: either nothing behind the header was written, or the
-        // sector that holds (a part of) the header is missing.
+        // Without a header, the frame's length is unknown. It is torn if nothing was written after the header, or if a
+        // sector that holds part of the header is still zero.
         let header_end = offset + FRAME_HEADER_BYTES;
         return used <= header_end || zero_sector(segment, offset, used, offset, header_end);
     };
@@ -145,7 +145,7 @@ fn unfinished(segment: &[u8], offset: usize, used: usize, header: Option<Header>
     used <= end && (used < end || zero_sector(segment, offset, end, offset, end))
 }
 
-/// Whether a sector that touches `from..to` is all zero within the frame, `start..end`.
+/// Returns whether any sector that overlaps `from..to` is all zeros within the frame `start..end`.
 fn zero_sector(segment: &[u8], start: usize, end: usize, from: usize, to: usize) -> bool {
     (from / SECTOR_BYTES..to.div_ceil(SECTOR_BYTES)).any(|sector| {
         let piece = (sector * SECTOR_BYTES).max(start)..((sector + 1) * SECTOR_BYTES).min(end);

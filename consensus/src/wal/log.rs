@@ -1,4 +1,5 @@
-//! [`Wal`]: the handle. Steps are queued in order and become durable in order (writer); reads see them at once.
+//! The [`Wal`] handle. Each change to the log is a *step*. Steps are visible to reads as soon as they are queued, and
+//! the writer task makes them durable in the same order.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -25,7 +26,7 @@ use super::writer::Writer;
 use crate::error::Fatal;
 use crate::types::{ClusterId, LogPosition, NodeId};
 
-/// Where and how large.
+/// The log's location, identity and size limits.
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
     pub(crate) folder: PathBuf,
@@ -34,11 +35,11 @@ pub(crate) struct Settings {
     pub(crate) segment_bytes: u64,
     pub(crate) cache_bytes: usize,
     pub(crate) disk_reserve_bytes: u64,
-    /// Do not begin a log where there is none.
+    /// Whether to fail instead of creating a log if there is none.
     pub(crate) must_exist: bool,
 }
 
-/// What the log takes from outside.
+/// The log's injected dependencies.
 #[derive(Debug, Clone)]
 pub(crate) struct Outside {
     pub(crate) disk: Arc<dyn Disk>,
@@ -47,10 +48,10 @@ pub(crate) struct Outside {
     pub(crate) blocking: Arc<dyn Blocking>,
 }
 
-/// Called once, when its step is durable or the log has failed.
+/// A callback that runs once, when its step is durable or the log has failed.
 pub(crate) type Done = Box<dyn FnOnce(Result<(), Fatal>) + Send>;
 
-/// A step on its way to the writer.
+/// A step queued for the writer.
 pub(super) enum Op {
     Append { entries: Vec<Entry>, done: Option<Done> },
     Vote { vote: RaftVote, done: Done },
@@ -63,23 +64,24 @@ pub(super) enum Op {
 pub(super) struct Queued {
     pub(super) step: u64,
     pub(super) op: Op,
-    /// Permits of [`Shared::room`] it holds.
+    /// The number of [`Shared::room`] permits that this step holds.
     pub(super) permits: u32,
 }
 
-/// What handle and writer share.
+/// State shared between the handles and the writer.
 pub(super) struct Shared {
     view: Mutex<View>,
     segments: Mutex<BTreeMap<u64, Segment>>,
-    /// Bounds what waits for the writer, in KiB: a slow disk slows the producers instead of filling the memory.
+    /// Limits the queued data, with one permit per KiB. A slow disk then causes backpressure instead of using up
+    /// memory.
     pub(super) room: Semaphore,
     pub(super) failed: watch::Sender<Option<Fatal>>,
     pub(super) space: watch::Sender<DiskSpace>,
 }
 
-/// What may wait for the writer, in KiB.
+/// Maximum amount of data queued for the writer, in KiB.
 const ROOM_KIB: u32 = 64 * 1024;
-/// Entries of one queued step stay below this, so that a frame does too.
+/// Maximum size of the entries in one step. This also bounds the size of a frame.
 pub(super) const STEP_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 impl Shared {
@@ -95,7 +97,7 @@ impl Shared {
         self.failed.borrow().clone()
     }
 
-    /// Records the first failure; there is no way back from it.
+    /// Marks the log as permanently failed, and returns the first failure that was recorded.
     pub(super) fn fail(&self, error: impl fmt::Display) -> Fatal {
         let fatal = Fatal::new(error.to_string());
         self.failed.send_if_modified(|failed| {
@@ -110,13 +112,13 @@ impl Shared {
     }
 }
 
-/// The write-ahead log. Cheap to clone; all clones are the same log.
+/// A handle to the write-ahead log. Clones are cheap and refer to the same log.
 #[derive(Clone)]
 pub(crate) struct Wal {
     shared: Arc<Shared>,
     queue: mpsc::UnboundedSender<Queued>,
     blocking: Arc<dyn Blocking>,
-    /// Not held open by handles: the stock ends with the writer.
+    /// A weak sender, so that handles do not keep the segment pool running after the writer stops.
     #[cfg(test)]
     stock: mpsc::WeakUnboundedSender<PoolRequest>,
 }
@@ -128,7 +130,7 @@ impl fmt::Debug for Wal {
 }
 
 impl Wal {
-    /// Reads the log back and starts its writer on the current runtime.
+    /// Recovers the log from disk and starts its writer on the current runtime.
     pub(crate) async fn open(outside: Outside, settings: Settings) -> Result<Self, WalError> {
         let (disk, entropy, scan) = (Arc::clone(&outside.disk), Arc::clone(&outside.entropy), settings.clone());
         let now_ms = outside.clock.now_ms();
@@ -157,7 +159,7 @@ impl Wal {
         })
     }
 
-    /// Waits until spare and reserve are in stock, as far as there is room, and purged segments are gone.
+    /// Waits until purged segments are removed and, if disk space allows, the spare and the reserve are prepared.
     #[cfg(test)]
     pub(crate) async fn pool_is_idle(&self) {
         let (reply, done) = oneshot::channel();
@@ -167,22 +169,23 @@ impl Wal {
         }
     }
 
-    /// Becomes `Some` when the log has failed.
+    /// Returns a channel whose value becomes `Some` when the log fails.
     pub(crate) fn watch_failed(&self) -> watch::Receiver<Option<Fatal>> {
         self.shared.failed.subscribe()
     }
 
-    /// How much room the disk has.
+    /// Returns a channel that reports whether the disk is low on space or full.
     pub(crate) fn watch_space(&self) -> watch::Receiver<DiskSpace> {
         self.shared.space.subscribe()
     }
 
-    /// Reads what is known of the log at this moment. Nothing else goes on while `read` runs.
+    /// Calls `read` with the log's in-memory state. Other log operations block while it runs.
     pub(crate) fn with_view<T>(&self, read: impl FnOnce(&View) -> T) -> T {
         read(&self.shared.view())
     }
 
-    /// Appends entries; they are readable at once, and `done` is called when they are durable. Waits only for room.
+    /// Appends entries, waiting only for queue capacity. They are readable immediately, and `done` is called once they
+    /// are durable.
     pub(crate) async fn append(&self, entries: Vec<Entry>, done: Done) -> Result<(), Fatal> {
         let mut steps = split(entries);
         let last = steps.pop().unwrap_or_default();
@@ -198,7 +201,7 @@ impl Wal {
         let Ok(room) = self.shared.room.acquire_many(permits).await else {
             return Err(self.gone());
         };
-        // The writer gives the room back when the step is written.
+        // The writer returns the permits once the step is written.
         room.forget();
         let mut view = self.shared.view();
         let step = view.next_step();
@@ -224,14 +227,14 @@ impl Wal {
         self.wait(wait).await
     }
 
-    /// Notes how far the log is committed. Written along with the next step or after a short idle time: losing it
-    /// costs a restarted node only a delay.
+    /// Records the commit position. It is written with the next step or after a short idle period, since losing it only
+    /// delays a restarted node.
     pub(crate) fn save_committed(&self, committed: Option<LogPosition>) -> Result<(), Fatal> {
         self.step(Op::Committed(committed), |view| view.committed = committed)
     }
 
-    /// Drops the entries behind `after`. Not waited for: should it be lost, then so are all later steps, and what it
-    /// dropped was never committed.
+    /// Drops the entries after `after`, without waiting for durability. That is safe: if a crash loses the truncation,
+    /// it also loses all later steps, and the dropped entries were never committed.
     pub(crate) fn truncate(&self, after: Option<u64>) -> Result<(), Fatal> {
         if planted::is("truncation-lost") {
             self.shared.view().truncate(after);
@@ -240,7 +243,7 @@ impl Wal {
         self.step(Op::Truncate(after), |view| view.truncate(after))
     }
 
-    /// Drops the entries up to `upto`. Segments that hold nothing else go a little later.
+    /// Drops the entries up to and including `upto`. Segments with no other entries are removed shortly afterwards.
     pub(crate) async fn purge(&self, upto: LogPosition) -> Result<(), Fatal> {
         let (done, wait) = waiter();
         self.step(Op::Purge { upto, done }, |view| view.purge(upto))?;
@@ -258,7 +261,7 @@ impl Wal {
         let mut view = self.shared.view();
         let step = view.next_step();
         live(&mut view);
-        // Sent under the lock: the order of the queue is the order of the live side.
+        // Send while holding the lock, so that steps are queued in the order they were applied to the view.
         self.send(Queued { step, op, permits: 0 })
     }
 
@@ -277,7 +280,7 @@ impl Wal {
         self.shared.failure().unwrap_or_else(|| Fatal::new("the log is closed"))
     }
 
-    /// Live entries within `range`, from its start, until `bytes_max` is exceeded: at least one if there is any.
+    /// Reads live entries from the start of `range`, up to `bytes_max` in total. Returns at least one if any exists.
     pub(crate) async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Entry>, Fatal> {
         if let Some(fatal) = self.shared.failure() {
             return Err(fatal);
@@ -336,7 +339,8 @@ impl Found {
         }
     }
 
-    /// The entry; `None` when it was purged since it was located, and its segment perhaps overwritten.
+    /// Loads the entry. Returns `None` if the read fails because the entry has been purged since it was located, in
+    /// which case its segment may have been reused.
     fn load_live(self, shared: &Shared) -> Result<Option<Entry>, WalError> {
         let Self::Placed(index, _) = self else { return self.load(shared).map(Some) };
         match self.load(shared) {
@@ -369,7 +373,8 @@ impl Found {
     }
 }
 
-/// Splits entries into steps of at most [`STEP_BYTES_MAX`], each of at least one entry; at least one step.
+/// Splits entries into steps of at most [`STEP_BYTES_MAX`]. Always returns at least one step, and a step is only empty
+/// if `entries` is.
 fn split(entries: Vec<Entry>) -> Vec<Vec<Entry>> {
     let mut steps: Vec<Vec<Entry>> = vec![Vec::new()];
     let mut bytes = 0;
@@ -388,7 +393,7 @@ fn split(entries: Vec<Entry>) -> Vec<Vec<Entry>> {
 
 fn waiter() -> (Done, oneshot::Receiver<Result<(), Fatal>>) {
     let (send, wait) = oneshot::channel();
-    // A receiver that went away (the caller was cancelled) needs no answer.
+    // Ignore send errors: they only mean that the caller was cancelled.
     let done = move |result| {
         let _ = send.send(result);
     };

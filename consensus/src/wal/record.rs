@@ -1,7 +1,7 @@
-//! Records: what a frame carries.
+//! The records inside a frame.
 //!
-//! `kind u8 ‖ zero [3] ‖ length u32 ‖ crc u32 ‖ body`; the checksum covers salt, sequence, kind, length and body, so that
-//! a record read back alone is checked by itself.
+//! The format is `kind u8 ‖ zero [3] ‖ length u32 ‖ crc u32 ‖ body`. The checksum covers the segment's salt and
+//! sequence number and the record's kind, length and body, so a record can be verified without reading its frame.
 
 use bytes::{BufMut, Bytes};
 
@@ -14,11 +14,11 @@ use crate::types::{EntryKind, LogPosition, NodeId, PAYLOAD_BYTES_MAX};
 pub(crate) struct RaftVote {
     pub(crate) term: u64,
     pub(crate) node: NodeId,
-    /// A quorum granted it: `node` leads.
+    /// Whether a quorum granted the vote, making `node` the leader.
     pub(crate) committed: bool,
 }
 
-/// An entry of the log. The payload of a membership entry is its encoding (codec).
+/// A log entry. A membership entry's payload is the membership as encoded by `codec`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) position: LogPosition,
@@ -26,17 +26,17 @@ pub(crate) struct Entry {
     pub(crate) payload: Bytes,
 }
 
-/// One step of the log.
+/// One change to the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Record {
     Entry(Entry),
     Vote(RaftVote),
     Committed(Option<LogPosition>),
-    /// Entries behind this index are gone; `None`: all are.
+    /// Removes the entries after this index, or all entries for `None`.
     Truncate(Option<u64>),
-    /// Entries up to this one are gone.
+    /// Removes the entries up to and including this one.
     Purge(LogPosition),
-    /// What the first frame of a segment restates.
+    /// The current vote and marks, repeated in the first frame of each segment.
     Head {
         vote: Option<RaftVote>,
         committed: Option<LogPosition>,
@@ -48,7 +48,7 @@ pub(crate) enum Record {
 pub(crate) const RECORD_HEADER_BYTES: usize = 12;
 /// Bytes of an entry's body before its payload.
 const ENTRY_FIXED_BYTES: usize = 25;
-/// The longest record, header included.
+/// Maximum length of a record, including its header.
 pub(crate) const RECORD_BYTES_MAX: usize = RECORD_HEADER_BYTES + ENTRY_FIXED_BYTES + PAYLOAD_BYTES_MAX;
 
 /// Length of an entry's record, header included.
@@ -68,22 +68,22 @@ impl Record {
         }
     }
 
-    /// An upper bound of its length, header included.
+    /// Returns an upper bound on the encoded length, including the header.
     pub(crate) fn bytes_max(&self) -> usize {
         match self {
             Self::Entry(entry) => entry_record_bytes(entry),
-            // The longest of the others is a head: a vote and two positions.
+            // The longest other record is `Head`, with a vote and two positions.
             _ => RECORD_HEADER_BYTES + 18 + 25 + 25,
         }
     }
 
-    /// Appends the record; `seed` is the segment's.
+    /// Appends the encoded record to `out`. `seed` is the segment's checksum seed.
     pub(crate) fn encode(&self, seed: u32, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend_from_slice(&[self.kind(), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
         self.put_body(out);
         let body = start + RECORD_HEADER_BYTES;
-        // Frames are bounded far below 4 GiB (writer), and so is each record in them.
+        // The writer keeps frames, and therefore records, far below 4 GiB.
         let length = u32::try_from(out.len() - body).unwrap_or(u32::MAX);
         out[start + 4..start + 8].copy_from_slice(&length.to_le_bytes());
         let crc = checksum(seed, self.kind(), &out[body..]);
@@ -114,8 +114,8 @@ impl Record {
         }
     }
 
-    /// Reads the record at the start of `bytes`; returns it with its length. Payloads are copied, so that they do not
-    /// hold a whole segment in memory.
+    /// Decodes the record at the start of `bytes` and returns it with its length. Payloads are copied so that they do
+    /// not keep a whole segment's buffer alive.
     pub(crate) fn decode(seed: u32, bytes: &[u8]) -> Result<(Self, usize), Malformed> {
         let mut reader = Reader::new("record", bytes);
         let kind = reader.u8()?;
@@ -180,7 +180,7 @@ fn vote(reader: &mut Reader<'_>) -> Result<Option<RaftVote>, Malformed> {
     Ok(Some(RaftVote { term: reader.u64()?, node: NodeId(reader.u64()?), committed: reader.flag()? }))
 }
 
-/// The code of a kind of entry, on disk and on the wire.
+/// Returns the code for an entry kind, used both on disk and on the wire.
 pub(crate) const fn kind_code(kind: EntryKind) -> u8 {
     match kind {
         EntryKind::Blank => 0,

@@ -1,4 +1,4 @@
-//! Opening: reads the whole log back, cuts an unfinished last write, halts on anything else that is wrong.
+//! Recovery on startup: replays the whole log, discards an unfinished last write, and fails on any other damage.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -15,20 +15,20 @@ use super::record::Record;
 use super::segment::{self, Label, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES, Segment, io};
 use super::view::{Location, Placed, View};
 
-/// The log as found.
+/// The state recovered from disk.
 #[derive(Debug)]
 pub(crate) struct Recovered {
     pub(crate) view: View,
     pub(crate) segments: BTreeMap<u64, Segment>,
-    /// Sequence of the segment to write on.
+    /// The sequence number of the segment to append to.
     pub(crate) active: u64,
-    /// Where in it.
+    /// The offset in that segment at which to append.
     pub(crate) offset: u64,
     /// Number of the next frame.
     pub(crate) frame: u64,
 }
 
-/// Opens the log in `settings.folder`, or begins one.
+/// Opens the log in `settings.folder`, or creates one.
 pub(crate) fn open(
     disk: &dyn Disk,
     entropy: &dyn Entropy,
@@ -37,12 +37,12 @@ pub(crate) fn open(
 ) -> Result<Recovered, WalError> {
     let folder = settings.folder.as_path();
     disk.create_dir_all(folder).map_err(io("creating", folder))?;
-    // The folder is the caller's folder's child: both names may be new.
+    // Both this folder and its parent may be new, so sync the two folders above it.
     for parent in folder.ancestors().skip(1).take(2).filter(|parent| !parent.as_os_str().is_empty()) {
         disk.sync_dir(parent).map_err(io("syncing", parent))?;
     }
     let sequences = segment::list(disk, folder)?;
-    // A segment may have got its name without that being durable yet.
+    // The previous run may have renamed a segment without syncing the folder.
     disk.sync_dir(folder).map_err(io("syncing", folder))?;
     let Some((oldest, newest)) = sequences.first().copied().zip(sequences.last().copied()) else {
         if settings.must_exist {
@@ -141,8 +141,8 @@ impl Recovered {
                 Found::Damaged(what) => return Err(damaged(offset, what.to_owned())),
             }
         }
-        // A process that died between write and sync left its last frame in the page cache, and one whose sync failed may
-        // have left it there marked as written: write it again and make it durable before anything is built on it.
+        // If the process died between write and sync, the last frame is only in the page cache. If its sync failed, the
+        // pages may even be marked clean. Rewrite and sync the data before building on it.
         if newest {
             segment.file.write_again(0, offset as u64).map_err(io("writing again", &path))?;
         }
@@ -195,7 +195,8 @@ impl Recovered {
         Ok(())
     }
 
-    /// Nothing may be missing at the start: the oldest segment is the first one ever, or what came before was purged.
+    /// Checks that nothing is missing at the start: either the oldest segment is segment 1, or the earlier entries were
+    /// purged.
     fn check_start(&self, folder: &Path, oldest: u64) -> Result<(), WalError> {
         let first = self.view.range().start;
         let hole = match self.view.purged {
@@ -211,7 +212,7 @@ impl Recovered {
     }
 }
 
-/// Zeros an unfinished write, so that what is written next stands alone.
+/// Zeroes an unfinished write, so that no stale bytes follow the next frame.
 fn cut(segment: &Segment, range: Range<usize>) -> Result<(), WalError> {
     let path = &segment.path;
     tracing::warn!(
@@ -220,6 +221,6 @@ fn cut(segment: &Segment, range: Range<usize>) -> Result<(), WalError> {
     );
     let zeros = vec![0; range.len()];
     segment.file.write_all_at(&zeros, range.start as u64).map_err(io("cutting the unfinished tail of", path))?;
-    // Crash here: the same cut, or the rest of it, is made at the next start; zeros only add marks of a torn write.
+    // After a crash here, the next start finishes the job, because extra zeros still look like a torn write.
     segment.file.sync_data().map_err(io("syncing", path))
 }

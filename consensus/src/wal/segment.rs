@@ -1,4 +1,4 @@
-//! Segments: files of the log, their header, and how a new one comes to be.
+//! The log's segment files: their header, creation and recycling.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,16 +14,16 @@ const VERSION: u32 = 1;
 /// Bytes before the first frame: one sector.
 pub(crate) const SEGMENT_HEADER_BYTES: usize = 512;
 const HEADER_FIELDS_BYTES: usize = 88;
-/// Where in its header a segment says that the next one is there, and the word for it.
+/// The offset of the header marker which says that the next segment exists.
 const FOLLOWED_AT: usize = 256;
 const FOLLOWED: &[u8; 8] = b"FOLLOWED";
 const SPARE: &str = "spare-";
 const RESERVE: &str = "reserve-";
 const CHUNK: usize = 1 << 20;
-/// No segment this program writes is larger; a larger file is not read into memory.
+/// An upper bound on the size of any segment this program writes. Larger files are not read into memory.
 pub(crate) const SEGMENT_BYTES_MAX: u64 = 2 << 30;
 
-/// What a segment says of itself.
+/// The fields of a segment header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Label {
     pub(crate) cluster: ClusterId,
@@ -32,12 +32,12 @@ pub(crate) struct Label {
     /// Number of its first frame.
     pub(crate) first_frame: u64,
     pub(crate) salt: [u8; 8],
-    /// For people who look at the file; nothing depends on it.
+    /// The creation time. It is only for people inspecting the file.
     pub(crate) created_ms: u64,
 }
 
 impl Label {
-    /// Where every checksum of this segment starts from.
+    /// Returns the seed for all frame and record checksums in this segment.
     pub(crate) fn seed(&self) -> u32 {
         crc32c::crc32c_append(crc32c::crc32c(&self.salt), &self.sequence.to_le_bytes())
     }
@@ -59,18 +59,18 @@ impl Label {
         out
     }
 
-    /// What a segment says at [`FOLLOWED_AT`] once the next one is there.
+    /// Returns the marker that is written at [`FOLLOWED_AT`] once the next segment exists.
     fn followed(&self) -> Vec<u8> {
         let sum = crc32c::crc32c_append(self.seed(), FOLLOWED);
         [FOLLOWED.as_slice(), &sum.to_le_bytes()].concat()
     }
 
-    /// Whether the segment with this label, read as `bytes`, says that the next one is there.
+    /// Returns whether this segment's contents, `bytes`, have the marker which says that the next segment exists.
     pub(crate) fn is_followed(&self, bytes: &[u8]) -> bool {
         bytes.get(FOLLOWED_AT..).is_some_and(|rest| rest.starts_with(&self.followed()))
     }
 
-    /// Reads the label of the file at `path` and refuses another node's.
+    /// Decodes the header of the file at `path`, and checks its cluster, node and sequence number against `expected`.
     pub(crate) fn decode(path: &Path, bytes: &[u8], expected: (ClusterId, NodeId, u64)) -> Result<Self, WalError> {
         let damaged = |what: &str| WalError::Damaged { path: path.to_owned(), offset: 0, what: what.to_owned() };
         let foreign = |what: String| WalError::Foreign { path: path.to_owned(), what };
@@ -121,7 +121,7 @@ pub(crate) struct Segment {
     pub(crate) path: PathBuf,
     pub(crate) file: Arc<dyn DiskFile>,
     pub(crate) capacity: u64,
-    /// Highest index of an entry that was ever written here.
+    /// The highest entry index ever written to this segment.
     pub(crate) highest: Option<u64>,
 }
 
@@ -129,25 +129,25 @@ pub(crate) fn path_of(folder: &Path, sequence: u64) -> PathBuf {
     folder.join(format!("{sequence:016x}.wal"))
 }
 
-/// Has a segment say that the next one is there, durably. Without that the newest segment could vanish and the log would
-/// seem whole, while it lacks a vote and entries that other replicas count on.
+/// Durably marks a segment as having a successor. Without the marker, a log that lost its newest segment would look
+/// complete while missing a vote or entries that other replicas rely on.
 pub(crate) fn say_followed(segment: &Segment) -> Result<(), WalError> {
     let Segment { label, path, file, .. } = segment;
     file.write_all_at(&label.followed(), FOLLOWED_AT as u64).map_err(io("writing the header of", path))?;
     file.sync_data().map_err(io("syncing", path))
 }
 
-/// Turns an error of the disk into one that says on what.
+/// Returns a closure that adds the operation and path to an I/O error.
 pub(crate) fn io<'a>(doing: &'static str, path: &'a Path) -> impl FnOnce(std::io::Error) -> WalError + 'a {
     move |source| WalError::Io { doing, path: path.to_owned(), source }
 }
 
-/// Sequences of the segments in `folder`, ascending; removes spares that were left behind.
+/// Returns the sorted sequence numbers of the segments in `folder`, and removes leftover spares.
 pub(crate) fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalError> {
     let mut sequences = Vec::new();
     for name in disk.list(folder).map_err(io("listing", folder))? {
         if name.starts_with(SPARE) {
-            // Crash here: it is removed at the next start.
+            // If a crash undoes this removal, the next start repeats it.
             disk.remove(&folder.join(name)).map_err(io("removing a spare from", folder))?;
         } else if let Some(hex) = name.strip_suffix(".wal").filter(|hex| hex.len() == 16) {
             sequences.extend(u64::from_str_radix(hex, 16).ok());
@@ -157,7 +157,7 @@ pub(crate) fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalError>
     Ok(sequences)
 }
 
-/// A file of zeros, durable in its length and content, waiting to become the next segment.
+/// A durably zero-filled file that is ready to become the next segment.
 #[derive(Debug)]
 pub(crate) struct Spare {
     path: PathBuf,
@@ -166,7 +166,7 @@ pub(crate) struct Spare {
 }
 
 impl From<Segment> for Spare {
-    /// A segment that is no longer part of the log; it still has to be zeroed.
+    /// Converts a purged segment. The result must still be zeroed.
     fn from(Segment { path, file, capacity, .. }: Segment) -> Self {
         Self { path, file, capacity }
     }
@@ -177,16 +177,16 @@ impl Spare {
         self.capacity
     }
 
-    /// Gives it up.
+    /// Deletes the file.
     pub(crate) fn discard(self, disk: &dyn Disk) -> Result<(), WalError> {
         disk.remove(&self.path).map_err(io("removing", &self.path))
     }
 }
 
-/// Prepares a spare of `capacity` bytes. Zeros are written, not promised (`set_len` alone leaves holes): the sync of a
-/// frame then has no metadata to change, and the space is really there.
+/// Creates a spare of `capacity` bytes. Zeros are written explicitly, because `set_len` alone leaves holes. The space
+/// is then really allocated, and syncing a frame changes no metadata.
 ///
-/// `unique` keeps apart two preparations of which the first was abandoned but still runs.
+/// `unique` avoids a name clash with an earlier preparation that was abandoned but is still running.
 pub(crate) fn prepare(disk: &dyn Disk, folder: &Path, capacity: u64, unique: [u8; 8]) -> Result<Spare, WalError> {
     let path = name_of(folder, SPARE, unique);
     let file: Arc<dyn DiskFile> = disk.open(&path, Open::ReadWrite).map_err(io("creating", &path))?.into();
@@ -194,11 +194,11 @@ pub(crate) fn prepare(disk: &dyn Disk, folder: &Path, capacity: u64, unique: [u8
     renew(disk, Spare { path, file, capacity })
 }
 
-/// Makes a spare of a file that the log does not need: zeros in all of it. If that fails the file is removed.
+/// Turns an unused file into a spare by zeroing it. Removes the file if that fails.
 pub(crate) fn renew(disk: &dyn Disk, spare: Spare) -> Result<Spare, WalError> {
     let path = spare.path.clone();
     zero(spare).inspect_err(|error| {
-        // What was written of it would keep the disk full.
+        // A partly written file would keep the disk full.
         if let Err(also) = disk.remove(&path) {
             tracing::warn!(%error, %also, path = %path.display(), "an unfinished spare stays behind");
         }
@@ -209,7 +209,7 @@ fn name_of(folder: &Path, prefix: &str, unique: [u8; 8]) -> PathBuf {
     folder.join(format!("{prefix}{:016x}.wal", u64::from_le_bytes(unique)))
 }
 
-/// Overwrites all of it with zeros, durably.
+/// Durably overwrites the whole file with zeros.
 fn zero(spare: Spare) -> Result<Spare, WalError> {
     let Spare { path, file, capacity } = &spare;
     let zeros = vec![0; usize::try_from(*capacity).unwrap_or(CHUNK).min(CHUNK)];
@@ -223,7 +223,7 @@ fn zero(spare: Spare) -> Result<Spare, WalError> {
     Ok(spare)
 }
 
-/// Takes a purged segment out of the log, under a name that the next start removes.
+/// Takes a purged segment out of the log by renaming it to a spare, which the next start would remove.
 pub(crate) fn retire(disk: &dyn Disk, folder: &Path, segment: Segment, unique: [u8; 8]) -> Result<Segment, WalError> {
     let path = name_of(folder, SPARE, unique);
     disk.rename(&segment.path, &path).map_err(io("retiring", &segment.path))?;
@@ -231,16 +231,16 @@ pub(crate) fn retire(disk: &dyn Disk, folder: &Path, segment: Segment, unique: [
     Ok(Segment { path, ..segment })
 }
 
-/// Makes a spare the reserve: it keeps its name across restarts.
+/// Renames a spare to be the reserve, which is kept across restarts.
 pub(crate) fn reserve(disk: &dyn Disk, folder: &Path, spare: Spare, unique: [u8; 8]) -> Result<Spare, WalError> {
     let path = name_of(folder, RESERVE, unique);
     disk.rename(&spare.path, &path).map_err(io("naming", &path))?;
-    // Crash here: a spare, which the next start removes, or the reserve.
+    // A crash here leaves either the reserve or a spare, which the next start removes.
     disk.sync_dir(folder).map_err(io("syncing", folder))?;
     Ok(Spare { path, ..spare })
 }
 
-/// The reserve that the last run left, all zeros; any other is removed.
+/// Finds and zeroes the reserve from the previous run. Removes extra reserves and those of the wrong size.
 pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Result<Option<Spare>, WalError> {
     let mut found = None;
     for name in disk.list(folder).map_err(io("listing", folder))? {
@@ -253,7 +253,7 @@ pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Res
             disk.remove(&path).map_err(io("removing", &path))?;
             continue;
         }
-        // The last run may have ended when it had already put a header into it.
+        // The previous run may have stopped after writing a segment header into it.
         found = Some(zero(Spare { path, file, capacity })?);
     }
     Ok(found)
@@ -264,9 +264,9 @@ pub(crate) fn activate(disk: &dyn Disk, folder: &Path, spare: Spare, label: Labe
     let path = path_of(folder, label.sequence);
     spare.file.write_all_at(&label.encode(), 0).map_err(io("writing the header of", &spare.path))?;
     spare.file.sync_data().map_err(io("syncing", &spare.path))?;
-    // Crash here: still a spare, removed at the next start.
+    // A crash here leaves a spare, which the next start removes.
     disk.rename(&spare.path, &path).map_err(io("naming", &path))?;
-    // Crash here: either name; an empty segment is used, a spare removed.
+    // A crash here leaves either name. The next start uses an empty segment and removes a spare.
     disk.sync_dir(folder).map_err(io("syncing", folder))?;
     Ok(Segment { label, path, file: spare.file, capacity: spare.capacity, highest: None })
 }

@@ -1,21 +1,23 @@
-//! The stock of segments in preparation, and how much room the disk has.
+//! Prepares and recycles segment files, and monitors free disk space.
 //!
 //! ```text
 //! purged segment ─► retired (≤ 2) ─► zeroed ─► spare ─► the next segment
 //!        else removed   none: a new file ─┘       └► reserve, kept for a full disk
 //! ```
-//! One task does all of it, beside the writer. A spare is a file of zeros, durable in its length and content, so that
-//! neither rolling over nor the sync of a frame has to allocate anything. A retired segment becomes one by being
-//! overwritten with zeros: its blocks stay where they are. (Its old frames could not pass for new ones anyway: each
-//! segment has a salt of its own. The zeros are what a torn write is recognised by.)
 //!
-//! # A disk that fills up
-//! Free space is measured once a second. Below `disk_reserve_bytes` the disk is *low*: the replica proposes nothing more.
-//! Below a quarter of that, or when the reserve is gone and there is no room for another, it is *full*: a leader's entries
-//! are refused too. What had been let in before, and votes, still go through: into the rest of the segment, the
-//! spare, what space there is, and then the reserve. Should all of that be used up, then writing fails, and that is
-//! the end (fail-stop). Both states end by themselves when there is room again, with an eighth more than it took to enter
-//! them.
+//! All of this runs in one task, separate from the writer. A spare is a durably zero-filled file, so neither switching
+//! segments nor syncing a frame has to allocate. A retired segment is recycled by overwriting it with zeros, which
+//! reuses its blocks. Its old frames could not be mistaken for new ones anyway, since each segment has its own salt,
+//! but the zeros are needed to recognise torn writes.
+//!
+//! # Running out of disk space
+//! Free space is measured once a second. Below `disk_reserve_bytes`, the disk is *low* and the replica stops proposing.
+//! Below a quarter of that, or if the reserve has been used and cannot be replaced, the disk is *full* and entries from
+//! the leader are refused too.
+//!
+//! Votes, and entries that were already accepted, are still written. They go into the rest of the current segment, then
+//! the spare, any free space and finally the reserve. If all of that runs out, the write fails and the log stops
+//! (fail-stop). Both states clear automatically once free space is an eighth above their threshold.
 
 use std::collections::VecDeque;
 use std::io::ErrorKind;
@@ -33,27 +35,27 @@ use super::segment::{self, Segment, Spare, io};
 
 /// How often the free space is measured.
 const MEASURE: Duration = Duration::from_secs(1);
-/// Purged segments that are kept to be used again.
+/// Maximum number of purged segments kept for recycling.
 const RETIRED_MAX: usize = 2;
 
-/// How much room the disk has.
+/// Whether the disk is running out of space.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct DiskSpace {
-    /// Nothing more should be proposed.
+    /// Whether new proposals should be refused.
     pub(crate) low: bool,
-    /// Nothing more should be let in.
+    /// Whether entries from the leader should be refused too.
     pub(crate) full: bool,
 }
 
-/// What the writer asks for.
+/// A request from the writer to the segment pool.
 pub(super) enum PoolRequest {
-    /// A spare of at least so many bytes, at once.
+    /// Supply a spare of at least `need` bytes now.
     Take { need: u64, reply: oneshot::Sender<Result<Spare, WalError>> },
-    /// These segments, from the oldest on, are purged.
+    /// Remove or recycle these purged segments, which are listed oldest first.
     Retire(Vec<Segment>),
-    /// Answered when all earlier orders are done.
+    /// Reply once all earlier requests are done.
     Finish(oneshot::Sender<()>),
-    /// Answered when all earlier orders are done and, if there is room, spare and reserve are in stock.
+    /// Reply once all earlier requests are done and, if disk space allows, the spare and the reserve are prepared.
     #[cfg(test)]
     Settle(oneshot::Sender<()>),
 }
@@ -66,9 +68,9 @@ pub(super) struct SegmentPool {
     spare: Option<Spare>,
     reserve: Option<Spare>,
     retired: VecDeque<Segment>,
-    /// Free bytes, when last measured.
+    /// Free bytes at the last measurement.
     free: u64,
-    /// There was no room for a spare, or for a reserve, when one was last missing.
+    /// Whether the last attempt to create the spare or the reserve failed for lack of space.
     lacks: Lacks,
 }
 
@@ -78,7 +80,7 @@ struct Lacks {
     reserve: bool,
 }
 
-/// What a file is to become.
+/// The purpose of a file that is being prepared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Use {
     Spare,
@@ -102,7 +104,7 @@ impl SegmentPool {
         if let Err(error) = self.work().await {
             self.shared.fail(error);
         }
-        // A task that waits for a segment sees that this one has ended, and finds the failure.
+        // A task that is waiting for a segment sees its reply channel close, and then finds the failure.
     }
 
     async fn work(&mut self) -> Result<(), WalError> {
@@ -133,12 +135,12 @@ impl SegmentPool {
         match order {
             PoolRequest::Take { need, reply } => {
                 let taken = self.take(need).await;
-                // A writer that ended meanwhile leaves the spare to the next start.
+                // If the writer has stopped in the meantime, the next start cleans up the spare.
                 let _ = reply.send(taken);
             }
             PoolRequest::Retire(segments) => self.retire(segments).await?,
             PoolRequest::Finish(reply) => {
-                // The receiver is gone: nothing waits for the answer.
+                // Ignore send errors: they only mean that nobody is waiting.
                 let _ = reply.send(());
             }
             #[cfg(test)]
@@ -150,7 +152,7 @@ impl SegmentPool {
         Ok(())
     }
 
-    /// Prepares one thing that is missing, if there is room; says whether it did.
+    /// Prepares the reserve or the spare if one is missing and disk space allows. Returns whether it created a file.
     async fn fill(&mut self) -> Result<bool, WalError> {
         let (missing, keep) = match (&self.reserve, &self.spare) {
             (None, _) => (Use::Reserve, self.full_bytes()),
@@ -167,7 +169,7 @@ impl SegmentPool {
         Ok(filled)
     }
 
-    /// A spare of at least `need` bytes by whatever means are left.
+    /// Returns a spare of at least `need` bytes, falling back to the reserve if necessary.
     async fn take(&mut self, need: u64) -> Result<Spare, WalError> {
         if let Some(spare) = self.spare.take() {
             if spare.capacity() >= need {
@@ -185,15 +187,15 @@ impl SegmentPool {
             self.publish();
             return Ok(reserve);
         }
-        // Measured too pessimistically, perhaps. Otherwise this is where a full disk stops the log.
+        // Try anyway, in case the measurement was too pessimistic. If this fails, the full disk stops the log.
         let (disk, folder, unique) = self.place();
         let prepare = move || segment::prepare(&*disk, &folder, capacity, unique);
         self.outside.blocking.run(prepare).await
     }
 
-    /// Makes a file of zeros, unless that would leave fewer than `keep` bytes free.
+    /// Recycles a retired segment, or creates a zero-filled file if that leaves at least `keep` bytes free.
     async fn make(&mut self, purpose: Use, capacity: u64, keep: u64) -> Result<Option<Spare>, WalError> {
-        // All retired ones have the usual size. For a frame longer than that a new file is made; they stay in stock.
+        // Retired segments have the standard size. An oversized frame needs a new file, so keep them for later.
         let fits = capacity == self.settings.segment_bytes;
         let retired = if fits { self.retired.pop_front() } else { None };
         let room = self.free >= capacity.saturating_add(keep);
@@ -215,8 +217,8 @@ impl SegmentPool {
         Ok(made)
     }
 
-    /// Takes segments out of the log, from the oldest on. Each removal is durable before the next: what remains has no
-    /// gap, whenever the process ends.
+    /// Takes segments out of the log, oldest first. Each removal is synced before the next, so that a crash never
+    /// leaves a gap.
     async fn retire(&mut self, segments: Vec<Segment>) -> Result<(), WalError> {
         for segment in segments {
             let (disk, folder, unique) = self.place();
@@ -224,7 +226,7 @@ impl SegmentPool {
             let keep = fits && self.retired.len() < RETIRED_MAX && !self.shared.space.borrow().low;
             let retire = move || {
                 if keep {
-                    // Crash here: it is back, or a leftover that the next start removes.
+                    // A crash here leaves either the segment or a spare, which the next start removes.
                     segment::retire(&*disk, &folder, segment, unique).map(Some)
                 } else {
                     disk.remove(&segment.path).map_err(io("removing", &segment.path))?;
@@ -237,7 +239,7 @@ impl SegmentPool {
         self.measure().await
     }
 
-    /// Takes over the reserve of the last run, zeroing it again if the last run ended while using it.
+    /// Adopts the previous run's reserve and zeroes it again, in case that run stopped while using it.
     async fn adopt_reserve(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let capacity = self.settings.segment_bytes;
@@ -255,7 +257,7 @@ impl SegmentPool {
         let free = move || disk.free_bytes(&folder).map_err(io("measuring the free space of", &folder));
         self.free = self.outside.blocking.run(free).await?;
         if self.free < self.settings.disk_reserve_bytes {
-            // Room that is only set aside for speed.
+            // Retired segments are only kept for speed, so free their space.
             for retired in std::mem::take(&mut self.retired) {
                 self.discard(Spare::from(retired)).await?;
             }
@@ -266,7 +268,7 @@ impl SegmentPool {
 
     fn publish(&self) {
         let before = *self.shared.space.borrow();
-        // Leaving a state takes an eighth more than entering it.
+        // Hysteresis: leaving a state takes an eighth more free space than the threshold for entering it.
         let short = |limit: u64, already: bool| {
             let limit = if already { limit.saturating_add(limit / 8) } else { limit };
             self.free < limit

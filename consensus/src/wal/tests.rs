@@ -1,4 +1,4 @@
-//! The log against crashes, rot, failing disks and time.
+//! Tests of the write-ahead log in normal operation and under crashes, corruption and disk failures.
 
 mod crash;
 mod damage;
@@ -64,7 +64,7 @@ const fn vote(term: u64) -> RaftVote {
     RaftVote { term, node: NodeId(1), committed: true }
 }
 
-/// Queues entries; the answer comes through the receiver.
+/// Queues entries and returns a receiver for the result of writing them.
 async fn queue(wal: &Wal, entries: Vec<Entry>) -> Result<oneshot::Receiver<Result<(), Fatal>>, Fatal> {
     let (send, durable) = oneshot::channel();
     let done = Box::new(move |result| {
@@ -96,7 +96,7 @@ fn read(disk: &MemDisk, path: &Path) -> Vec<u8> {
     disk.read(path, u64::MAX).unwrap()
 }
 
-/// Overwrites a file, durably: what a disk does to it behind our back.
+/// Durably overwrites a file, to simulate corruption.
 fn overwrite(disk: &MemDisk, path: &Path, bytes: &[u8]) {
     let file = disk.open(path, Open::ReadWrite).unwrap();
     file.set_len(bytes.len() as u64).unwrap();

@@ -1,13 +1,13 @@
-//! What the log holds, in memory: where each entry is, the newest ones themselves, and the marks.
+//! The log's in-memory state: the location of every entry, a cache of the newest entries, and the marks.
 //!
-//! Two sides move at different times. The *live* side changes when a step is queued: `first..next`, `runs`,
-//! `memberships`, `cache`, the marks. The *placed* side, `locations`, changes when a step is durable. Each step has a
-//! number; `placed_step` is the last durable one.
+//! The state has two parts that change at different times. The *live* part (`first..next`, `runs`, `memberships`,
+//! `cache` and the marks) changes when a step is queued. The *placed* part (`locations`) changes when a step becomes
+//! durable. Steps are numbered, and `placed_step` is the last durable one.
 //!
 //! Invariants:
-//! - `cache` holds the entries `cache_first..next`, `first <= cache_first`.
-//! - An entry leaves the cache only when its own step is placed. So an index below `cache_first` has its location, and
-//!   no queued step changes it unless the live side has already moved below it.
+//! - `cache` holds the entries `cache_first..next`, and `first <= cache_first`.
+//! - An entry is only evicted from the cache once its step is durable. Every live index below `cache_first` therefore
+//!   has a location, and no queued step changes that location unless the live part has already dropped the entry.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
@@ -15,18 +15,18 @@ use std::ops::Range;
 use super::record::{Entry, RaftVote, entry_record_bytes};
 use crate::types::{EntryKind, LogPosition, NodeId};
 
-/// Where an entry's record stands.
+/// The location of an entry's record on disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Location {
-    /// Sequence of the segment.
+    /// The segment's sequence number.
     pub(crate) segment: u64,
-    /// Offset of the record in it. Segments are below 4 GiB.
+    /// The record's offset in the segment. Segments are smaller than 4 GiB.
     pub(crate) offset: u32,
     /// Length of the record.
     pub(crate) length: u32,
 }
 
-/// A durable step, as far as `locations` care.
+/// The effect of a durable step on `locations`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Placed {
     Entry { index: u64, location: Location },
@@ -34,7 +34,7 @@ pub(crate) enum Placed {
     Purge(u64),
 }
 
-/// Consecutive entries of one leadership.
+/// Consecutive entries with the same term and leader.
 #[derive(Debug, Clone, Copy)]
 struct Run {
     first: u64,
@@ -86,7 +86,7 @@ impl View {
         self.first == self.next
     }
 
-    /// Whether the log holds nothing and never held anything: no entry, no vote, no mark.
+    /// Returns whether the log has never held an entry, a vote or a mark.
     pub(crate) const fn is_untouched(&self) -> bool {
         self.is_empty() && self.vote.is_none() && self.committed.is_none() && self.purged.is_none()
     }
@@ -111,8 +111,8 @@ impl View {
         Some(LogPosition { term: run.term, leader: run.leader, index })
     }
 
-    /// Last position of each leadership within `range`. (openraft's trait still documents the first ones; its default
-    /// implementation, its use and its test suite want the last.)
+    /// Returns the last position of each leader's run of entries within `range`. openraft's trait documentation still
+    /// says "first", but its default implementation, its callers and its test suite all expect the last.
     pub(crate) fn key_positions(&self, range: Range<u64>) -> Vec<LogPosition> {
         let (start, end) = (range.start.max(self.first), range.end.min(self.next));
         let ends = self.runs.iter().skip(1).map(|run| run.first).chain([self.next]).map(|next| next.min(end));
@@ -126,8 +126,7 @@ impl View {
         self.memberships.range(..=index).copied().collect()
     }
 
-    /// How many of the live entries up to `upto`, the newest of them, are no more than `entries_max` and together no
-    /// longer than `bytes_max`.
+    /// Counts backwards from `upto` how many live entries fit within both `entries_max` and `bytes_max`.
     pub(crate) fn entries_within(&self, upto: u64, entries_max: u64, bytes_max: u64) -> u64 {
         let mut bytes = 0u64;
         let newest_first = (self.first..self.next.min(upto.saturating_add(1))).rev();
@@ -151,13 +150,13 @@ impl View {
         self.step
     }
 
-    /// Number of the next step.
+    /// Allocates the next step number.
     pub(crate) const fn next_step(&mut self) -> u64 {
         self.step += 1;
         self.step
     }
 
-    /// Whether an entry at `index` continues the log. An empty log that nothing was purged from may start anywhere.
+    /// Returns whether an entry at `index` can be appended. An empty log that was never purged may start at any index.
     pub(crate) fn continues(&self, index: u64) -> bool {
         match (self.is_empty(), self.purged) {
             (false, _) => index == self.next,
@@ -166,7 +165,7 @@ impl View {
         }
     }
 
-    /// Live side: appends an entry that [`continues`](Self::continues) the log.
+    /// Appends an entry to the live part. The entry must satisfy [`continues`](Self::continues).
     pub(crate) fn append(&mut self, step: u64, entry: Entry) {
         let LogPosition { term, leader, index } = entry.position;
         if self.is_empty() {
@@ -183,7 +182,7 @@ impl View {
         self.cache.push_back((step, entry));
     }
 
-    /// Live side: drops the entries behind `after`; all of them for `None`.
+    /// Drops the entries after `after` from the live part, or all entries for `None`.
     pub(crate) fn truncate(&mut self, after: Option<u64>) {
         let next = after.map_or(self.first, |after| after.saturating_add(1)).max(self.first);
         if next >= self.next {
@@ -201,7 +200,7 @@ impl View {
         }
     }
 
-    /// Live side: drops the entries up to `upto`.
+    /// Drops the entries up to and including `upto` from the live part.
     pub(crate) fn purge(&mut self, upto: LogPosition) {
         if self.purged.is_some_and(|purged| purged.index >= upto.index) {
             return;
@@ -223,7 +222,7 @@ impl View {
         }
     }
 
-    /// Placed side: a step became durable.
+    /// Updates the placed part for a record that has become durable.
     pub(crate) fn place(&mut self, placed: Placed) {
         match placed {
             Placed::Entry { index, location } => {
@@ -245,7 +244,7 @@ impl View {
         }
     }
 
-    /// Placed side: everything up to `step` is durable; the cache may shrink.
+    /// Records that all steps up to `step` are durable, and shrinks the cache towards its limit.
     pub(crate) fn placed(&mut self, step: u64) {
         self.placed_step = self.placed_step.max(step);
         while self.cache_bytes > self.cache_bytes_max
@@ -268,7 +267,7 @@ impl View {
         self.cache.get(at).map(|(_, entry)| entry)
     }
 
-    /// Where the entry at `index` is on disk; `None` when it is in memory or nowhere.
+    /// Returns the entry's location on disk, or `None` if it is cached or not in the log.
     pub(crate) fn location(&self, index: u64) -> Option<Location> {
         if index >= self.cache_first || !self.range().contains(&index) {
             return None;

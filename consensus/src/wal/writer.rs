@@ -1,7 +1,8 @@
-//! The one task that writes: gathers what is queued into a frame, writes it, syncs it, then answers, in order.
+//! The log's single writer task. It batches queued steps into a frame, writes and syncs it, and then acknowledges the
+//! steps in order.
 //!
-//! Any error ends it (fail-stop): whatever was queued and whatever comes later is answered with the failure. A sync that
-//! failed is never tried again, because the kernel may have dropped the pages and report success for lost data.
+//! Any error stops the task (fail-stop), and all queued and future steps fail with that error. A failed sync is never
+//! retried, because the kernel may have dropped the dirty pages and would then report success for lost data.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,12 +22,12 @@ use super::view::{Location, Placed};
 use crate::error::Fatal;
 use crate::types::LogPosition;
 
-/// After how long without steps the commit mark is written by itself.
+/// How long a pending commit mark waits for other steps before it is written on its own.
 const IDLE: Duration = Duration::from_millis(200);
-/// Room for the first record of a segment.
+/// Space reserved for the `Head` record at the start of a segment.
 const HEAD_BYTES_MAX: usize = 128;
 
-/// Marks as they are durable; restated at the head of each segment.
+/// The durable vote and marks, which are repeated at the start of each segment.
 #[derive(Debug, Default)]
 struct Marks {
     vote: Option<RaftVote>,
@@ -43,12 +44,12 @@ pub(super) struct Writer {
     offset: u64,
     frame: u64,
     marks: Marks,
-    /// A commit mark that waits for company.
+    /// A commit mark that is waiting to be written with the next frame.
     committed: Option<Option<LogPosition>>,
     stock: mpsc::UnboundedSender<PoolRequest>,
 }
 
-/// What a batch of steps comes to.
+/// The records and callbacks of a batch of steps.
 #[derive(Default)]
 struct Batch {
     records: Vec<Record>,
@@ -84,10 +85,10 @@ impl Writer {
             }
             self.shared.room.add_permits(permits as usize);
             if close {
-                // The next process that opens the folder must not find segments that are being removed.
+                // Finish removing segments before another process can open the folder.
                 self.finish_stock().await;
             }
-            // Crash before this line, after the sync: the steps are durable but not acknowledged; they are kept.
+            // A crash between the sync and this line leaves steps that are durable but unacknowledged. They are kept.
             batch.done.into_iter().for_each(|done| done(Ok(())));
             if close {
                 break;
@@ -98,12 +99,12 @@ impl Writer {
 
     async fn finish_stock(&self) {
         let (reply, finished) = oneshot::channel();
-        // A stock that has ended has nothing under way.
+        // If the pool has stopped, it has no work in progress, so errors can be ignored.
         let _ = self.stock.send(PoolRequest::Finish(reply));
         let _ = finished.await;
     }
 
-    /// Answers everything that is or comes into the queue with `fatal`.
+    /// Closes the queue and fails `done` and all queued steps with `fatal`.
     fn refuse(mut self, done: Vec<Done>, fatal: &Fatal) {
         self.shared.room.close();
         self.steps.close();
@@ -114,8 +115,10 @@ impl Writer {
         batch.done.into_iter().for_each(|done| done(Err(fatal.clone())));
     }
 
-    /// Waits for steps and takes all that are there, up to a frame's worth. Empty: nothing came for a while. `None`:
-    /// all handles are gone and nothing is left to write.
+    /// Waits for a step and then takes all queued steps, up to a frame's worth.
+    ///
+    /// Returns an empty list when a pending commit mark should be written on its own, and `None` when all handles are
+    /// gone and nothing is left to write.
     async fn gather(&mut self) -> Option<Vec<Queued>> {
         let first = if self.committed.is_none() {
             self.steps.recv().await
@@ -138,7 +141,8 @@ impl Writer {
         Some(queued)
     }
 
-    /// Turns steps into records. The commit mark joins a frame that is written anyway; alone, it waits once.
+    /// Converts steps into records. A commit mark is only included if a frame is being written anyway, or if the log is
+    /// idle or closing.
     fn batch(&mut self, queued: Vec<Queued>) -> Batch {
         let idle = queued.is_empty();
         let mut batch = Batch::default();
@@ -157,7 +161,7 @@ impl Writer {
     }
 
     async fn write(&mut self, batch: &mut Batch) -> Result<(), WalError> {
-        // A read may have found damage: then nothing more is acknowledged either.
+        // If a read has found corruption, stop acknowledging writes too.
         if let Some(fatal) = self.shared.failure() {
             let source = std::io::Error::other(fatal);
             return Err(WalError::Io { doing: "writing to", path: self.settings.folder.clone(), source });
@@ -206,18 +210,18 @@ impl Writer {
         let (file, path) = (Arc::clone(&segment.file), segment.path.clone());
         let write = move || {
             file.write_all_at(&bytes, offset).map_err(io("writing to", &path))?;
-            // Crash here: any part of the frame may be on disk; it is cut at the next start.
+            // A crash here may leave any part of the frame on disk. The next start discards a partial frame.
             if planted::is("wal-sync-skipped") { Ok(()) } else { file.sync_data().map_err(io("syncing", &path)) }
         };
         self.outside.blocking.run(write).await?;
-        // Crash here: the frame is durable and will be found.
+        // From here on, the frame is durable and survives a crash.
         self.offset = end;
         self.frame += 1;
         self.place(records, places, last_step);
         Ok(())
     }
 
-    /// Tells the view where the records of a durable frame stand.
+    /// Updates the view and the marks with the records of a durable frame.
     fn place(&mut self, records: Vec<Record>, places: Vec<Location>, last_step: u64) {
         let mut highest = None;
         let mut view = self.shared.view();
@@ -245,7 +249,8 @@ impl Writer {
         }
     }
 
-    /// Goes on in a new segment with room for a body of `body` bytes. The old one is synced: every frame is.
+    /// Switches to a new segment with space for a body of `body` bytes. The old one needs no sync, since every frame is
+    /// synced.
     async fn roll(&mut self, body: usize) -> Result<(), WalError> {
         let need = (SEGMENT_HEADER_BYTES + frame_bytes(body + HEAD_BYTES_MAX)) as u64;
         let (spare, before) = (self.take_spare(need).await?, self.segment()?);
@@ -260,7 +265,8 @@ impl Writer {
         };
         let activate = move || -> Result<Segment, WalError> {
             let next = segment::activate(&*disk, &folder, spare, label)?;
-            // Crash here: the next segment is used, and this one never says so. Its loss goes unnoticed, as in earlier versions.
+            // After a crash here, the new segment is used but the old one is never marked. Losing the new segment would
+            // then go undetected, as in versions without the marker.
             segment::say_followed(&before)?;
             Ok(next)
         };
@@ -273,7 +279,7 @@ impl Writer {
 
     async fn take_spare(&self, need: u64) -> Result<Spare, WalError> {
         let (reply, taken) = oneshot::channel();
-        // A stock that has ended has failed, and drops the reply.
+        // If the pool has stopped, it has failed, and the reply channel is dropped.
         let _ = self.stock.send(PoolRequest::Take { need, reply });
         taken.await.unwrap_or_else(|_| {
             let source = std::io::Error::other(self.shared.fail("the stock of segments has ended"));
@@ -281,8 +287,8 @@ impl Writer {
         })
     }
 
-    /// Gives up segments from the oldest on, as long as nothing in them is alive. The order matters: a truncation may
-    /// stand in a later segment than what it dropped.
+    /// Retires segments, oldest first, until one still has unpurged entries. The order matters, because a truncation
+    /// may be in a later segment than the entries it dropped.
     fn retire_purged(&self) {
         let Some(purged) = self.marks.purged else { return };
         let mut segments = self.shared.segments();
@@ -292,13 +298,13 @@ impl Writer {
         let gone: Vec<Segment> = segments.values().take_while(dead).cloned().collect();
         segments.retain(|sequence, _| gone.iter().all(|segment| segment.label.sequence != *sequence));
         drop(segments);
-        // A stock that has ended has failed; the files are found, and purged again, at the next start.
+        // If the pool has stopped, it has failed. The files are then found and purged again after the next start.
         let _ = self.stock.send(PoolRequest::Retire(gone));
     }
 }
 
 impl Batch {
-    /// Takes a step in; gives back a commit mark, which is treated apart.
+    /// Adds a step to the batch. A commit mark is returned instead, because the caller handles it separately.
     fn take(&mut self, queued: Queued) -> Option<Option<LogPosition>> {
         self.last_step = queued.step;
         self.permits = self.permits.saturating_add(queued.permits);

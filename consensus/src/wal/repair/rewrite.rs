@@ -1,4 +1,4 @@
-//! Frames put right in place; a log that begins behind what is lost.
+//! Writes repairs: either fixes frames in place, or creates a new log that starts after the lost entries.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,10 +16,10 @@ use super::scan::{Fix, Reading, Slot, sequences};
 use super::{LogPlace, LogRepair};
 use crate::types::LogPosition;
 
-/// Zeros behind the last frame, so that the segment is written on.
+/// Zero bytes added after the last frame, so that the segment can be appended to.
 const ROOM_BYTES: usize = 256 << 10;
 
-/// Replaces each damaged segment by one in which every known place is put right.
+/// Replaces each damaged segment with a copy that has all fixes applied, and quarantines the original.
 pub(super) fn in_place(disk: &dyn Disk, reading: &Reading, repair: &LogRepair<'_>) -> Result<(), WalError> {
     let mut by_segment: BTreeMap<u64, Vec<&Fix>> = BTreeMap::new();
     reading.fixes.iter().for_each(|fix| by_segment.entry(fix.segment).or_default().push(fix));
@@ -34,13 +34,13 @@ pub(super) fn in_place(disk: &dyn Disk, reading: &Reading, repair: &LogRepair<'_
         }
         let aside = aside(disk, repair.quarantine, path)?;
         disk.replace(&aside, &old).map_err(io("writing", &aside))?;
-        // Crash in here: the damaged segment or the repaired one.
+        // The replacement is atomic, so a crash leaves either the damaged segment or the repaired one.
         disk.replace(path, &new).map_err(io("replacing", path))?;
     }
     Ok(())
 }
 
-/// Where a file of the log is kept, with the folders above it there.
+/// Returns the quarantine path for a log file, durably creating its parent folders.
 fn aside(disk: &dyn Disk, quarantine: &Path, path: &Path) -> Result<std::path::PathBuf, WalError> {
     let folder = quarantine.join("raft").join("wal");
     disk.create_dir_all(&folder).map_err(io("creating", &folder))?;
@@ -50,7 +50,7 @@ fn aside(disk: &dyn Disk, quarantine: &Path, path: &Path) -> Result<std::path::P
     Ok(folder.join(path.file_name().unwrap_or_default()))
 }
 
-/// Writes a segment that is the whole log behind `purge`, names it last, and moves the others aside.
+/// Writes all entries after `purge` to one new segment, makes it the newest, and quarantines the other segments.
 pub(super) fn begin_behind(
     disk: &dyn Disk,
     place: &LogPlace,
@@ -71,12 +71,12 @@ pub(super) fn begin_behind(
     };
     let staged = folder.join("repaired");
     write(disk, &staged, label, reading, purge)?;
-    // Crash before this: a file that is never read.
+    // A crash before the rename leaves a staging file that is never read.
     let path = path_of(&folder, sequence);
     disk.rename(&staged, &path).map_err(io("naming", &path))?;
     disk.sync_dir(&folder).map_err(io("syncing", &folder))?;
-    // Crash from here on: the damaged segments that are still there keep the log from opening; without them it is the
-    // repaired one.
+    // After a crash from here on, any remaining damaged segments keep the log from opening. Once they are gone, it
+    // opens as the repaired log.
     for sequence in old {
         let path = path_of(&folder, sequence);
         let aside = aside(disk, repair.quarantine, &path)?;
@@ -88,7 +88,7 @@ pub(super) fn begin_behind(
     Ok(())
 }
 
-/// Writes the first segment of a new log: one frame, its head.
+/// Writes the first segment of a new log, with a single frame that contains `head`.
 pub(in super::super) fn write_first(disk: &dyn Disk, path: &Path, label: Label, head: &Record) -> Result<(), WalError> {
     let file = disk.open(path, Open::ReadWrite).map_err(io("creating", path))?;
     file.set_len(0).map_err(io("emptying", path))?;
@@ -101,7 +101,7 @@ pub(in super::super) fn write_first(disk: &dyn Disk, path: &Path, label: Label, 
     file.sync_data().map_err(io("syncing", path))
 }
 
-/// Sound entries behind `after`, in order.
+/// Returns the intact entries after `after`, in order.
 pub(super) fn entries_behind(disk: &dyn Disk, reading: &Reading, after: Option<u64>) -> Result<Vec<Entry>, WalError> {
     let mut files = BTreeMap::new();
     let first = after.map_or(0, |after| after.saturating_add(1));
@@ -116,7 +116,7 @@ fn write(disk: &dyn Disk, path: &Path, label: Label, reading: &Reading, purge: L
     let committed = reading.committed.filter(|committed| committed.index > purge.index).unwrap_or(purge);
     let head = [
         Record::Head { vote: reading.vote, committed: Some(committed), purged: Some(purge) },
-        // Should segments be left over from before: their entries behind the purge are not this log's.
+        // If old segments are left over, this discards their entries after the purge point.
         Record::Truncate(Some(purge.index)),
     ];
     let mut frames =
@@ -163,7 +163,7 @@ impl Frames<'_> {
 
 type Opened = BTreeMap<u64, Box<dyn DiskFile>>;
 
-/// Reads an entry back, checked once more.
+/// Loads an entry and verifies its checksum again.
 fn load(disk: &dyn Disk, reading: &Reading, files: &mut Opened, slot: &Slot) -> Result<Entry, WalError> {
     let (position, segment, offset, length) = match slot {
         Slot::Held(entry) => return Ok(entry.clone()),

@@ -1,36 +1,39 @@
-//! What is left of one bad frame.
+//! Salvages records from a corrupt frame.
 
 use super::super::frame::{FRAME_HEADER_BYTES, frame_bytes};
 use super::super::record::{RECORD_HEADER_BYTES, Record};
 
-/// The longest record that is no entry: vote, commit mark and purge mark, all present.
+/// The longest body of a non-entry record: a `Head` with a vote, a commit mark and a purge mark.
 const OTHERS_BYTES_MAX: usize = 68;
 /// Offset of the index in the body of an entry.
 const INDEX_AT: usize = 16;
 /// Shortest body of an entry.
 const ENTRY_BYTES_MIN: usize = 25;
 
-/// One record of a bad frame.
+/// One record of a corrupt frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Bit {
-    /// A record whose checksum holds, with its place in the body; `put_right` if one bit of its header was flipped.
+    /// A record with a valid checksum, and its location in the body. `put_right` is set if a flipped bit in its header
+    /// had to be corrected.
     Sound { record: Record, at: usize, length: usize, put_right: bool },
-    /// An entry, surely, with the index that it still states.
+    /// A corrupt record that is certainly an entry, with the unverified index it contains.
     Entry { stated: u64 },
-    /// A commit mark, a purge mark or an entry without payload.
+    /// A corrupt commit mark, purge mark or entry without a payload.
     Small,
 }
 
-/// The records of a bad frame, and its body if that is known byte for byte.
+/// The records of a corrupt frame, and its body if that could be reconstructed exactly.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Salvaged {
     pub(super) bits: Vec<Bit>,
     pub(super) body: Option<Vec<u8>>,
 }
 
-/// Takes a bad frame apart. `region`: from its start to the next good frame, or to the last byte in use; `header`: the
-/// length of its body, if its header is sound; `closed`: the region ends where the next good frame begins. `None` when
-/// records cannot be told apart with certainty.
+/// Splits a corrupt frame into records. Returns `None` if the record boundaries cannot be determined with certainty.
+///
+/// - `region` runs from the start of the frame to the next valid frame, or to the last used byte.
+/// - `header` is the body length, if the frame's header is valid.
+/// - `closed` says whether `region` ends at a valid frame.
 pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: bool) -> Option<Salvaged> {
     let fits = |body: usize| if closed { frame_bytes(body) == region.len() } else { true };
     let end = match header.filter(|body| fits(*body)) {
@@ -65,14 +68,15 @@ pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: b
     Some(Salvaged { bits, body: whole.then_some(body) })
 }
 
-/// Whether only a frame's padding and end mark follow.
+/// Returns whether `rest` has exactly the length of the frame's padding and end mark.
 fn is_padding(rest: &[u8], at: usize) -> bool {
     rest.len() < RECORD_HEADER_BYTES && frame_bytes(at - FRAME_HEADER_BYTES) == at + rest.len()
 }
 
 type Header = [u8; RECORD_HEADER_BYTES];
 
-/// The record at the start, with its header put right if that needed one bit.
+/// Decodes the record at the start of `bytes`. If that takes flipping one header bit, also returns the corrected
+/// header.
 fn sound(seed: u32, bytes: &[u8]) -> Option<(Record, usize, Option<Header>)> {
     if let Ok((record, length)) = Record::decode(seed, bytes) {
         return Some((record, length, None));
@@ -89,7 +93,8 @@ fn sound(seed: u32, bytes: &[u8]) -> Option<(Record, usize, Option<Header>)> {
     None
 }
 
-/// A damaged record whose end is confirmed: by a sound record, or by the end of the body where that is known.
+/// Classifies a corrupt record. Its length must be confirmed by a valid record after it or by the known end of the
+/// body.
 fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(Bit, usize)> {
     let header: &Header = rest.first_chunk()?;
     let stated = u32::from_le_bytes(*header.get(4..8)?.first_chunk()?) as usize;

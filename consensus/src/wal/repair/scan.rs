@@ -1,4 +1,4 @@
-//! Reads the whole log in spite of damage.
+//! Scans the whole log, continuing past any damage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -14,17 +14,17 @@ use super::salvage::{Bit, Salvaged, salvage};
 use super::{LogDamage, LogPlace, LogRemedy, NewIdentity};
 use crate::types::LogPosition;
 
-/// A gap in the indexes wider than this is not believed.
+/// The largest index gap that is tracked entry by entry. A wider gap makes all earlier entries suspect.
 const GAP_MAX: u64 = 1 << 24;
 
-/// Where a sound entry is.
+/// Where an entry can be read from.
 #[derive(Debug, Clone)]
 pub(super) enum Slot {
     /// On disk: segment, offset and length of its record.
     Placed { position: LogPosition, segment: u64, offset: usize, length: usize },
-    /// Here, since its record on disk had to be put right.
+    /// In memory, because its record on disk needed a correction.
     Held(Entry),
-    /// Nowhere.
+    /// The entry is lost.
     Lost,
 }
 
@@ -38,7 +38,7 @@ impl Slot {
     }
 }
 
-/// Bytes that put a damaged place right.
+/// Replacement bytes for a damaged range of a segment.
 #[derive(Debug)]
 pub(super) struct Fix {
     pub(super) segment: u64,
@@ -46,15 +46,15 @@ pub(super) struct Fix {
     pub(super) bytes: Vec<u8>,
 }
 
-/// The log as far as it can be read.
+/// Everything that could be read from the log.
 #[derive(Debug, Default)]
 pub(super) struct Reading {
     pub(super) damages: Vec<LogDamage>,
     pub(super) fixes: Vec<Fix>,
-    /// Damages that no fix puts right.
+    /// The number of damaged ranges that have no fix.
     unfixed: usize,
     pub(super) vote: Option<RaftVote>,
-    /// A newer vote may be lost.
+    /// Whether a newer vote may have been lost.
     vote_doubtful: bool,
     pub(super) committed: Option<LogPosition>,
     pub(super) purged: Option<LogPosition>,
@@ -62,7 +62,7 @@ pub(super) struct Reading {
     lost: BTreeSet<u64>,
     /// Entries up to this one may have been truncated and replaced.
     doubtful: Option<u64>,
-    /// Further entries may be lost at the end.
+    /// Whether more entries may have been lost at the end.
     end_doubtful: bool,
     /// Paths and seeds of the segments.
     pub(super) segments: BTreeMap<u64, (PathBuf, u32)>,
@@ -70,7 +70,7 @@ pub(super) struct Reading {
     pub(super) frame: u64,
 }
 
-/// Sequences of the segments in a folder, ascending. Removes nothing.
+/// Returns the sorted sequence numbers of the segments in a folder, without removing any files.
 pub(super) fn sequences(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalError> {
     let names = match disk.list(folder) {
         Ok(names) => names,
@@ -108,7 +108,7 @@ impl Reading {
         self.damages.push(LogDamage { path: path.to_owned(), offset: offset as u64, what });
     }
 
-    /// A stretch that may have held anything.
+    /// Records a damaged range whose contents are completely unknown.
     fn unknown(&mut self, path: PathBuf, offset: usize, what: &str) {
         self.damage(&path, offset, format!("{what}; what it held cannot be told"));
         self.unfixed += 1;
@@ -159,7 +159,8 @@ impl Reading {
         Ok(())
     }
 
-    /// The label of a segment whose header is damaged: what is known, and the salt if frames show that it is right.
+    /// Reconstructs a damaged segment header from the known fields. The salt, allowing for one flipped bit, must be
+    /// confirmed by the first frame's checksum.
     fn label(&self, place: &LogPlace, sequence: u64, bytes: &[u8], newest: bool) -> Option<Label> {
         const SALT_AT: usize = 72;
         let word = |at: usize| bytes.get(at..).and_then(|rest| rest.first_chunk::<8>()).copied();
@@ -179,14 +180,14 @@ impl Reading {
             let Found::Frame { number, .. } = found else { return None };
             Some(label(salt, number))
         })?;
-        // The time is for people; take the one that the header's checksum knows, if one flipped bit tells.
+        // The timestamp is only informational. Correct one flipped bit in it if that makes the header's checksum match.
         let sum = bytes.get(88..92)?;
         let times = std::iter::once(created).chain((0..64).map(|bit| created ^ 1 << bit));
         let mut labels = times.map(|created_ms| Label { created_ms, ..label });
         Some(labels.find(|label| label.encode().get(88..92) == Some(sum)).unwrap_or(label))
     }
 
-    /// Frames up to number `next` are not where they should be.
+    /// Records that frame `next` was found where a different frame was expected.
     fn missing_frames(&mut self, path: &Path, offset: usize, next: u64) {
         let what = format!("frame {next} stands where {} should", self.frame);
         self.unknown(path.to_owned(), offset, &what);
@@ -229,7 +230,7 @@ impl Reading {
         }
     }
 
-    /// Takes in what is left of a bad frame.
+    /// Adds whatever can be salvaged from a corrupt frame.
     fn bad_frame(&mut self, path: &Path, (label, offset): (Label, usize), region: &[u8], closed: bool, what: &str) {
         let seed = label.seed();
         let header = frame::header_at(seed, region, offset).filter(|(number, _)| *number == self.frame);
@@ -298,7 +299,7 @@ impl Reading {
     fn entry(&mut self, entry: Entry, place: Option<(u64, usize, usize)>) {
         let position = entry.position;
         if let Some(next) = self.next_index() {
-            // Only where a truncation or entries are lost does an index not follow.
+            // Indexes are consecutive unless a truncation record or some entries were lost.
             self.forget_from(position.index);
             let gap = next..position.index;
             if position.index.saturating_sub(next) > GAP_MAX {
@@ -326,7 +327,7 @@ impl Reading {
 
     fn truncate(&mut self, after: Option<u64>) {
         self.forget_from(after.map_or(0, |after| after.saturating_add(1)));
-        // Whatever stood behind is gone, known or not.
+        // The truncation removes everything after it, so lost entries there no longer matter.
         let known = after.is_none_or(|after| self.next_index().is_some_and(|next| next == after.saturating_add(1)));
         self.end_doubtful &= !known;
     }
@@ -342,7 +343,8 @@ impl Reading {
         self.doubtful = self.doubtful.filter(|doubtful| *doubtful >= first);
     }
 
-    /// Nothing may be missing at the start: the oldest segment is the first one ever, or what came before was purged.
+    /// Checks that nothing is missing at the start: either the oldest segment is segment 1, or the earlier entries were
+    /// purged.
     fn check_start(&mut self, path: PathBuf, oldest: u64) {
         let first = self.slots.first_key_value().map(|(index, _)| *index);
         let hole = match (self.purged, first) {
@@ -358,7 +360,7 @@ impl Reading {
         }
     }
 
-    /// The last entry that is lost or doubtful.
+    /// Returns the index of the last entry that is lost or suspect.
     fn bad_upto(&self) -> Option<u64> {
         self.lost.last().copied().max(self.doubtful)
     }
@@ -413,7 +415,7 @@ impl Reading {
                 "entry {bad} is damaged and not applied (applied is {upto}), yet may be acknowledged"
             ));
         }
-        // As little as possible leaves the log: up to the first sound entry that is not before the damage.
+        // Purge as little as possible: up to the first intact entry at or after the damage.
         let least = bad.or(self.purged.map(|purged| purged.index)).unwrap_or(0);
         let sound = self
             .slots

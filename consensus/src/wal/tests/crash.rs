@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A healthy log of `count` entries, its only segment, and where its last frame begins and ends.
+/// Builds a healthy log of `count` entries. Returns its only segment, and the start and end of its last frame.
 async fn one_segment(count: u64) -> (Vec<u8>, usize, usize) {
     let disk = MemDisk::default();
     let wal = open(&disk).await.unwrap();

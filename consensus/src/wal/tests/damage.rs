@@ -1,4 +1,5 @@
-//! Rot, misdirected writes, missing and foreign files: the log halts, says where, and changes nothing.
+//! Tests that on corruption, misdirected writes, and missing or foreign files, the log stops, reports the location and
+//! changes nothing.
 
 use super::super::repair::{LogPlace, examine_log};
 use super::*;
@@ -48,7 +49,7 @@ async fn a_frame_that_was_lost_or_moved_halts_the_log() {
     let mut lost = whole.clone();
     lost[header + first..header + first + second].fill(0);
     assert_eq!(refused(&lost).await.1, (header + first) as u64);
-    // A good frame at a place that is not its own.
+    // A valid frame at the wrong offset.
     let mut moved = whole.clone();
     let end = crate::wal::frame::used_bytes(&whole);
     moved.copy_within(header..header + first, end);
@@ -73,7 +74,7 @@ async fn a_missing_segment_halts_the_log() {
     }
 }
 
-/// Checkers of file systems remove what they cannot read, and so do operators in a hurry. What is left looks like a whole log.
+/// File system checkers delete files they cannot read, and so do hurried operators. The rest looks like a complete log.
 #[tokio::test]
 async fn a_missing_newest_segment_halts_the_log_and_demands_a_new_identity() {
     let disk = MemDisk::default();

@@ -1,10 +1,11 @@
-//! Every crash of a small life of the log: at each operation, each byte of each write, each outcome of what was unsynced.
+//! Crashes the log at every point of a short scenario: at each operation, at each byte of each write, and with each
+//! possible outcome for unsynced data.
 
 use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
 use super::*;
 
-/// Several rolls and a purge of whole segments.
+/// Small enough for several segment switches and a purge of whole segments.
 const SEGMENT_BYTES: u64 = 2_048;
 
 /// What the log holds after a step.
@@ -15,7 +16,7 @@ struct Held {
     purged: Option<LogPosition>,
 }
 
-/// A step of the story: asked for when the journal had `asked` operations, answered at `answered`.
+/// A step of the scenario, with the disk journal's length when it was requested and when it was acknowledged.
 #[derive(Debug)]
 struct Told {
     asked: usize,
@@ -52,7 +53,7 @@ impl Story {
         self.tell(asked, held);
     }
 
-    /// Not answered by itself; it is in the frame of the next step.
+    /// Truncates the log. This has no acknowledgement of its own, and is written in the next step's frame.
     fn truncate(&mut self, after: u64) {
         let (asked, mut held) = (self.disk.recorded(), self.held());
         held.entries.retain(|entry| entry.position.index <= after);
@@ -111,7 +112,8 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap().block_on(work)
 }
 
-/// Opens what the crash left: it holds what had been answered, or a later step that had been asked for; and goes on.
+/// Opens the log after a crash. Checks that it is at the last acknowledged step or a later requested one, and that it
+/// still works.
 fn recover(crash: &Crash<'_>, disk: &SimDisk, told: &[Told]) {
     let answered = told.iter().rposition(|step| step.answered <= crash.operations).unwrap();
     let asked = told.iter().rposition(|step| step.asked <= crash.operations).unwrap();
@@ -122,7 +124,7 @@ fn recover(crash: &Crash<'_>, disk: &SimDisk, told: &[Told]) {
     });
     let possible = told[answered..=asked.max(answered)].iter().any(|step| step.held == found);
     assert!(possible, "{crash}: {found:?} is no state between steps {answered} and {asked}");
-    // What recovery showed is durable now, and the log goes on behind it.
+    // The recovered state must be durable, and the log must accept new entries after it.
     disk.power_loss();
     block_on(async {
         let wal = open_strict(disk).await.unwrap_or_else(|error| panic!("{crash}, and power lost after it: {error}"));

@@ -1,4 +1,4 @@
-//! A disk that lets so many changes through and fails all later ones.
+//! A disk that allows a fixed number of modifications and fails all later ones.
 
 use std::io;
 use std::path::Path;

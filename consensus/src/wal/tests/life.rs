@@ -1,4 +1,4 @@
-//! The log in good health: reopening, rolling, purging, reading back.
+//! Tests of normal operation: reopening, switching segments, purging and reading.
 
 use super::*;
 

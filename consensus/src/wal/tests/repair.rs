@@ -1,4 +1,4 @@
-//! Repair: nothing that this node has promised is lost or guessed.
+//! Tests that repair never loses or guesses a vote or an entry that this node has acknowledged.
 
 use std::path::Path;
 
@@ -30,7 +30,7 @@ fn frames(bytes: &[u8]) -> Vec<(usize, usize)> {
     found
 }
 
-/// A vote, entries 0 to 19 one a frame, a commit mark, another vote, entries 20 to 25.
+/// Builds a log with a vote, entries 0 to 19 (one per frame), a commit mark, another vote, and entries 20 to 25.
 async fn healthy(segment_bytes: u64) -> MemDisk {
     let disk = MemDisk::default();
     let wal = open_with(&disk, settings(segment_bytes)).await.unwrap();
@@ -77,7 +77,7 @@ async fn a_sound_log_is_left_alone() {
     assert!(report.holds_behind(Some(at(2, 19))).unwrap_err().contains("another entry"));
 }
 
-/// A bit flipped at every byte of the log: repaired or refused, and what is repaired holds every promise.
+/// Flips a bit in each byte of the log in turn. Repair must either refuse or keep everything that was acknowledged.
 #[tokio::test]
 async fn whatever_bit_flips_no_promise_is_lost_or_guessed() {
     let sound = healthy(8_192).await;
@@ -119,7 +119,7 @@ async fn whatever_bit_flips_no_promise_is_lost_or_guessed() {
                 refused += 1;
                 assert!(files(&disk) == damaged, "byte {byte}: nothing may be changed");
             }
-            // The node id, the cluster or the version: that of another's log.
+            // A flipped bit in the node id, cluster id or version must not be mistaken for another node's log.
             Err(LogRepairError::Log(WalError::Foreign { .. })) => panic!("byte {byte}: its checksum is wrong too"),
             Err(error) => panic!("byte {byte}: {error}"),
         }
@@ -162,7 +162,7 @@ async fn a_damaged_entry_that_is_not_applied_demands_a_new_identity() {
 async fn a_ballot_that_nothing_restates_demands_a_new_identity() {
     let disk = healthy(8_192).await;
     let bytes = read(&disk, &segment(1));
-    // The second vote stands in a frame of its own, or with the commit mark.
+    // The second vote is in its own frame, or shares one with the commit mark.
     let frames = frames(&bytes);
     let (start, length) = frames[frames.len() - 7];
     let mut damaged = bytes.clone();
@@ -182,7 +182,7 @@ async fn a_ballot_that_nothing_restates_demands_a_new_identity() {
     assert_eq!(open(&disk).await.unwrap().with_view(|view| view.vote), Some(vote(2)));
 }
 
-/// A frame of which nothing is left may have truncated what stood before it.
+/// A completely unreadable frame may have contained a truncation of earlier entries.
 #[tokio::test]
 async fn entries_before_an_unreadable_frame_are_not_trusted() {
     let disk = MemDisk::default();
@@ -239,8 +239,8 @@ async fn another_nodes_log_is_not_repaired() {
     assert!(matches!(examine_log(&disk, &stranger), Err(WalError::Foreign { .. })));
 }
 
-/// Crash after any change of a repair: until it is done the log refuses to open or is the repaired one; run again it ends
-/// the same.
+/// Crashes after each disk operation of a repair. The log must either refuse to open or be fully repaired, and running
+/// the repair again must give the same result.
 #[tokio::test]
 async fn a_repair_interrupted_anywhere_is_run_again() {
     let sound = {
@@ -282,7 +282,8 @@ fn copy_all(disk: &MemDisk) -> MemDisk {
     copy(disk)
 }
 
-/// Rot of any kind: repaired or refused, never a panic, never another entry than was written.
+/// Applies random corruption. Repair may succeed or refuse, but must never panic or produce an entry that was not
+/// written.
 #[tokio::test]
 async fn no_damage_makes_the_repair_panic_or_lie() {
     let sound = healthy(2_048).await;
@@ -322,7 +323,7 @@ async fn no_damage_makes_the_repair_panic_or_lie() {
             assert_eq!(*entry, all_entries[entry.position.index as usize], "round {round}");
         }
         let last = wal.with_view(|view| view.last()).map_or(0, |last| last.index);
-        // The very last write may look unfinished; then it is cut, as after a power cut.
+        // Damage to the last write may look like a torn write, which is discarded as after a power loss.
         assert!(
             last + 6 >= 25 && (wal.with_view(|view| view.vote) == Some(vote(2)) || last < 20),
             "round {round}: {last}"

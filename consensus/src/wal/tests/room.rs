@@ -1,4 +1,4 @@
-//! Purged segments that are used again, and disks that fill up.
+//! Tests of segment recycling and of running out of disk space.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,7 +9,7 @@ use tamga_platform::disk::DiskFile;
 use super::*;
 use crate::wal::DiskSpace;
 
-/// A disk in memory with so many bytes in all: it counts the lengths of its files, and refuses what does not fit.
+/// An in-memory disk with a limited capacity. It tracks file lengths and refuses writes that do not fit.
 #[derive(Debug, Clone)]
 struct Small {
     disk: MemDisk,
@@ -84,7 +84,8 @@ struct SmallFile {
 }
 
 impl SmallFile {
-    /// Growth is charged to the name the file was opened under: the log grows a file only under its first name.
+    /// Charges growth to the name the file was opened under. That is correct because the log never grows a renamed
+    /// file.
     fn charge(&self, length: u64) -> io::Result<()> {
         let before = self.file.len()?;
         let mut used = self.disk.used();
@@ -150,12 +151,12 @@ async fn purged_segments_are_zeroed_and_written_again() {
     assert_eq!(all(&wal).await, entries(1, 796..800));
     wal.close().await.unwrap();
     drop(wal);
-    // What stood in a segment before does not come back from it.
+    // A recycled segment's old contents must not reappear.
     assert_eq!(all(&open_small(&disk, 0).await.unwrap()).await, entries(1, 796..800));
 }
 
-/// A frame longer than a segment needs a file of its own size; the purged segments in stock are neither lost nor left
-/// behind.
+/// A frame longer than a segment needs its own larger file. Segments waiting to be recycled must not leak when that
+/// happens.
 #[tokio::test]
 async fn entries_longer_than_a_segment_leave_no_files_behind() {
     let disk = Small::new(256 * SEGMENT);
@@ -196,12 +197,12 @@ async fn a_disk_that_fills_up_is_announced_in_two_steps_and_its_reserve_holds_wh
     let mut space = wal.watch_space();
     assert_eq!(*space.borrow_and_update(), DiskSpace::default());
     let taken = disk.used().files.values().sum::<u64>();
-    // Somebody else takes the rest.
+    // Another process uses up the free space.
     disk.grow_to(taken + 7 * SEGMENT);
     space.wait_for(|space| *space == DiskSpace { low: true, full: false }).await.unwrap();
     disk.grow_to(taken);
     space.wait_for(|space| space.full).await.unwrap();
-    // The rest of the segment, the spare and the reserve: three segments of votes and entries on a disk without room.
+    // The rest of the segment, the spare and the reserve provide three segments of space on a full disk.
     append(&wal, 1, 0..70).await;
     wal.save_vote(vote(7)).await.unwrap();
     assert_eq!((count(&disk, "reserve-"), count(&disk, "spare-")), (0, 0));
@@ -227,7 +228,7 @@ async fn a_node_that_restarts_on_a_full_disk_still_has_its_reserve() {
     drop(wal);
     let taken = disk.used().files.values().sum::<u64>();
     disk.grow_to(taken);
-    // A header in the reserve: the last run ended while it made a segment of it.
+    // Put a header in the reserve, as if the previous run had stopped while turning it into a segment.
     let name = disk.names().into_iter().find(|name| name.starts_with("reserve-")).unwrap();
     let reserve = disk.disk.open(&Path::new(FOLDER).join(name), Open::ReadWrite).unwrap();
     reserve.write_all_at(b"TAMGAWAL and so on", 0).unwrap();
