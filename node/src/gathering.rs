@@ -1,23 +1,24 @@
-//! Larger steps under load: while a crowd of records comes, more of them are gathered before they go on.
+//! An adaptive batching delay: under heavy load, waits briefly so that more records share a batch.
 //!
-//! A batch costs each node a sync, some messages and changes of threads, however few records it has, and signatures are checked
-//! in groups only where there are many. Without a pause, nodes that have no time to spare spend it on many small batches. On
-//! an election day, with some fifty records a second, no step is ever large, and no record waits here.
+//! However small a batch is, it costs each node a sync, several messages and thread switches. Batch signature
+//! verification also needs many records to pay off. Without a delay, overloaded nodes waste their time on many small
+//! batches. At a typical election-day rate of about 50 records per second, batches are never large and no record is
+//! delayed.
 
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-/// A crowd has gone when no step was large for so long.
+/// A burst is over when no batch has been large for this long.
 const CROWD_LASTS: Duration = Duration::from_secs(1);
-/// One pause, and the most before one step: together they bound what gathering adds to a record's wait.
+/// The length of one pause and (below) the maximum number of pauses per batch. Together they bound the added latency.
 const PAUSE: Duration = Duration::from_millis(5);
 const PAUSES_MAX: u32 = 4;
 
-/// Decides whether the next step waits for more records. See the module.
+/// Decides whether the next batch should wait for more records.
 #[derive(Debug)]
 pub(crate) struct Gathering {
-    /// So many records in one step show a crowd. Twice as many are not waited beyond.
+    /// A batch of this many records indicates a burst. Waiting ends once twice as many are queued.
     large: usize,
     last_large: Option<Instant>,
 }
@@ -27,14 +28,14 @@ impl Gathering {
         Self { large, last_large: None }
     }
 
-    /// A step has taken so many records.
+    /// Records the size of a batch.
     pub(crate) fn took(&mut self, records: usize) {
         if records >= self.large {
             self.last_large = Some(Instant::now());
         }
     }
 
-    /// In a crowd, waits while records keep coming and are not enough yet. `waiting` says how many there are.
+    /// During a burst, waits while records keep arriving and too few are queued. `waiting` returns the queue length.
     pub(crate) async fn wait(&self, waiting: impl Fn() -> usize) {
         if self.last_large.is_none_or(|last| last.elapsed() > CROWD_LASTS) {
             return;
@@ -55,7 +56,7 @@ impl Gathering {
 mod tests {
     use super::*;
 
-    /// How many pauses are made while one record waits and so many more come in each.
+    /// Counts the pauses taken when one record is queued and `coming` more arrive during each pause.
     async fn pauses(gathering: &Gathering, coming: usize) -> u32 {
         let began = Instant::now();
         let made = || (began.elapsed().as_millis() / PAUSE.as_millis()) as u32;

@@ -1,37 +1,38 @@
-//! A Tamga node: joins ledger and consensus, and owns time, disk, sockets and keys.
+//! A Tamga node. It connects the ledger to consensus, and owns the clock, disk, sockets and keys.
 //!
 //! ```text
 //!            ┌ public listener (gRPC, HTTP) ┐                       ┌ peers' listener (mTLS) ┐
 //!            └──────────────┬───────────────┘                       └───────────┬────────────┘
 //!                           ▼                                                   ▼
 //!        intake: check, keep, forward ─► leader: queue, batch ─► consensus ─► apply: verify, judge, store
-//!                 ▲                                                             │ checkpoint candidate
+//!                 ▲                                                             │ pending checkpoint
 //!                 └── verdict ──────────────────────────────────────────────────┤
 //!                                           api, site ◄── published ◄── publish: cosign
 //! ```
 //!
-//! | module | holds |
+//! | module | purpose |
 //! |---|---|
-//! | [`core`] | [`core::Core`]: the handle to everything between the listeners; how its parts are put together and started |
-//! | `intake` | submissions from outside: admission, the durable outbox, forwarding to the leader |
-//! | `leader` | what a leader does: queue, batches, the time; and the watch over another leader |
-//! | `gathering` | larger batches and calls while a crowd of records comes |
-//! | `apply` | committed batches become leaves; the judging state and the ledger's files, and how they are opened and caught up |
-//! | `publish` | from a checkpoint candidate to a published checkpoint; receipts; outside witnesses |
-//! | `roster` | who the nodes are, where and how they are; calls to them; who must cosign |
-//! | `evidence` | what convicts a key, as files for a court |
-//! | [`api`], `site` | HTTP and gRPC for programs; pages for people |
-//! | [`view`] | what the public sees at the last published checkpoint, and its projection on disk |
-//! | [`server`] | sockets, limits, TLS and its certificates |
-//! | [`run`], `supervisor` | the whole node from a configuration; its tasks, and which one failed |
-//! | [`admin`], [`config`], [`keys`], [`provision`] | what an operator reads, configures and generates |
-//! | [`repair`], [`recovery`] | a damaged node, repaired from the others; a cluster without a majority (folder `maintenance`) |
+//! | [`core`] | assembles and starts the components; [`core::Core`] is the handle that the listeners use |
+//! | `intake` | admits submissions, stores them in the durable outbox and forwards them to the leader |
+//! | `leader` | queues, batches and timestamps records as leader; monitors the leader as follower |
+//! | `gathering` | delays batches and calls briefly under heavy load to make them larger |
+//! | `apply` | turns committed batches into leaves; opens and catches up the judging state and ledger files |
+//! | `publish` | cosigns and publishes pending checkpoints; receipts; external witnesses |
+//! | `roster` | tracks the nodes, their addresses and status, and who must cosign; calls peers |
+//! | `evidence` | writes files that prove a key's misbehaviour to a court |
+//! | [`api`], `site` | HTTP and gRPC for programs; web pages for people |
+//! | [`view`] | the public view at the last published checkpoint, and its on-disk cache |
+//! | [`server`] | sockets, limits, TLS and certificates |
+//! | [`run`], `supervisor` | run a whole node from a configuration; supervise its tasks and report failures |
+//! | [`admin`], [`config`], [`keys`], [`provision`] | status, configuration, keys and setup for operators |
+//! | [`repair`], [`recovery`] | repair a damaged node; recover a cluster that lost its majority (in `maintenance/`) |
 //! | [`proto`] | the generated gRPC services |
-//! | `measures` | help texts and units of all metrics |
+//! | `measures` | help texts and units for all metrics |
 //!
-//! Architecture invariants: nothing here asks the operating system for time, randomness, files or blocking threads except
-//! through the seams of `tamga_platform`; a verdict is signed only from this node's own apply; nothing is published that
-//! the trust policy does not accept.
+//! Architecture invariants:
+//! - Time, randomness, files and blocking threads are only accessed through the traits of `tamga_platform`.
+//! - A node only signs verdicts that it has computed itself.
+//! - Nothing is published unless the trust policy accepts it.
 
 pub mod admin;
 pub mod api;

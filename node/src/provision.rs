@@ -1,8 +1,8 @@
-//! Making what an election starts with: keys of nodes and organisations, the trust policy, the genesis record, and
-//! configuration files. For `tamga-node keygen`, the election-day program, and tests.
+//! Generates what an election needs to start: node and organisation keys, the trust policy, the genesis record and
+//! configuration files. Used by `tamga-node keygen`, the election-day simulation and tests.
 //!
-//! Every Ed25519 seed comes from the given [`Entropy`], in the order of the calls, so that a seeded source gives the same
-//! election again. TLS keys come from the TLS library's own generator and are new each time.
+//! Every Ed25519 seed is drawn from the given [`Entropy`] in call order, so a seeded source reproduces the same
+//! election. TLS keys come from the TLS library's own generator and differ every time.
 //!
 //! ```text
 //! generate_organisation ─► GeneratedOrganisation ─┐
@@ -30,76 +30,76 @@ use crate::core::NodeSecrets;
 use crate::keys::{KeyError, NodeIdentity, Protection, PublicNode, Purpose, io_error};
 use crate::tls::{TlsError, TlsIdentity};
 
-/// Why something could not be made.
+/// The reason provisioning failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ProvisionError {
-    /// TLS.
+    /// A TLS key or certificate could not be generated.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// A file.
+    /// A file could not be read or written.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// A cosigner's name that is none.
+    /// A cosigner name is invalid.
     #[error("cosigner name {name:?}: {source}")]
     CosignerName {
         /// The name.
         name: String,
-        /// What is wrong.
+        /// The reason it is invalid.
         source: VerifierKeyError,
     },
-    /// A name that cannot stand in a policy.
+    /// A name is not allowed in a trust policy.
     #[error("name {name:?}: {source}")]
     Name {
         /// The name.
         name: String,
-        /// What is wrong.
+        /// The reason it is not allowed.
         source: PolicyProblem,
     },
-    /// The organisations make no policy.
+    /// The organisations do not form a valid trust policy.
     #[error("trust policy: {0}")]
     Policy(#[from] PolicyError),
-    /// Not all organisations sign, or others do.
+    /// The signing keys do not match the genesis record's signers.
     #[error("genesis record: {0}")]
     Sign(#[from] SignError),
     /// The genesis record breaks a rule.
     #[error(transparent)]
     Genesis(#[from] TrustError),
-    /// A genesis file that is none.
+    /// A file does not contain a genesis record.
     #[error("{path} is not a genesis file: {what}")]
     GenesisFile {
-        /// Which file.
+        /// The file's path.
         path: PathBuf,
-        /// What is wrong.
+        /// The decoding error.
         what: String,
     },
-    /// A path that is not text.
+    /// The configuration cannot be serialised, because a path is not valid UTF-8.
     #[error("the configuration cannot be written as TOML: {0}")]
     Config(#[from] toml::ser::Error),
 }
 
-/// A node's keys with their public half.
+/// A node's secret and public keys.
 #[derive(Debug, Clone)]
 pub struct GeneratedNode {
-    /// The secrets.
+    /// The secret keys.
     pub identity: NodeIdentity,
-    /// What the genesis record lists.
+    /// The public keys, as listed in the genesis record.
     pub public: NodeKeys,
 }
 
 impl GeneratedNode {
-    /// Writes the node's folder of keys, `public.json` included. Existing keys are never replaced.
+    /// Writes the node's key folder, including `public.json`. Existing keys are never overwritten.
     ///
     /// # Errors
-    /// [`ProvisionError::Key`].
+    /// [`ProvisionError::Key`] if a file already exists or cannot be written.
     pub fn write(&self, disk: &dyn Disk, folder: &Path) -> Result<(), ProvisionError> {
         self.write_protected(disk, folder, Protection::default())
     }
 
-    /// As [`write`](Self::write), which leaves the keys in the clear, with secrets protected.
+    /// Like [`write`](Self::write), but applies `protection` to the secret keys instead of leaving them unencrypted.
     ///
     /// # Errors
-    /// [`ProvisionError::Key`].
+    /// [`ProvisionError::Key`] if a file already exists or cannot be written.
     pub fn write_protected(
         &self,
         disk: &dyn Disk,
@@ -108,27 +108,29 @@ impl GeneratedNode {
     ) -> Result<(), ProvisionError> {
         self.identity.write(disk, folder, protection)?;
         let public = PublicNode::new(&self.public, &self.identity.tls);
-        // Plain strings and numbers always become JSON.
+        // Serialising strings and numbers cannot fail.
         let text = serde_json::to_string_pretty(&public).unwrap_or_default() + "\n";
         tamga_keys::write_new(disk, &folder.join("public.json"), text.as_bytes()).map_err(KeyError::File)?;
         Ok(disk.sync_dir(folder).map_err(io_error("sync", folder))?)
     }
 }
 
-/// Makes a node's keys. `cosigner_name` is a C2SP key name, by custom `<organisation>/node-<id>`. The certificate is for
-/// `localhost` and the loopback addresses; see [`generate_node_for`].
+/// Generates a node's keys. `cosigner_name` is a C2SP key name, conventionally `<organisation>/node-<id>`. The
+/// certificate covers `localhost` and the loopback addresses; use [`generate_node_for`] for other names.
 ///
 /// # Errors
-/// [`ProvisionError::CosignerName`], [`ProvisionError::Tls`].
+/// [`ProvisionError::CosignerName`] if the name is invalid, or [`ProvisionError::Tls`] if no certificate can be
+/// generated.
 pub fn generate_node(entropy: &dyn Entropy, id: u32, cosigner_name: &str) -> Result<GeneratedNode, ProvisionError> {
     let names = ["localhost", "127.0.0.1", "::1"].map(str::to_owned);
     generate_node_for(entropy, id, cosigner_name, &names)
 }
 
-/// As [`generate_node`], with a certificate for the names and addresses under which readers reach the node.
+/// Like [`generate_node`], but the certificate covers `tls_names`, the names and addresses that readers connect to.
 ///
 /// # Errors
-/// [`ProvisionError::CosignerName`], [`ProvisionError::Tls`].
+/// [`ProvisionError::CosignerName`] if the name is invalid, or [`ProvisionError::Tls`] if no certificate can be
+/// generated.
 pub fn generate_node_for(
     entropy: &dyn Entropy,
     id: u32,
@@ -154,11 +156,11 @@ pub fn generate_node_for(
 pub struct GeneratedOrganisation {
     /// Short name, as in the trust policy: letters, digits, hyphens.
     pub name: String,
-    /// What it is called.
+    /// The organisation's display name.
     pub title: Title,
-    /// Signs records in its name.
+    /// The key that signs the organisation's records.
     pub record: SigningKey,
-    /// Cosigns if a node's own key is lost. Kept apart from the nodes.
+    /// The key that cosigns if a node's key is lost. It is stored separately from the nodes.
     pub standby: SigningKey,
 }
 
@@ -169,7 +171,7 @@ impl std::fmt::Debug for GeneratedOrganisation {
 }
 
 impl GeneratedOrganisation {
-    /// As the genesis record lists it, with its nodes.
+    /// Returns the organisation's entry for the genesis record, with the given nodes.
     #[must_use]
     pub fn organisation(&self, nodes: Vec<NodeKeys>) -> Organisation {
         Organisation {
@@ -181,18 +183,18 @@ impl GeneratedOrganisation {
         }
     }
 
-    /// Writes `record.key` and `standby.key`. Existing keys are never replaced.
+    /// Writes `record.key` and `standby.key`. Existing keys are never overwritten.
     ///
     /// # Errors
-    /// [`ProvisionError::Key`].
+    /// [`ProvisionError::Key`] if a file already exists or cannot be written.
     pub fn write(&self, disk: &dyn Disk, folder: &Path) -> Result<(), ProvisionError> {
         self.write_protected(disk, folder, Protection::default())
     }
 
-    /// As [`write`](Self::write), which leaves the keys in the clear, with secrets protected.
+    /// Like [`write`](Self::write), but applies `protection` to the secret keys instead of leaving them unencrypted.
     ///
     /// # Errors
-    /// [`ProvisionError::Key`].
+    /// [`ProvisionError::Key`] if a file already exists or cannot be written.
     pub fn write_protected(
         &self,
         disk: &dyn Disk,
@@ -206,31 +208,33 @@ impl GeneratedOrganisation {
     }
 }
 
-/// Makes an organisation's keys.
+/// Generates an organisation's keys.
 #[must_use]
 pub fn generate_organisation(entropy: &dyn Entropy, name: &str, title: Title) -> GeneratedOrganisation {
     GeneratedOrganisation { name: name.to_owned(), title, record: signing_key(entropy), standby: signing_key(entropy) }
 }
 
-/// A signing key out of `entropy`.
+/// Generates a signing key from `entropy`.
 #[must_use]
 pub fn signing_key(entropy: &dyn Entropy) -> SigningKey {
     SigningKey::from_bytes(&Zeroizing::new(random_bytes::<32>(entropy)))
 }
 
-/// The trust policy for the genesis record: any cosigner speaks for its organisation, and the smallest number of
-/// organisations that intersects makes the quorum (3 of 3, 4 of 5, 5 of 7).
+/// Builds the trust policy for the genesis record. Any of an organisation's cosigners can sign for it. The quorum is
+/// the smallest for which any two quorums overlap enough (3 of 3, 4 of 5, 5 of 7).
 ///
 /// # Errors
-/// [`ProvisionError::Name`], [`ProvisionError::CosignerName`], [`ProvisionError::Policy`].
+/// [`ProvisionError::Name`] or [`ProvisionError::CosignerName`] for an invalid name, or [`ProvisionError::Policy`] if
+/// the organisations do not form a valid policy.
 pub fn trust_policy(organisations: &[Organisation]) -> Result<String, ProvisionError> {
     trust_policy_of(organisations, smallest_intersecting_k(organisations.len()))
 }
 
-/// As [`trust_policy`], with `k` organisations. The genesis record is refused if two such quorums share too few.
+/// Like [`trust_policy`], but with a quorum of `k` organisations. The genesis record is refused if two such quorums
+/// overlap too little.
 ///
 /// # Errors
-/// As [`trust_policy`].
+/// The same as for [`trust_policy`].
 pub fn trust_policy_of(organisations: &[Organisation], k: usize) -> Result<String, ProvisionError> {
     let mut groups = Vec::new();
     for organisation in organisations {
@@ -259,10 +263,10 @@ fn policy_name(name: &str) -> Result<Name, ProvisionError> {
     Name::new(name).map_err(|source| ProvisionError::Name { name: name.to_owned(), source })
 }
 
-/// Signs the genesis record with every organisation's record key, and checks it as a node will.
+/// Signs the genesis record with every organisation's record key, and validates it as a node would.
 ///
 /// # Errors
-/// [`ProvisionError::Sign`], [`ProvisionError::Genesis`].
+/// [`ProvisionError::Sign`] if signing fails, or [`ProvisionError::Genesis`] if the record breaks a rule.
 pub fn sign_genesis(
     entropy: &dyn Entropy,
     election: &Election,
@@ -276,26 +280,26 @@ pub fn sign_genesis(
     Ok((submission, *trust.election_id()))
 }
 
-/// Writes the genesis file that every node's configuration names.
+/// Writes the genesis file that every node's configuration refers to.
 ///
 /// # Errors
-/// [`ProvisionError::Key`] if the disk refuses.
+/// [`ProvisionError::Key`] if the file cannot be written.
 pub fn write_genesis(disk: &dyn Disk, path: &Path, genesis: &Submission) -> Result<(), ProvisionError> {
     Ok(disk.replace(path, &genesis.to_bytes()).map_err(io_error("write", path))?)
 }
 
-/// Reads a genesis file; verifies nothing.
+/// Reads a genesis file without verifying it.
 ///
 /// # Errors
-/// [`ProvisionError::Key`], [`ProvisionError::GenesisFile`].
+/// [`ProvisionError::Key`] if the file cannot be read, or [`ProvisionError::GenesisFile`] if it cannot be decoded.
 pub fn read_genesis(disk: &dyn Disk, path: &Path) -> Result<Submission, ProvisionError> {
     let bytes = disk.read(path, SUBMISSION_BYTES_MAX as u64).map_err(io_error("read", path))?;
     Submission::from_bytes(&bytes)
         .map_err(|error| ProvisionError::GenesisFile { path: path.to_owned(), what: error.to_string() })
 }
 
-/// The configuration of a node on loopback: everything in `folder` (`data`, `keys`), system-chosen public and admin ports,
-/// plaintext allowed. Change what must differ, then [`write_config`].
+/// Returns a configuration for a node on loopback. It uses the relative folders `data` and `keys`, lets the system
+/// choose the public and admin ports, and allows plaintext. Adjust it as needed, then call [`write_config`].
 #[must_use]
 pub fn loopback_config(node: u32, genesis: &Path, peer: SocketAddr, peers: Vec<Peer>) -> Config {
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
@@ -318,7 +322,7 @@ pub fn loopback_config(node: u32, genesis: &Path, peer: SocketAddr, peers: Vec<P
 /// Writes a configuration file.
 ///
 /// # Errors
-/// [`ProvisionError::Config`], [`ProvisionError::Key`] if the disk refuses.
+/// [`ProvisionError::Config`] if it cannot be serialised, or [`ProvisionError::Key`] if the file cannot be written.
 pub fn write_config(disk: &dyn Disk, path: &Path, config: &Config) -> Result<(), ProvisionError> {
     let text = config.to_toml()?;
     Ok(disk.replace(path, text.as_bytes()).map_err(io_error("write", path))?)

@@ -1,17 +1,17 @@
-//! Every task that lives as long as the node is started here, under a name that operators read.
+//! Starts and supervises the node's long-lived tasks, each under a name that operators see.
 //!
-//! | kind | when it ends before it is told to, by a panic or otherwise |
+//! | kind | if it panics or ends before it is told to |
 //! |---|---|
-//! | essential | the node stops, and says the task's name and the reason |
-//! | side | it starts again after a pause that grows; `/status` and `tamga_task_failures_total` show it |
+//! | essential | the node stops and reports the task's name and the reason |
+//! | side | it restarts with exponential backoff; `/status` and `tamga_task_failures_total` show the failure |
 //!
-//! Essential is what this node's promises rest on: judging, storing, sequencing, forwarding, cosigning, the listeners.
-//! A side task can begin anew at any moment, and nothing that was promised waits for it. So one record that makes the
-//! site's lists panic, on every node at once, costs the lists and not the election.
+//! Essential tasks are those that the node's promises depend on: judging, storing, sequencing, forwarding, cosigning
+//! and the listeners. A side task can restart at any time, and no promise waits for it. A record that makes the site's
+//! lists panic on every node therefore breaks the lists, not the election.
 //!
-//! [`Supervisor::essential`] takes the task itself, [`Supervisor::side`] what makes it, once for each start. Both take
-//! the [`Stop`] after which an end is in order. The tasks of a core are listed in `core/tasks.rs`, the others in
-//! `run.rs`.
+//! [`Supervisor::essential`] takes the task itself, while [`Supervisor::side`] takes a closure that creates it for each
+//! start. Both take the [`Stop`] signal after which the task is expected to end. The core's tasks are listed in
+//! `core/tasks.rs` and the others in `run.rs`.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -30,28 +30,28 @@ use tokio::time::{Instant, sleep};
 
 use crate::server::Stop;
 
-/// Pause before a side task starts again, first; doubled with each failure,
+/// The initial delay before a side task restarts. It doubles with each failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
-/// up to this. A task that ran for so long without a failure begins with the short pause again.
+/// The maximum delay. After a task has run this long without failing, the delay resets.
 const PAUSE_MAX: Duration = Duration::from_secs(300);
-/// A task also ends because something that it needs has failed. That failure is told within this time, and is the
-/// better reason.
+/// A task may end because something it depends on has failed. Wait this long for that failure to be reported, since it
+/// is the root cause.
 const OTHER_REASON: Duration = Duration::from_millis(200);
 
-/// Starts the tasks of one node and watches them. Clones are the same supervisor.
+/// Starts and monitors a node's tasks. Clones share the same state.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Supervisor(Arc<Inner>);
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// Why this node must stop; the first reason stays.
+    /// The reason this node must stop. Only the first reason is kept.
     fatal: watch::Sender<Option<String>>,
     failed: Mutex<BTreeMap<&'static str, Failed>>,
 }
 
-/// What a task may end with: nothing, or the reason why it failed.
+/// A task's return type: `()`, or a result with an error message.
 pub(crate) trait Ending: Send {
-    /// Why it failed, if it says so.
+    /// Returns the error message, if any.
     fn failure(self) -> Option<String>;
 }
 
@@ -67,7 +67,7 @@ impl Ending for Result<(), String> {
     }
 }
 
-/// What became of a side task.
+/// The failure history of a side task.
 #[derive(Debug)]
 struct Failed {
     times: u64,
@@ -80,20 +80,20 @@ struct Failed {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct FailedTask {
-    /// Which.
+    /// The task's name.
     pub name: &'static str,
-    /// How often.
+    /// How many times it has failed.
     pub failures: u64,
-    /// What went wrong last.
+    /// The most recent error.
     pub last_failure: String,
-    /// How long ago, ms.
+    /// Milliseconds since the most recent failure.
     pub failed_ms: u64,
-    /// Whether it runs again.
+    /// Whether it has been restarted since.
     pub running: bool,
 }
 
 impl Supervisor {
-    /// Starts a task that this node cannot be without. Resolves when the task has ended.
+    /// Spawns a task that the node cannot run without. The handle resolves when the task ends.
     pub(crate) fn essential<E: Ending>(
         &self,
         name: &'static str,
@@ -117,7 +117,7 @@ impl Supervisor {
         })
     }
 
-    /// Starts a task that starts again when it fails. Resolves when it has ended for good, which is after the signal.
+    /// Spawns a task that restarts when it fails. The handle resolves when it ends for good, at shutdown.
     pub(crate) fn side<E: Ending, F: Future<Output = E> + Send + 'static>(
         &self,
         name: &'static str,
@@ -147,13 +147,13 @@ impl Supervisor {
         })
     }
 
-    /// Whether tasks end in order: they were told to, or the node has to stop.
+    /// Returns whether tasks are expected to end, because of the stop signal or a fatal error.
     fn is_over(&self, stop: &Stop) -> bool {
         stop.is_given() || self.0.fatal.borrow().is_some()
     }
 
-    /// Awaits an essential piece of work where it is: consensus has the judge in a task of its own. A panic stops the
-    /// node, and is the error.
+    /// Runs essential work in the caller's task, as when consensus runs the judge in its own task. A panic stops the
+    /// node and is returned as the error.
     pub(crate) async fn guard<T>(&self, name: &'static str, work: impl Future<Output = T>) -> Result<T, String> {
         AssertUnwindSafe(work).catch_unwind().await.map_err(|panic| {
             let what = format!("the task \"{name}\" failed: {}", panicked(panic.as_ref()));
@@ -162,14 +162,14 @@ impl Supervisor {
         })
     }
 
-    /// Awaits the last piece of a side task's work on the way down. A panic is told, and nothing else.
+    /// Runs a side task's final work during shutdown. A panic is only logged.
     pub(crate) async fn last(&self, name: &'static str, work: impl Future<Output = ()>) {
         if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
             tracing::error!(task = name, what = panicked(panic.as_ref()), "a side task failed at the end");
         }
     }
 
-    /// This node must stop.
+    /// Reports a fatal error, which stops the node.
     pub(crate) fn fail(&self, what: &str) {
         let first = self.0.fatal.send_if_modified(|fatal| {
             let first = fatal.is_none();
@@ -181,7 +181,7 @@ impl Supervisor {
         }
     }
 
-    /// Why this node must stop; none while it may go on.
+    /// Returns the channel that holds the fatal error, or `None` while there is none.
     pub(crate) fn fatal(&self) -> &watch::Sender<Option<String>> {
         &self.0.fatal
     }
@@ -222,10 +222,10 @@ impl Supervisor {
     }
 }
 
-/// What is said of a task that ended without a word.
+/// The failure message for a task that ended early without an error.
 const UNTOLD: &str = "it ended although nobody had told it to; please report this";
 
-/// Runs a task to its end; why it failed, if it panicked or says so.
+/// Runs a task to completion and returns its panic or error message, if any.
 async fn failure<E: Ending>(task: impl Future<Output = E>) -> Option<String> {
     match AssertUnwindSafe(task).catch_unwind().await {
         Ok(ended) => ended.failure(),
@@ -265,7 +265,7 @@ mod tests {
         outspoken.essential("outbox", &stop, async { Err("no room".to_owned()) }).await.unwrap();
         assert_eq!(outspoken.fatal().borrow().as_deref(), Some("the task \"outbox\" failed: no room"));
 
-        // What made it end is the better reason, also if it is told a moment later.
+        // The root cause takes precedence, even if it is reported slightly later.
         let caused = Supervisor::default();
         let task = caused.essential("forwarding", &stop, async {});
         tokio::task::yield_now().await;

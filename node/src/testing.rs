@@ -1,5 +1,5 @@
-//! A small election with all its keys, for tests: `n` organisations with a node each, two constituencies, a few stations,
-//! everything signed for real. Never part of a product build.
+//! A small test election with all its keys: `n` organisations with one node each, two constituencies and a few
+//! stations. All signatures are real. This module is never part of a production build.
 
 mod alone;
 
@@ -61,13 +61,13 @@ pub fn secrets(node: u32) -> NodeSecrets {
     NodeSecrets { cosigner: key(2, node), log: key(4, node), promise: key(5, node), batch: key(6, node) }
 }
 
-/// The secrets of a node that takes the place of an organisation's first: the standby key cosigns.
+/// Returns the secrets of a node that replaces an organisation's first node. It cosigns with the standby key.
 #[must_use]
 pub fn successor_secrets(node: u32, organisation: u32) -> NodeSecrets {
     NodeSecrets { cosigner: standby_key(organisation), ..secrets(node) }
 }
 
-/// What a Governance record says of that node.
+/// Returns the public keys of such a replacement node, for a Governance record.
 #[must_use]
 pub fn successor(node: u32, organisation: u32) -> NodeKeys {
     let secrets = successor_secrets(node, organisation);
@@ -113,29 +113,31 @@ pub fn tag(station: u32, voter: u32) -> Tag {
 }
 
 impl TestElection {
-    /// An election of so many nodes, stations and voters a station; its time is `now_ms`.
+    /// Creates an election at time `now_ms` with the given numbers of nodes, stations and voters per station.
     ///
     /// # Panics
-    /// If the numbers make no election.
+    /// Panics if the numbers do not form a valid election.
     #[must_use]
     pub fn new(nodes: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
         Self::under_rules(1, nodes, stations, voters, now_ms)
     }
 
-    /// As [`TestElection::new`], judged by this version of the rules.
+    /// Like [`TestElection::new`], but with the given rules version.
     ///
     /// # Panics
-    /// If the numbers make no election.
+    /// Panics if the numbers do not form a valid election.
     #[must_use]
     pub fn under_rules(version: u32, nodes: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
         Self::of(founding(version, nodes, stations, now_ms), voters, now_ms)
     }
 
-    /// One node whose voters come thousands a second. It remembers used attestations as long as they are valid, so that these
-    /// are valid for half a minute only: a usual hour would hold the whole ledger.
+    /// Creates a single-node election for load tests with thousands of voters per second.
+    ///
+    /// A node remembers used attestations until they expire, so these are valid for only 30 seconds. With the usual
+    /// hour, it would keep those of the whole ledger in memory.
     ///
     /// # Panics
-    /// If the numbers make no election.
+    /// Panics if the numbers do not form a valid election.
     #[must_use]
     pub fn in_a_hurry(stations: u32, voters: u32, now_ms: u64) -> Self {
         let founding = Founding { attestation_validity_ms: 30_000, ..founding(1, 1, stations, now_ms) };
@@ -168,7 +170,7 @@ impl TestElection {
         self.founding.organisations
     }
 
-    /// Everything from the definition to the rolls, in the order in which it has to be submitted.
+    /// Returns the setup records, from the definition to the rolls, in submission order.
     #[must_use]
     pub fn preparation(&self) -> Vec<Bytes> {
         let parts = self.founding.parts();
@@ -179,10 +181,10 @@ impl TestElection {
         due
     }
 
-    /// A record signed by `keys`, ready to submit; the first key is the author.
+    /// Returns a record signed by `keys`, ready to submit. The first key is the author.
     ///
     /// # Panics
-    /// If a key is there twice.
+    /// Panics if a key appears twice.
     pub fn record<B: Body>(&self, scope: Scope, keys: &[&SigningKey], body: &B) -> Bytes {
         let draft = self.draft(scope, keys, body);
         #[expect(clippy::expect_used, reason = "the keys are the signers")]
@@ -242,13 +244,13 @@ impl TestElection {
         self.record(Scope::Station(station), &[&registry_key()], &chunk)
     }
 
-    /// A seal over a head that was cut.
+    /// Returns a seal over `head`, which must be the head of a checkpoint.
     #[must_use]
     pub fn seal(&self, stage: Stage, head: &TreeHead, admitted: Option<Digest>) -> Bytes {
         self.record(Scope::Election, &[&record_key(1)], &bodies::seal(stage, head, admitted, None))
     }
 
-    /// A phase of a station's unit.
+    /// Returns a phase record for a station's unit.
     #[must_use]
     pub fn phase(&self, station: u32, phase: Phase) -> Bytes {
         let chair = public(&member_key(station, 1)).id();
@@ -257,13 +259,13 @@ impl TestElection {
         self.record(Scope::Unit(unit(station)), &[&keys[0], &keys[1]], &body)
     }
 
-    /// An online identification of a voter of `home` at `station`, with an attestation of `at_ms`.
+    /// Returns an online identification at `station` of a voter registered at `home`, attested at `at_ms`.
     ///
     /// # Panics
-    /// Never.
+    /// Panics if `station` is beyond the election's last station.
     #[must_use]
     pub fn identification(&self, station: u32, home: u32, voter: u32, at_ms: u64) -> Bytes {
-        // Computing a key takes as long as a signature, and benchmarks make millions.
+        // Cache the keys: deriving one takes as long as signing, and benchmarks create millions of records.
         let keys = || (registry_key(), (0..=self.founding.stations.len() as u32).map(device_key).collect());
         let (registry, devices) = self.voters_keys.get_or_init(keys);
         let device = &devices[station as usize];

@@ -1,4 +1,5 @@
-//! The archive: every published checkpoint, by size and by time. "The ledger as of 20:15" is the last one published by then.
+//! Serves the archive of published checkpoints, by size and by time. "The ledger as of 20:15" means the last checkpoint
+//! published by that time.
 
 use axum::Json;
 use axum::extract::{Path, State};
@@ -15,7 +16,7 @@ use super::{Site, SiteState, number, parameters};
 use crate::core::Core;
 use tamga_platform::calendar::{iso_utc, parse_utc};
 
-/// Checkpoints of one page.
+/// Maximum number of checkpoints per page.
 const PAGE_MAX: usize = 100;
 
 #[derive(Debug, Serialize)]
@@ -26,7 +27,7 @@ struct Archived {
     published_ms: u64,
     /// Organisations that cosigned, under the policy in force there.
     organisations: Vec<String>,
-    /// Organisations that policy counts.
+    /// The number of organisations in that policy.
     organisations_total: usize,
     /// Number of the trust policy's epoch; 0 is the genesis record's.
     policy_epoch: usize,
@@ -51,12 +52,13 @@ impl Archived {
 #[derive(Debug, Serialize)]
 struct Page {
     checkpoints: Vec<Archived>,
-    /// Where the next page begins; none after the last.
+    /// The `from` value for the next page, or `None` on the last page.
     next_from: Option<u64>,
 }
 
-/// `GET /api/v1/checkpoints?from=&limit=`: ascending by size, `limit` at most 100. `?at=TIME`: the last one published by then.
-/// `?covering=SIZE`: the first one of at least that size.
+/// `GET /api/v1/checkpoints?from=&limit=` lists checkpoints in ascending order of size, at most 100 per page.
+///
+/// `?at=TIME` returns the last checkpoint published by that time, and `?covering=SIZE` the first of at least that size.
 pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, Problem> {
     let given = parameters(&uri, &["from", "limit", "at", "covering"])?;
     let single = ["at", "covering"].into_iter().filter(|name| given.contains_key(*name)).count();
@@ -88,13 +90,13 @@ pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, P
     let published = site.published_size()?;
     let Ok(from) = TreeSize::new(from) else { return Err(Problem::size_not_published(from, published)) };
     let (upto, limit) = (end(published), limit as usize);
-    // One more than asked for says where the next page begins.
+    // Fetch one extra checkpoint to find out where the next page starts.
     let found = site.read(move |core| core.store().checkpoints(from..upto, limit + 1)).await;
     let mut found = found.map_err(|error| Problem::internal(&error))?;
     let next_from = found.get(limit).map(|next| next.size.get());
     found.truncate(limit);
     let trust = site.core.trust_now();
-    // A hundred notes, each with several signatures: other answers must not wait for that.
+    // Verifying up to 100 notes with several signatures each is slow, so it must not block other requests.
     let verify = move |_: &Core| {
         found.into_iter().map(|one| Archived::of(one, &trust)).collect::<Result<Vec<Archived>, CheckpointVerifyError>>()
     };
@@ -111,7 +113,8 @@ pub(super) async fn note(State(site): SiteState, Path(size): Path<String>) -> Re
     Ok((headers, found.note).into_response())
 }
 
-/// `GET /history`: every published decision of the organisations with its proof, from the genesis record's policy to today's.
+/// `GET /history` returns every published governance decision with its proof, leading from the genesis policy to the
+/// current one.
 pub(super) async fn history(State(site): SiteState) -> Result<Response, Problem> {
     site.serves()?;
     let history = site.read(Core::history).await.map_err(|error| Problem::internal(&error))?;
@@ -119,12 +122,13 @@ pub(super) async fn history(State(site): SiteState) -> Result<Response, Problem>
     Ok((headers, history.as_ref().clone()).into_response())
 }
 
-/// The size after which nothing is asked for.
+/// Returns the exclusive upper bound of a range that includes `size`.
 fn end(size: TreeSize) -> TreeSize {
     TreeSize::new(size.get().saturating_add(1)).unwrap_or(size)
 }
 
-/// The last checkpoint that was published by a time. One is archived a moment before it is published: until then it is the one before.
+/// Returns the last checkpoint published by `at_ms`. A checkpoint is archived just before it is published; during that
+/// window, the previous one is returned.
 fn published_by(store: &Store, at_ms: u64, published: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
     match store.checkpoint_before_time(at_ms)? {
         Some(newest) if newest.size > published => store.checkpoint_at(published),

@@ -19,15 +19,15 @@ use tamga_site::tag_of;
 struct Summary {
     #[serde(flatten)]
     source: Source,
-    /// Since this node published it, by its own clock.
+    /// Time since this node published the checkpoint, by its own clock.
     age_ms: u64,
-    /// In words: up to which sequenced time everything is confirmed, and by how many organisations.
+    /// A sentence stating up to which sequenced time the ledger is confirmed, and by how many organisations.
     confirmed: String,
     /// Number of the trust policy's epoch; 0 is the genesis record's.
     policy_epoch: usize,
     /// Organisations that cosigned.
     organisations: Vec<String>,
-    /// Organisations there are.
+    /// The number of organisations in the trust policy.
     organisations_total: usize,
     cosigners: Vec<Cosigner>,
     note: String,
@@ -37,7 +37,7 @@ struct Summary {
 pub(super) async fn note(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.published()?;
     let answer = || ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], published.note.clone()).into_response();
-    // Later cosignatures change the note, not its size.
+    // The ETag hashes the whole note, because late cosignatures change the note but not the checkpoint's size.
     Ok(middleware::conditional(&headers, tag_of(published.note.as_bytes()), "no-cache", answer))
 }
 
@@ -65,7 +65,7 @@ pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem>
     Ok(([(header::CACHE_CONTROL, "no-cache")], Json(summary)).into_response())
 }
 
-/// `GET /api/v1/genesis`: entry 0 as it stands in the ledger.
+/// `GET /api/v1/genesis` returns the raw bytes of entry 0.
 pub(super) async fn genesis(State(site): SiteState) -> Result<Response, Problem> {
     if site.published_size()?.is_empty() {
         return Err(Problem::nothing_published());

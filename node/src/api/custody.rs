@@ -1,4 +1,4 @@
-//! Equipment in custody: the inventory page by page, and what has happened to one piece.
+//! Serves the equipment inventory and the custody history of each item.
 
 use axum::extract::{Path, State};
 use axum::response::Response;
@@ -11,7 +11,7 @@ use super::problem::Problem;
 use super::{SiteState, number};
 use crate::view::PieceView;
 
-/// `GET /api/v1/custody?station=&from=&limit=`, in the order of entering the inventory.
+/// `GET /api/v1/custody?station=&from=&limit=` lists equipment in the order it entered the inventory.
 pub(super) async fn pieces(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, given) = range(&uri, &["station"])?;
     let station = given.get("station").map(|text| number("station", text)).transpose()?;
@@ -30,7 +30,8 @@ pub(super) async fn pieces(State(site): SiteState, uri: Uri, headers: HeaderMap)
     Ok(figures(&headers, &published, "custody", answer))
 }
 
-/// `GET /api/v1/custody/{serial}?from=&limit=`: accepted events of a piece, and phases of units that name it.
+/// `GET /api/v1/custody/{serial}?from=&limit=` lists an item's accepted custody events and the unit phase records that
+/// mention it.
 pub(super) async fn history(
     State(site): SiteState,
     Path(serial): Path<String>,

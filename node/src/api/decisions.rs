@@ -1,4 +1,4 @@
-//! Legal acts, cases and summary tables, page by page, in the order of recording.
+//! Serves paginated lists of legal acts, cases and summary tables, in the order they were recorded.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -27,7 +27,7 @@ pub(super) async fn tables(site: SiteState, uri: Uri, headers: HeaderMap) -> Res
     page(site, &uri, &headers, "tables", |decisions| &decisions.tables, |table| table.leaf)
 }
 
-/// One page of a list that ascends by leaf.
+/// Returns one page of a list that is sorted by leaf index.
 fn page<T: Serialize>(
     State(site): SiteState,
     uri: &Uri,

@@ -1,4 +1,4 @@
-//! Where a record is, and what an entry says in words.
+//! Looks up records by id and serves decoded entries as JSON.
 
 use axum::Json;
 use axum::extract::{Path, State};
@@ -19,7 +19,8 @@ use super::problem::{self, Problem};
 use super::{SiteState, number};
 use tamga_platform::calendar::iso_utc;
 
-/// `GET /api/v1/records/{id}`: only who knows the id can ask, and ids cannot be guessed.
+/// `GET /api/v1/records/{id}` returns a record's leaf index. Ids cannot be guessed, so only someone who knows the id
+/// can ask.
 pub(super) async fn record(State(site): SiteState, Path(id): Path<String>) -> Result<Response, Problem> {
     let id: RecordId = id
         .parse()
@@ -31,7 +32,7 @@ pub(super) async fn record(State(site): SiteState, Path(id): Path<String>) -> Re
     let answer = json!({
         "record": id,
         "leaf": leaf,
-        // Not covered: this node has judged the record, but no published checkpoint proves it yet.
+        // If false, this node has judged the record, but no published checkpoint proves it yet.
         "published": covered,
         "published_size": published,
         "entry": covered.then(|| format!("/api/v1/entries/{leaf}")),
@@ -40,8 +41,8 @@ pub(super) async fn record(State(site): SiteState, Path(id): Path<String>) -> Re
     Ok(([(header::CACHE_CONTROL, "no-cache")], Json(answer)).into_response())
 }
 
-/// For a decoded entry. Its bytes never change. What is said of them does: a later version of the software reads bodies that this one
-/// cannot read.
+/// The `Cache-Control` value for a decoded entry. The bytes never change, but the JSON can: a later software version
+/// may decode bodies that this one cannot.
 const DECODED: &str = "public, max-age=3600";
 
 /// `GET /api/v1/entries/{index}`.
@@ -119,7 +120,7 @@ fn refusal_json(verdict: &Verdict) -> Value {
     }
 }
 
-/// A refusal with its number, its name for programs and its sentence.
+/// Returns a refusal as JSON: its number, machine-readable name and message.
 pub(super) fn code_json(refusal: Refusal) -> Value {
     json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal.text() })
 }

@@ -1,6 +1,8 @@
-//! Is this voter listed, and admitted? The signed question of `ledger::inquiry` over HTTP, as gRPC has it (`submission`).
+//! The HTTP endpoint for signed inquiries (`ledger::inquiry`), which ask whether a voter is on the roll and has been
+//! admitted. The gRPC `submission` service offers the same call.
 //!
-//! The question comes in the body of a POST and nowhere else: addresses are kept by logs, caches and browsers, and a tag must not be.
+//! An inquiry is only accepted in a POST body. Logs, caches and browsers store URLs, and a voter's tag must not end up
+//! there.
 
 use axum::Json;
 use axum::body::{Body, to_bytes};
@@ -18,11 +20,11 @@ use super::SiteState;
 use super::problem::Problem;
 use crate::core::InquiryFailed;
 
-/// Where.
+/// The endpoint's path.
 pub(super) const INQUIRIES: &str = "/api/v1/inquiries";
 const CBOR: &str = "application/cbor";
 const JSON: &str = "application/json";
-/// Longest body: an inquiry in base64, with room for the braces around it.
+/// Maximum body size: enough for a base64 inquiry and the JSON around it.
 const BODY_BYTES_MAX: usize = 2 * INQUIRY_BYTES_MAX;
 
 #[derive(Deserialize)]
@@ -31,7 +33,8 @@ struct Asked {
     inquiry: String,
 }
 
-/// `POST /api/v1/inquiries`: the signed inquiry as CBOR, or as JSON with the same bytes in base64; the signed answer comes as it was asked.
+/// `POST /api/v1/inquiries` takes a signed inquiry as CBOR, or as JSON with the same bytes in base64. The signed answer
+/// uses the request's format.
 pub(super) async fn ask(State(site): SiteState, headers: HeaderMap, body: Body) -> Result<Response, Problem> {
     let given = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let media = given.split(';').next().unwrap_or_default().trim();
@@ -52,7 +55,7 @@ pub(super) async fn ask(State(site): SiteState, headers: HeaderMap, body: Body) 
     Ok(response)
 }
 
-/// What is wrong is said without repeating any of it.
+/// Extracts the inquiry from a JSON body. Error messages never echo the input.
 fn unpacked(body: &[u8]) -> Result<Bytes, Problem> {
     let asked: Option<Asked> = serde_json::from_slice(body).ok();
     let inquiry = asked.and_then(|asked| BASE64.decode(asked.inquiry).ok());

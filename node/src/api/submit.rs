@@ -1,8 +1,8 @@
-//! The gRPC call `Submit`, past the router.
+//! Handles the gRPC `Submit` call without going through the router.
 //!
-//! Every voter causes this call, and it waits until a majority has the record. Each layer of the router would keep memory
-//! for so long, and the processor would have to fetch it again at the end. What the layers do is done here: the request
-//! gets its id, its time limit, and is counted.
+//! This call is made for every voter, and it waits until a majority has the record. Each router layer would hold memory
+//! for that long, and the CPU would have to reload it when the call ends. This module does the layers' work itself: it
+//! assigns a request id, applies the timeout and records metrics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,10 +23,10 @@ use crate::proto::submission_server::SubmissionServer;
 use crate::server::Shortcut;
 
 const PATH: &str = "/tamga.v1.Submission/Submit";
-/// How the router names all calls of this service in metrics.
+/// The route label that the router uses in metrics for all calls to this service.
 const ROUTE: &str = "/tamga.v1.Submission/{*rest}";
 
-/// Answers `Submit`.
+/// The handler for `Submit`.
 pub(crate) struct Submit {
     site: Arc<Site>,
     service: SubmissionServer<SubmissionService>,
@@ -44,7 +44,7 @@ impl Submit {
             Ok(Ok(answer)) => answer.map(Body::new),
             Err(_) => grpc_too_slow(),
         };
-        // gRPC has status 200 for its errors too.
+        // gRPC errors also use HTTP status 200.
         self.counted.answered(started);
         answer
     }

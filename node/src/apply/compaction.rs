@@ -1,13 +1,13 @@
-//! Keeping the Raft log short: what a published checkpoint covers need not be in it.
+//! Compacts the Raft log by purging what a published checkpoint already covers.
 //!
-//! Each checkpoint candidate has a position in the log: applying up to there gives exactly that ledger. Once it is
-//! published, its entries are durable in this node's ledger (publishing syncs first), and any node can fetch them from any
-//! other, proven against the checkpoint ([`catchup`](super::catchup)). So the log up to that position is purged, and the
-//! checkpoint serves as its snapshot. The position itself is made durable before: a candidate that was repeated stands
-//! further on in the log, in a frame that publishing may not have synced.
+//! Each pending checkpoint has a log position: applying the log up to there produces exactly that ledger. Once the
+//! checkpoint is published, its entries are durable in this node's ledger (publishing syncs first), and any node can
+//! fetch them from any other with proofs against it ([`catchup`](super::catchup)). The log up to that position can then
+//! be purged, with the checkpoint serving as the Raft snapshot. The position itself is synced first, because a repeated
+//! pending checkpoint has a later position, in a frame that publishing may not have synced.
 //!
-//! The place is not written down anywhere else: after a restart it is found in the ledger's own frames. A crash at any
-//! point leaves a longer log than necessary, never a shorter one.
+//! The position is not stored separately: after a restart it is read from the ledger's frames. A crash at any point can
+//! leave the log longer than necessary, but never too short.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,12 +24,12 @@ use tokio::time::{Duration, sleep};
 use super::ledger::Ledger;
 use crate::core::context::Context;
 
-/// Candidates whose position is remembered until one of them is published.
+/// Maximum number of pending checkpoints whose log positions are remembered.
 const CANDIDATES_MAX: usize = 4_096;
-/// Between attempts while consensus is busy.
+/// Delay between attempts while consensus is busy.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// A published checkpoint and its place in the log.
+/// A published checkpoint and its log position.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Snapshot {
     pub(crate) position: LogPosition,
@@ -37,7 +37,7 @@ pub(crate) struct Snapshot {
     pub(crate) note: Bytes,
 }
 
-/// What may be purged, and what stands for it.
+/// Tracks how much of the log may be purged, and which checkpoint replaces it.
 #[derive(Debug, Default)]
 pub(crate) struct Compaction {
     inner: Mutex<Inner>,
@@ -52,12 +52,12 @@ struct Inner {
 }
 
 impl Compaction {
-    /// Starts with the latest published checkpoint, found again.
+    /// Creates the tracker from the latest published checkpoint found at startup.
     pub(crate) fn new(latest: Option<Snapshot>) -> Self {
         Self { inner: Mutex::new(Inner { candidates: BTreeMap::new(), latest }), applied_bytes: AtomicU64::new(0) }
     }
 
-    /// Notes a checkpoint candidate: applying the log up to `position` gives this size.
+    /// Records a pending checkpoint: applying the log up to `position` gives a ledger of `size`.
     pub(crate) fn candidate(&self, size: TreeSize, position: LogPosition) {
         let mut inner = self.inner.lock();
         inner.candidates.insert(size, position);
@@ -66,17 +66,18 @@ impl Compaction {
         }
     }
 
-    /// So many bytes of the log were applied.
+    /// Adds to the count of applied log bytes.
     pub(crate) fn applied(&self, bytes: usize) {
         self.applied_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// The checkpoint that stands for the log up to its place.
+    /// Returns the checkpoint that can replace the log up to its position.
     pub(crate) fn latest(&self) -> Option<Snapshot> {
         self.inner.lock().latest.clone()
     }
 
-    /// A published size is durable. Positions of smaller candidates are not needed any more.
+    /// Records that `size` is published and durable, forgets smaller pending checkpoints, and returns its log position
+    /// if known.
     pub(crate) fn published(&self, size: TreeSize, note: &str) -> Option<LogPosition> {
         let mut inner = self.inner.lock();
         let place = inner.candidates.get(&size).copied();
@@ -90,7 +91,7 @@ impl Compaction {
     }
 }
 
-/// Purges the log below published checkpoints. See the module.
+/// The task that purges the log below published checkpoints.
 #[derive(Debug)]
 pub(crate) struct Compactor {
     pub(crate) context: Arc<Context>,
@@ -99,7 +100,7 @@ pub(crate) struct Compactor {
 }
 
 impl Compactor {
-    /// Compacts the log after published checkpoints, whenever enough has gathered, until this node stops.
+    /// Compacts the log after a publication whenever it has grown enough. Runs until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut published = self.ledger.published.subscribe();
         let mut compacted = 0;
@@ -120,7 +121,7 @@ impl Compactor {
         }
     }
 
-    /// Up to where to compact, if it is worth the while.
+    /// Returns the index to compact up to, or `None` if the log has not grown enough.
     fn due(&self, compacted: u64) -> Option<u64> {
         let index = self.compaction.latest()?.position.index;
         let entries = index.checked_sub(compacted)?;
@@ -163,7 +164,7 @@ impl Compactor {
     }
 }
 
-/// Makes the ledger durable up to that place of the log; false if it has not come there yet.
+/// Syncs the ledger up to log index `index`. Returns false if the ledger has not reached it yet.
 fn sync_up_to(store: &Store, index: u64) -> Result<bool, StoreError> {
     if store.position().is_none_or(|position| position.index < index) {
         return Ok(false);
@@ -180,7 +181,7 @@ mod tests {
 
     use super::*;
 
-    /// A batch that only repeats the candidate leaves a frame without entries.
+    /// A batch that only repeats the pending checkpoint produces a frame with no entries.
     #[test]
     fn the_log_is_cut_only_where_the_ledger_has_come_durably() {
         let disk = MemDisk::default();

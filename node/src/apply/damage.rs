@@ -1,13 +1,14 @@
-//! Damage that is found in the ledger's files while this node runs.
+//! Handles corruption found in the ledger's files while the node is running.
 //!
-//! Each read is compared with a hash or a checksum, and what differs is never given out. From the first such read on
-//! this node neither leads, nor cosigns, nor takes records, nor serves readers, and says why. It goes on voting and
-//! storing what others sequence: the log has files of its own, and the others may need this vote for their majority.
-//! Other nodes still get entries from it: so two nodes with damage at different places can repair each other.
+//! Every read is checked against a hash or checksum, and data that fails the check is never served. After the first
+//! such failure, the node stops leading, cosigning, accepting records and serving readers, and reports why. It keeps
+//! voting and storing what others sequence, because the Raft log has separate files and the cluster may need this vote
+//! for a majority. It also keeps serving entries to peers, so two nodes damaged in different places can repair each
+//! other.
 //!
-//! `data_dir/damaged` keeps the finding, so that a restart does not forget it: a start does not read every byte again.
-//! A repair that ends well removes the file. Crash before it is written: the next read of the same bytes finds them
-//! again.
+//! The finding is saved in `data_dir/damaged`, because startup does not reread every byte and would otherwise miss it.
+//! A successful repair removes the file. If the node crashes before writing it, the next read of the same bytes finds
+//! the damage again.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -28,26 +29,26 @@ use crate::roster::members::Members;
 /// Name of the file in the data folder.
 const FILE: &str = "damaged";
 const FILE_BYTES_MAX: u64 = 64 << 10;
-/// How often the store is asked whether a read has found damage. What must not happen any more asks for itself.
+/// How often to poll the store for damage. Operations that must stop at once check for themselves.
 const LOOK: Duration = Duration::from_millis(250);
-/// How long one attempt to hand leadership over may take.
+/// Timeout for one attempt to transfer leadership.
 const HAND_OVER: Duration = Duration::from_secs(10);
 const REPAIR: &str = "stop this node, run `tamga-node repair --config FILE` while the other nodes run, then start it again \
                       (docs/OPERATIONS.md, \"A disk is damaged\")";
 
-/// What a read found, for operators.
+/// An operator-facing description of damage found by a read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LedgerDamage {
-    /// In which file.
+    /// The damaged file.
     pub file: PathBuf,
-    /// Where in it, in bytes from its start.
+    /// The byte offset of the damage in the file.
     pub byte: u64,
-    /// The first leaf concerned, where that is known.
+    /// The first affected leaf, if known.
     pub leaf: Option<u64>,
-    /// What is wrong.
+    /// A description of the damage.
     pub what: String,
-    /// How it is repaired.
+    /// Instructions for repairing it.
     pub repair: String,
 }
 
@@ -68,7 +69,7 @@ impl std::fmt::Display for LedgerDamage {
     }
 }
 
-/// The damage known of one ledger.
+/// Tracks whether a ledger is known to be damaged.
 #[derive(Debug)]
 pub(crate) struct Damage {
     store: Arc<Store>,
@@ -76,7 +77,7 @@ pub(crate) struct Damage {
 }
 
 impl Damage {
-    /// With damage that an earlier run has found and that is not repaired yet.
+    /// Creates the tracker, loading any unrepaired damage that an earlier run recorded.
     pub(crate) fn open(seams: &CoreSeams, data_dir: &Path, store: Arc<Store>) -> Result<Self, CoreError> {
         let path = data_dir.join(FILE);
         let found = match seams.disk.read(&path, FILE_BYTES_MAX) {
@@ -104,7 +105,7 @@ impl Damage {
     }
 }
 
-/// The ledger in this data folder is whole again.
+/// Removes the damage marker once the ledger has been repaired.
 pub(crate) fn forget(disk: &dyn Disk, data_dir: &Path) -> std::io::Result<()> {
     match disk.remove(&data_dir.join(FILE)) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
@@ -112,7 +113,7 @@ pub(crate) fn forget(disk: &dyn Disk, data_dir: &Path) -> std::io::Result<()> {
     }
 }
 
-/// Waits for damage, and takes this node out of its duties then. See the module.
+/// The task that withdraws this node from its duties when damage is found.
 #[derive(Debug)]
 pub(crate) struct DamageWatch {
     pub(crate) context: Arc<Context>,
@@ -121,7 +122,7 @@ pub(crate) struct DamageWatch {
 }
 
 impl DamageWatch {
-    /// Waits for damage until this node stops; says what was found, keeps it, and gives leadership away.
+    /// Waits for damage, then logs it, saves it and gives up leadership. Runs until the node stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let damage = loop {
             if let Some(damage) = self.ledger.damage.known() {
@@ -155,7 +156,7 @@ impl DamageWatch {
             return;
         }
         let (disk, path) = (Arc::clone(&self.context.seams.disk), self.context.data_dir.join(FILE));
-        // Plain text and numbers always become JSON.
+        // Serialising strings and numbers cannot fail.
         let text = serde_json::to_string_pretty(&damage).unwrap_or_default() + "\n";
         let written = self.context.seams.blocking.run(move || disk.replace(&path, text.as_bytes())).await;
         if let Err(error) = written {

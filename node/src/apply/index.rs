@@ -1,7 +1,8 @@
-//! The index on disk (`data_dir/index/`): the published view, so that a start need not compute it again.
+//! Caches the published view in `data_dir/index/`, so that startup need not recompute it.
 //!
-//! Everything in it comes from the ledger. Whatever is wrong with it costs a slower start, and never a node: a damaged
-//! index is removed and made anew, and while none can be written (a full disk) the node goes on without.
+//! Everything in the index is derived from the ledger, so a problem with it only slows startup and never stops the
+//! node. A damaged index is deleted and recreated. While it cannot be written (on a full disk, say), the node runs
+//! without it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -18,13 +19,13 @@ use crate::core::CoreSeams;
 use crate::core::setup::Index;
 use crate::view::{MemViews, SledViews, View, ViewStore, ViewStoreError, caught};
 
-/// Pause after a write: so many times as long as it took, and at most ten seconds. On the day a checkpoint is published each
-/// second, and a thousand stations have changed: a megabyte to write. A node that is killed in the pause computes the view at
-/// its start.
+/// After a write, pause for this multiple of its duration, up to ten seconds. On election day a checkpoint is published
+/// every second with changes to a thousand stations, about a megabyte to write. A node killed during the pause
+/// recomputes the view at startup.
 const PAUSE_FACTOR: u32 = 200;
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// Opens the index, anew if it is damaged; in memory if there can be none on disk now.
+/// Opens the index, recreating it if it is damaged. Falls back to memory if it cannot be opened on disk.
 pub(crate) async fn open_index(index: Index, seams: &CoreSeams, data_dir: &Path) -> Arc<dyn ViewStore> {
     match open_with(index, seams, data_dir, SledViews::open_or_renew).await {
         Ok(views) => views,
@@ -48,7 +49,7 @@ async fn open_with(
     Ok(Arc::new(seams.blocking.run(move || open(disk, &folder)).await?))
 }
 
-/// The view kept for the head that the ledger has at this size.
+/// Loads the cached view, if it matches the ledger's tree head at `size`.
 pub(crate) async fn load_view(
     seams: &CoreSeams,
     views: &Arc<dyn ViewStore>,
@@ -57,7 +58,7 @@ pub(crate) async fn load_view(
 ) -> Option<Arc<View>> {
     let (views, store) = (Arc::clone(views), Arc::clone(store));
     let loaded = seams.blocking.run(move || {
-        // A size that the ledger does not reach is found where the checkpoint is verified.
+        // A size beyond the end of the ledger is reported later, when the checkpoint is verified.
         let Ok(roots) = store.roots_at(size) else { return Ok(None) };
         caught(Path::new("index"), || views.load(&TreeHead { size, roots }))
     });
@@ -67,9 +68,11 @@ pub(crate) async fn load_view(
     })
 }
 
-/// Writes the published view to the index until this node stops; of those that come meanwhile and in the pause only the
-/// last, at the end too. `opened`: the index as the start left it. None after a failure, which may have been its files'
-/// fault: it is made anew.
+/// Writes published views to the index until the node stops. Of the views published during a write or a pause, only the
+/// latest is written, including at shutdown.
+///
+/// `opened` is the index opened at startup. It is `None` when restarting after a failure; the index is then recreated,
+/// since its files may have been the cause.
 pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewStore>>) -> Result<(), String> {
     let views = match opened {
         Some(views) => views,

@@ -1,14 +1,14 @@
-//! The lock of the judging state: apply and catch-up have it whole, all other parts may only read.
+//! The lock around the judging state. Only apply and catch-up may write; everything else gets read-only access.
 
 use std::sync::Arc;
 
 use parking_lot::{RwLock, RwLockReadGuard};
 
-/// Survives a panicked holder: a panic in apply stops consensus, readers may finish. A second `read` while the first guard is
-/// held waits for ever if a writer came in between.
+/// A lock without poisoning: a panic in apply stops consensus, but readers may finish. It is not reentrant: a second
+/// `read` while holding a guard deadlocks if a writer queued in between.
 pub(crate) type Lock<T> = RwLock<T>;
 
-/// What a lock holds, for parts that must not change it.
+/// A read-only handle to a lock, for components that must not change its contents.
 #[derive(Debug)]
 pub(crate) struct ReadOnly<T>(Arc<Lock<T>>);
 
@@ -17,7 +17,7 @@ impl<T> ReadOnly<T> {
         Self(lock)
     }
 
-    /// As [`Lock::read`].
+    /// Acquires a read guard, like [`Lock::read`].
     pub(crate) fn read(&self) -> RwLockReadGuard<'_, T> {
         self.0.read()
     }

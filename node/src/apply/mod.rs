@@ -1,16 +1,16 @@
-//! Committed batches become leaves of the ledger. Nothing else changes what the judging state says or appends to the store.
+//! Turns committed batches into ledger leaves. No other module changes the judging state or appends to the store.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `verify` | signatures, verified once, ahead of judging and in parallel |
-//! | `judge` | one batch at a time: verdicts, leaves, checkpoint candidates |
-//! | `ledger`, `lock` | the ledger as the other parts see it: files, judging state, what is published |
-//! | `open`, `replay`, `rejudge` | the ledger's files into the judging state, at a start |
-//! | `state_cache`, `index` | the judging state and the published view on disk, so that a start is quick |
-//! | `shelving` | older entries and whole rolls leave the judging state for files, so that memory does not grow |
-//! | `compaction` | the log is purged below a published checkpoint |
-//! | `catchup` | entries from peers, where the others' logs no longer reach back |
-//! | `damage` | with a damaged ledger a node neither leads nor cosigns nor serves, and says how it is repaired |
+//! | `verify` | verifies signatures once, in parallel, ahead of judging |
+//! | `judge` | judges one batch at a time, producing verdicts, leaves and pending checkpoints |
+//! | `ledger`, `lock` | give other components access to the files, the judging state and the published checkpoint |
+//! | `open`, `replay`, `rejudge` | rebuild the judging state from the ledger's files at startup |
+//! | `state_cache`, `index` | cache the judging state and the published view on disk for fast startup |
+//! | `shelving` | moves old entries and whole rolls to the on-disk index to bound memory use |
+//! | `compaction` | purges the Raft log below a published checkpoint |
+//! | `catchup` | fetches entries from peers whose Raft logs no longer go back far enough |
+//! | `damage` | stops a damaged node from leading, cosigning and serving, and reports how to repair it |
 
 pub(crate) mod catchup;
 pub(crate) mod compaction;

@@ -1,4 +1,4 @@
-//! Opening what is on disk: the store, the latest published checkpoint, the index, and the state by replay.
+//! Opens the store, the latest published checkpoint and the index, and rebuilds the judging state by replay.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use crate::core::{CoreError, CoreSeams, CoreSetup, Published};
 use crate::publish::Publisher;
 use crate::view::{ViewStore, Views};
 
-/// The ledger as replayed.
+/// The ledger after it has been opened and replayed.
 pub(crate) struct Opened {
     pub(crate) store: Arc<Store>,
     pub(crate) state: Arc<Lock<State>>,
@@ -30,13 +30,13 @@ pub(crate) struct Opened {
     pub(crate) view_store: Arc<dyn ViewStore>,
     pub(crate) replayed: Replayed,
     pub(crate) published: Option<Arc<Published>>,
-    /// Saves the state from here on.
+    /// Saves the judging state from now on.
     pub(crate) saver: Saver,
-    /// The latest published checkpoint with its place in the log.
+    /// The latest published checkpoint and its log position.
     pub(crate) snapshot: Option<Snapshot>,
 }
 
-/// Opens and checks everything; nothing of it is believed before.
+/// Opens the ledger's files and verifies them before anything in them is trusted.
 pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Arc<Trust>) -> Result<Opened, CoreError> {
     let (disk, folder) = (Arc::clone(&seams.disk), setup.data_dir.join("ledger"));
     let opened = seams.blocking.run(move || Store::open(disk, &folder, Options::default())).await;
@@ -65,7 +65,7 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
             view_at: view_from,
         };
         let replayed = replay.run(&state).await;
-        // After a failed read from the shelf, what judging gave says nothing about the ledger.
+        // If a read from the on-disk index failed, the replay's outcome is meaningless.
         match saver.folder().failure().map(str::to_owned) {
             None => break (replayed?, saver),
             Some(why) if std::mem::take(&mut is_first) => saved = Err(Unusable::Shelf(why)),
@@ -83,7 +83,7 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
         );
         return Err(CoreError::Damaged { path, what });
     }
-    // Who had to cosign it, the ledger itself says: replaying it has believed nothing.
+    // The ledger itself defines who had to cosign the checkpoint. That is safe, because replay verified it.
     let now = if head.size.is_empty() { Trust::clone(trust) } else { trust.with_nodes(state.read().nodes())? };
     let archived = latest.map(|archived| verify_latest(archived, &now, &setup.data_dir)).transpose()?;
     if let Some((verified, _)) = &archived {
@@ -101,14 +101,15 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
     Ok(Opened { store, state, views, view_store, replayed, published, saver, snapshot })
 }
 
-/// A state as it was saved, with the folder in which it reads.
+/// A saved state, together with the folder that holds its on-disk index.
 type Saved = Result<(State, Mark, Arc<Folder>), Unusable>;
 
 fn state_folder(setup: &CoreSetup, seams: &CoreSeams) -> Arc<Folder> {
     Folder::new(Arc::clone(&seams.disk), setup.data_dir.join("state"))
 }
 
-/// `view_from`: the size at which the published view has to be computed, which a state that is beyond it cannot do.
+/// Loads the saved state. `view_from` is the size at which the published view must be recomputed; a state saved beyond
+/// that size is unusable.
 async fn load_state(
     setup: &CoreSetup,
     seams: &CoreSeams,
@@ -127,7 +128,7 @@ async fn load_state(
     Ok((state, mark, folder))
 }
 
-/// Makes the saved state, or an empty one, the judging state. What saves it from here on.
+/// Installs the saved state, or an empty one, as the judging state, and returns its saver.
 fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, seams: &CoreSeams, store: &Store) -> Saver {
     let (begun, mark, folder) = saved.unwrap_or_else(|why| {
         if !store.size().is_empty() {
@@ -140,7 +141,7 @@ fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, seams: &Core
     Saver::new(shelver, mark)
 }
 
-/// The place in the log of the latest published checkpoint: nothing below it need be in the log any more.
+/// Finds the log position of the latest published checkpoint. The log is not needed below that position.
 async fn find_snapshot(
     seams: &CoreSeams,
     store: &Arc<Store>,
@@ -151,7 +152,7 @@ async fn find_snapshot(
     Ok(position.map(|position| Snapshot { position, note: verified.note().to_string().into() }))
 }
 
-/// The latest archived checkpoint, verified again, with its time.
+/// Re-verifies the latest archived checkpoint and returns it with its publication time.
 fn verify_latest(
     archived: ArchivedCheckpoint,
     trust: &Trust,
@@ -164,8 +165,10 @@ fn verify_latest(
     Ok((verified, archived.time_ms))
 }
 
-/// Compares the ledger's files with the latest published checkpoint. No signature covers an entry's time and verdict: a
-/// file in which they were changed, together with every checksum, is found here, before this node cosigns anything.
+/// Checks the ledger's roots against the latest published checkpoint.
+///
+/// No signature covers an entry's time and verdict. If someone changed them and fixed up every checksum, this check
+/// detects it before the node cosigns anything.
 fn refuse_other_roots(store: &Store, verified: &VerifiedCheckpoint, folder: &Path) -> Result<(), CoreError> {
     let published = verified.checkpoint();
     let found = store.roots_at(published.size)?;

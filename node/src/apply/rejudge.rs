@@ -1,6 +1,6 @@
-//! Judging entries that were judged before, here or elsewhere: what replay and catch-up have in common.
+//! Re-judges entries that this or another node has already judged. Shared by replay and catch-up.
 //!
-//! Signatures are verified again, in parallel; then every entry must come out of judging as the very bytes that are there.
+//! Signatures are re-verified in parallel. Judging must then reproduce every entry byte for byte.
 
 use std::sync::Arc;
 
@@ -16,29 +16,29 @@ use tamga_platform::blocking::{Blocking, BlockingExt as _};
 
 use super::verify::Keys;
 
-/// Threads that verify.
+/// Number of verification threads.
 const TASKS: usize = 4;
-/// Fewer entries are not worth another thread: the more signatures are checked together, the quicker each.
+/// Minimum number of entries per thread. Batch verification is faster per signature for larger batches.
 const ENTRIES_A_TASK: usize = 512;
 
-/// One entry on its way.
+/// A parsed entry that is waiting to be re-judged.
 #[derive(Debug, Clone)]
 pub(crate) struct Read {
     pub(crate) leaf: LeafIndex,
-    /// As both trees hash it.
+    /// The encoded entry, as hashed by both trees.
     pub(crate) bytes: Vec<u8>,
     pub(crate) entry: Entry,
-    /// The confidential body; empty for none, or where it is withheld.
+    /// The confidential body. Empty if there is none or it was withheld.
     pub(crate) body: Vec<u8>,
 }
 
 impl Read {
-    /// Reads an entry's bytes.
+    /// Parses an encoded entry.
     pub(crate) fn new(leaf: LeafIndex, bytes: Vec<u8>, body: Vec<u8>) -> Result<Self, EntryError> {
         Ok(Self { leaf, entry: Entry::from_bytes(&bytes)?, bytes, body })
     }
 
-    /// The record's id; none for what is neither record nor stub of one.
+    /// Returns the id of the entry's record.
     pub(crate) fn id(&self) -> RecordId {
         match &self.entry.payload {
             Payload::Full(signed) => signed.id(),
@@ -46,7 +46,7 @@ impl Read {
         }
     }
 
-    /// The submission it came from; none for a stub.
+    /// Reconstructs the original submission. Returns `None` for a stub.
     fn submission(&self) -> Option<Submission> {
         match &self.entry.payload {
             Payload::Full(signed) => Some(Submission { signed: signed.clone(), confidential: self.body.clone() }),
@@ -55,19 +55,19 @@ impl Read {
     }
 }
 
-/// An entry with what verifying its signatures gave; nothing for a stub, which has none.
+/// An entry and the result of verifying its signatures. The result is `None` for a stub, which has no signatures.
 pub(crate) type Verified = (Read, Option<Result<Box<Authentic>, Rejection>>);
 
-/// How entries are verified.
+/// The settings for verifying and re-judging entries.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rejudge<'a> {
     pub(crate) election: ElectionId,
     pub(crate) blocking: &'a Arc<dyn Blocking>,
-    /// Whether confidential bodies have to be there.
+    /// Whether confidential bodies are required.
     pub(crate) bodies: Confidential,
 }
 
-/// An entry that judging does not give.
+/// An entry that judging failed to reproduce.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("ledger entry {leaf}: {what}")]
 pub(crate) struct Differs {
@@ -100,7 +100,7 @@ impl Rejudge<'_> {
         futures::future::join_all(running).await.into_iter().flatten().collect()
     }
 
-    /// Judges one entry again and puts it into the state. The new leaf; none for a stub.
+    /// Re-judges one entry and applies it to the state. Returns the entry and the new leaf, which is `None` for a stub.
     pub(crate) fn judge(&self, state: &mut State, verified: Verified) -> Result<(Read, Option<NewLeaf>), Differs> {
         let (read, result) = verified;
         let differs = |what: String| Differs { leaf: read.leaf, what };
@@ -111,7 +111,7 @@ impl Rejudge<'_> {
             }
             Some(Ok(authentic)) if !authentic.wants_key() => Ok(authentic),
             Some(Err(rejection)) if !rejection.wants_key() => Err(rejection),
-            // A key registered within this round.
+            // The key may have been registered earlier in this round, so verify again.
             Some(_) => {
                 let again = read.submission().ok_or_else(|| differs("its record is not there".to_owned()))?;
                 authenticate_submission(again, &self.election, &&*state, self.bodies).map(Box::new)

@@ -1,8 +1,8 @@
-//! Replay: from the store's entries to the judging state, with all signatures.
+//! Rebuilds the judging state from the store's entries.
 //!
-//! Signatures are verified again: what the disk says is not believed more than what the network says. The price: two
-//! signatures an identification dominate the time, which the log line at the end states. Every entry must come out of
-//! judging as the bytes that are stored. Where a saved state was loaded (`saved`) only what follows it is replayed.
+//! All signatures are re-verified, because the disk is trusted no more than the network. Checking two signatures per
+//! identification dominates the replay time, which is logged at the end. Judging must reproduce every stored entry byte
+//! for byte. If a saved state was loaded (`saved`), only the entries after it are replayed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,34 +22,34 @@ use super::verify::Keys;
 use crate::core::CoreError;
 use crate::view::{View, Views};
 
-/// Entries of one round, and their bytes.
+/// Maximum number of entries and (below) bytes per round.
 const ROUND_ENTRIES: u64 = 2_048;
 const ROUND_BYTES: usize = 8 << 20;
-/// How often a long replay says how far it is.
+/// How often a long replay logs its progress.
 const PROGRESS: Duration = Duration::from_secs(5);
 
-/// What a replay gives beside the state.
+/// The results of a replay, other than the state itself.
 #[derive(Debug, Default)]
 pub(crate) struct Replayed {
     /// The view at the size that was asked for.
     pub(crate) view: Option<Arc<View>>,
-    /// Size of the last checkpoint candidate.
+    /// The size of the last pending checkpoint.
     pub(crate) last_candidate: u64,
-    /// Entries judged.
+    /// The number of entries judged.
     pub(crate) entries: u64,
 }
 
-/// Replays what a store holds behind a state.
+/// Replays the stored entries that a state does not include yet.
 #[derive(Debug)]
 pub(crate) struct Replay<'a> {
     pub(crate) store: &'a Arc<Store>,
     pub(crate) election: ElectionId,
-    /// The version of the rules that judges it.
+    /// The rules version of the election.
     pub(crate) rules: u32,
     pub(crate) blocking: &'a Arc<dyn Blocking>,
     pub(crate) views: &'a Views,
     pub(super) shelver: &'a Shelver,
-    /// At which size a view is wanted.
+    /// The ledger size at which to compute a view, if any.
     pub(crate) view_at: Option<TreeSize>,
 }
 
@@ -64,7 +64,7 @@ impl Replay<'_> {
         let keys = Keys::new(Arc::clone(state), self.rules, Chance::Public);
         let rejudge = self.rejudge();
         let mut progress = Progress::new(begun.get(), self.store.size().get());
-        // Three rounds at a time: one is read and one verified on other threads while one is judged here.
+        // Pipeline three rounds: other threads read one and verify one while this thread judges the third.
         let (mut at, end) = (progress.next, progress.end);
         let (mut read, mut verified) = (self.read_round(at, end).await?, Vec::new());
         let mut shelves = true;
@@ -73,14 +73,14 @@ impl Replay<'_> {
             let due = std::mem::take(&mut verified);
             let judge = async {
                 let (after, count) = (progress.next, due.len() as u64);
-                // Published sizes were checkpoint candidates, also those of idle times, which the times of leaves do not
-                // show.
+                // Every published size was once a pending checkpoint. Those cut while the ledger was idle cannot be
+                // inferred from leaf timestamps.
                 let published = self.published_sizes(after, after + count)?;
                 self.judge(&mut state.write(), due, &published, &mut replayed)?;
                 progress.advance(count);
                 Ok::<(), CoreError>(())
             };
-            // The order matters: judging keeps this thread, so the others have to be at work before.
+            // The order matters: judging blocks this thread, so the other two must be started first.
             let next = self.read_round(at, end);
             let (checked, next, judged) = futures::join!(rejudge.verify(read, &keys), next, judge);
             judged?;
@@ -92,7 +92,7 @@ impl Replay<'_> {
         Ok(replayed)
     }
 
-    /// Whether to try again after the next round.
+    /// Moves old data to the on-disk index. Returns whether to try again after the next round.
     async fn shelve(&self, state: &Arc<Lock<State>>) -> bool {
         let (shelver, state) = (self.shelver.clone(), Arc::clone(state));
         let shelved = self.blocking.run(move || shelver.shelve(&state)).await;
@@ -150,7 +150,7 @@ fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<Read>, CoreError>
     let (mut round, mut bodies) = (Vec::with_capacity(entries.len()), store.bodies());
     for (bytes, leaf) in entries.into_iter().zip(from..) {
         let leaf = index(leaf);
-        // An erased body is missing; what the entry states is taken over then.
+        // If the body was erased, the verdict stated in the entry is accepted as is.
         let body = match bodies.read(leaf)? {
             Body::Kept { body, .. } => body,
             Body::None | Body::Erased { .. } => Vec::new(),
@@ -161,7 +161,7 @@ fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<Read>, CoreError>
     Ok(round)
 }
 
-/// How far a replay is, told now and then.
+/// Tracks replay progress and logs it periodically.
 struct Progress {
     begun: u64,
     next: u64,

@@ -1,5 +1,5 @@
-//! Moves older entries and whole rolls from the judging state to its shelf ([`tamga_ledger::shelf`]), so that neither
-//! memory nor a start grows with the ledger. It changes where the state keeps things, never what it says.
+//! Moves old entries and whole rolls from memory to the on-disk index ([`tamga_ledger::shelf`]), so that neither memory
+//! use nor startup time grows with the ledger. This changes where the judging state keeps data, never its contents.
 
 use std::io;
 use std::sync::Arc;
@@ -10,29 +10,29 @@ use tamga_ledger::state::State;
 use super::lock::Lock;
 use crate::core::Tuning;
 
-/// Most entries that stay in memory, and that a start reads from the journal: some 10 MB.
+/// Maximum number of entries kept in memory, and so read from the journal at startup (about 10 MB).
 const ENTRIES_MAX: u32 = 1 << 18;
 
-/// Shelves one state, and removes the files that nothing needs any more. One call at a time; all of them block.
+/// Maintains a state's on-disk index and deletes obsolete files. All methods block and must not run concurrently.
 #[derive(Debug, Clone)]
 pub(crate) struct Shelver {
     pub(crate) folder: Arc<Folder>,
-    /// The files that a head on the disk may name.
+    /// Files that the head file on disk may refer to, which must not be deleted.
     pub(crate) named: Vec<String>,
     entries: u32,
-    /// Left free for the ledger, whose failed write would stop the node.
+    /// Disk space to leave for the ledger, because a failed ledger write stops the node.
     reserve_bytes: u64,
 }
 
 impl Shelver {
     pub(crate) fn new(folder: Arc<Folder>, named: Vec<String>, tuning: &Tuning) -> Self {
-        // A node that saves every few entries, as in tests and in the simulator, also shelves every few saves.
+        // A node that saves every few entries, as in tests and the simulator, also moves data to disk every few saves.
         let entries = tuning.save_entries.saturating_mul(tuning.save_entries);
         let entries = u32::try_from(entries).map_or(ENTRIES_MAX, |entries| entries.min(ENTRIES_MAX));
         Self { folder, named, entries, reserve_bytes: tuning.disk_reserve_bytes }
     }
 
-    /// Shelves if the state holds too much; whether it did. After an error the state is as before.
+    /// Moves data to disk if the state holds too much, and returns whether it did. On error the state is unchanged.
     pub(crate) fn shelve(&self, state: &Lock<State>) -> io::Result<bool> {
         let Some(packing) = state.read().packing(self.entries) else { return Ok(false) };
         let (disk, path) = (self.folder.disk(), self.folder.path());

@@ -1,16 +1,16 @@
-//! The judging state, saved beside the ledger, so that a start replays only what came since: O(tail), not O(ledger).
+//! Saves the judging state next to the ledger, so that startup only replays newer entries: O(tail), not O(ledger).
 //!
-//! `state/journal` grows by what changed since the last save; `state/head`, replaced atomically, says how much of it
-//! counts ([`tamga_ledger::saved`] has the bytes). It is a private cache of this node: whatever is odd about it (version,
-//! checksum, election, another ledger than the store's) costs a full replay and nothing else. It is never believed
-//! against the store: size and roots of the saved state must be the store's own.
+//! Each save appends its changes to `state/journal`. `state/head` is replaced atomically and records how much of the
+//! journal is valid (see [`tamga_ledger::saved`] for the format). This is a private cache: any mismatch in version,
+//! checksum, election or ledger only costs a full replay. The store is authoritative, so the saved size and roots must
+//! match the store's.
 //!
-//! Order of a save: journal, then the **store** made durable, then the journal, then the head. Crash before the head is
-//! replaced: the old head still names the beginning of the journal. A head that is ahead of the store after a power cut
-//! cannot be.
+//! A save writes the journal, syncs the **store**, syncs the journal and then replaces the head. After a crash before
+//! the last step, the old head still refers to a valid prefix of the journal. The head can never be ahead of the store
+//! after a power cut.
 //!
-//! Before a save, the state puts what it holds too much of onto its shelf (`shelving`). A new journal begins then; the
-//! old one and the old shelf are removed once the new head is durable.
+//! Before a save, excess data moves to the on-disk index (`shelving`), which starts a new journal. The old journal and
+//! old index files are deleted once the new head is durable.
 
 use std::io;
 use std::path::Path;
@@ -33,12 +33,13 @@ use super::lock::Lock;
 use super::shelving::Shelver;
 use crate::core::context::Context;
 
-/// How often growth is looked at.
+/// How often to check whether a save is due.
 const TICK: Duration = Duration::from_secs(1);
-/// How long a save waits until what it holds is published: then a start finds the published view on its way.
+/// How long a save waits for its size to be published. Waiting lets the replay at startup pass through the published
+/// size and compute the view there.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
 
-/// Why there is no saved state to start from.
+/// The reason a saved state cannot be used at startup.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Unusable {
     #[error("there is none")]
@@ -61,12 +62,12 @@ pub(crate) enum Unusable {
 #[derive(Debug)]
 pub(crate) struct Saver {
     pub(super) shelver: Shelver,
-    /// What is durable.
+    /// The position of the last durable save.
     mark: Mark,
 }
 
 impl Saver {
-    /// Goes on after `mark`; from the start of the journal if nothing was loaded.
+    /// Creates a saver that continues after `mark`, which is the start of the journal if nothing was loaded.
     pub(super) const fn new(shelver: Shelver, mark: Mark) -> Self {
         Self { shelver, mark }
     }
@@ -84,7 +85,7 @@ impl Saver {
     }
 }
 
-/// Loads the saved state, if it is one of this very store; blocks.
+/// Loads the saved state and checks that it matches `store`. Blocks.
 pub(crate) fn load(folder: &Arc<Folder>, election: &ElectionId, store: &Store) -> Result<(State, Mark), Unusable> {
     let loaded = saved::load_from(folder, election).map_err(|error| match error {
         SavedError::Io(error) if error.kind() == io::ErrorKind::NotFound => Unusable::Absent,
@@ -100,15 +101,16 @@ pub(crate) fn load(folder: &Arc<Folder>, election: &ElectionId, store: &Store) -
     Ok((loaded.state, loaded.mark))
 }
 
-/// The nodes as the saved state has them, even if its ledger is damaged; blocks. A repair of that ledger uses them to know
-/// which peers to ask; they prove nothing.
+/// Reads the node list from the saved state, even if the ledger is damaged. Blocks.
+///
+/// Repair uses the list only to find peers to ask; it proves nothing.
 pub(crate) fn nodes(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Option<Arc<Nodes>> {
     let head = disk.read(&folder.join("head"), saved::HEAD_BYTES_MAX).ok()?;
     let nodes = saved::nodes(&head, election);
     nodes.inspect_err(|why| tracing::info!(%why, "the saved state does not tell who the nodes are")).ok()
 }
 
-/// Why a save was given up. The one before stands.
+/// The reason a save failed. The previous save remains valid.
 #[derive(Debug, thiserror::Error)]
 enum SaveError {
     #[error("writing it: {0}")]
@@ -119,20 +121,20 @@ enum SaveError {
     Shelf(String),
 }
 
-/// Saves the judging state as the ledger grows. See the module.
+/// The task that saves the judging state as the ledger grows.
 #[derive(Debug)]
 pub(crate) struct StateSaver {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
-    /// The judging state, to be shelved.
+    /// Write access to the judging state, for moving data to the on-disk index.
     pub(crate) state: Arc<Lock<State>>,
-    /// One save at a time.
+    /// Locked so that only one save runs at a time.
     pub(crate) saver: tokio::sync::Mutex<Saver>,
 }
 
 impl StateSaver {
-    /// Saves the state whenever it has grown enough, until this node stops. An error: it could not be saved; beginning
-    /// again is safe, what was begun is written anew.
+    /// Saves the state whenever it has grown enough, until the node stops. Returns an error if a save fails. Restarting
+    /// the task is safe, because a partial save is overwritten.
     pub(crate) async fn run(self: Arc<Self>) -> Result<(), String> {
         let mut tick = interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -141,7 +143,8 @@ impl StateSaver {
                 _ = tick.tick() => {}
                 () = self.context.stopped() => return Ok(()),
             }
-            // Stops the node also after a failed read whose caller does not check, such as the leader's look for repeats.
+            // This stops the node even if the caller of a failed read did not check, as in the leader's duplicate
+            // check.
             self.ledger.check_shelf()?;
             let shelved = self.shelve().await;
             let grown = self.ledger.store.size().get().saturating_sub(self.saver.lock().await.mark.size().get());
@@ -158,16 +161,16 @@ impl StateSaver {
         self.context.seams.blocking.run(move || shelver.shelve(&state)).await
     }
 
-    /// At the end: saves what came since the last time. Nothing changes the state any more.
+    /// Saves any unsaved changes at shutdown, when nothing changes the state any more.
     pub(crate) async fn save_last(self: &Arc<Self>) {
         let has_failed = self.context.fatal.borrow().is_some();
         if !has_failed && self.saver.lock().await.mark.size() < self.ledger.store.size() {
-            // It has been told.
+            // `save` has already logged the error.
             let _ = self.save(false).await;
         }
     }
 
-    /// Saves once. `wait`: until what is saved is published, for a while.
+    /// Saves once. If `wait` is set, waits a limited time for the saved size to be published.
     async fn save(self: &Arc<Self>, wait: bool) -> Result<(), SaveError> {
         let mut saver = self.saver.lock().await;
         let started = tokio::time::Instant::now();
@@ -180,7 +183,7 @@ impl StateSaver {
             }
             Ok(false) => Ok(()),
             Err(error) => {
-                // Nothing is lost: a start replays more.
+                // Nothing is lost; the next startup just replays more entries.
                 tracing::error!(%error, "the judging state could not be saved; a start would take longer");
                 metrics::counter!("tamga_state_save_failures_total").increment(1);
                 Err(error)
@@ -188,9 +191,10 @@ impl StateSaver {
         }
     }
 
-    /// Whether a head was written; not when this node stops in the middle of a save that may wait for its end.
+    /// Writes one save and returns whether the head was replaced. If `wait` is set and the node is stopping, gives up
+    /// and leaves the work to the final save.
     async fn save_with(self: &Arc<Self>, saver: &mut Saver, wait: bool) -> Result<bool, SaveError> {
-        // Only who has the saver shelves, so these stay as they are.
+        // Moving data to disk requires the saver, which we hold, so these values cannot change.
         let name = self.state.read().journal_name();
         let files = self.state.read().files();
         let journal: Arc<dyn DiskFile> = Arc::from(saver.open_journal(&name)?);
@@ -211,7 +215,7 @@ impl StateSaver {
             if !self.is_behind(&mark, wait).await {
                 return Ok(false);
             }
-            // After a failure it is not known which head stands.
+            // If the replacement fails, either head may be on disk, so keep the files of both.
             saver.shelver.named.retain(|name| !files.contains(name));
             saver.shelver.named.extend(files.iter().cloned());
             let (this, mut shelver) = (Arc::clone(self), saver.shelver.clone());
@@ -219,7 +223,7 @@ impl StateSaver {
                 this.ledger.store.sync()?;
                 journal.sync_data()?;
                 this.ledger.check_shelf().map_err(SaveError::Shelf)?;
-                // Crash here: the old head stands, and what it names of journal and shelf is untouched.
+                // After a crash here, the old head remains, and the journal and index files it refers to are intact.
                 shelver.folder.disk().replace(&shelver.folder.head(), &bytes)?;
                 shelver.named = files;
                 shelver.sweep(&this.state);
@@ -231,7 +235,8 @@ impl StateSaver {
         }
     }
 
-    /// Waits until the store has what was saved (apply judges first and stores then), and a while for its publication.
+    /// Returns whether the store contains everything in the save (apply judges before it stores). If `wait` is set,
+    /// first waits a limited time for that size to be published.
     async fn is_behind(&self, mark: &Mark, wait: bool) -> bool {
         let size = mark.size();
         if wait {

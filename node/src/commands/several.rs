@@ -1,8 +1,8 @@
-//! `tamga-node run` with several configurations: the nodes of a rehearsal, each in a process of its own, as on machines of their
-//! own.
+//! `tamga-node run` with several configurations. Runs each node of a rehearsal in its own process, as if on separate
+//! machines.
 //!
-//! This process starts them, says when they are ready, and ends when all of them have ended. It holds their standard input: a node
-//! ends in order when that ends, also if this process is killed.
+//! The parent process starts the nodes, reports when they are ready, and exits once they have all exited. It holds
+//! their standard input open. A node shuts down cleanly when its input closes, even if the parent is killed.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -19,9 +19,9 @@ use tokio::time::sleep;
 use super::doctor::is_ready;
 use crate::{FAILED, Failure, MISUSED, failure, shutdown_signal};
 
-/// The log of each node, beside its configuration.
+/// The name of each node's log file, created next to its configuration.
 const LOG: &str = "node.log";
-/// Between two looks at a node that starts.
+/// How often to poll a starting node.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 pub(crate) fn run(configs: &[PathBuf], passphrase_file: Option<&Path>) -> Result<(), Failure> {
@@ -30,7 +30,7 @@ pub(crate) fn run(configs: &[PathBuf], passphrase_file: Option<&Path>) -> Result
 }
 
 async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<(), Failure> {
-    // All are read before the first node starts.
+    // Load every configuration before starting any node.
     let load = |path: &PathBuf| Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error));
     let configs = paths.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let shutdown = shutdown_signal().map_err(|error| failure(FAILED)(&error))?;
@@ -59,7 +59,7 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
         let (node, log, status) = node.map_err(|error| failure(FAILED)(&error))?;
         if !status.as_ref().is_ok_and(ExitStatus::success) {
             let how = status.map_or_else(|error| error.to_string(), |status| status.to_string());
-            // The others go on, as they would elsewhere.
+            // The other nodes keep running, as they would on separate machines.
             eprintln!("tamga-node: node {node} ended ({how}): {}", last_line(&log));
             fault.get_or_insert((FAILED, "not all nodes ended in order".to_owned()));
         }
@@ -81,7 +81,7 @@ fn start(config: &Path, log: &Path, passphrase_file: Option<&Path>) -> std::io::
         .spawn()
 }
 
-/// Waits for a node's end, and brings it about when all are to stop.
+/// Waits for a node to exit, closing its standard input when shutdown is requested.
 async fn ended(mut process: Child, mut stopped: watch::Receiver<bool>) -> std::io::Result<ExitStatus> {
     let input = process.stdin.take();
     tokio::select! {
@@ -92,7 +92,7 @@ async fn ended(mut process: Child, mut stopped: watch::Receiver<bool>) -> std::i
     process.wait().await
 }
 
-/// Says of each node when it is ready, and where it is read.
+/// Prints each node's public address once it is ready.
 async fn tell(configs: Vec<Config>) {
     for config in configs {
         let (node, address) = (config.node, config.listen.public);

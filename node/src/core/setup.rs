@@ -1,4 +1,4 @@
-//! What a core is started with: identity, keys, members, tuning, and the seams to the outside world.
+//! The inputs for starting a core: identity, keys, members, tuning and injected dependencies.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,29 +14,28 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
-/// What a core is started with.
+/// The settings for starting a core.
 #[derive(Debug)]
 pub struct CoreSetup {
-    /// This node, as the genesis record or a decision of the organisations numbers it.
+    /// This node's id, as assigned by the genesis record or a governance decision.
     pub node: u32,
     /// The signed genesis record, as the operator configured it.
     pub genesis: Submission,
-    /// Holds everything this node keeps. One process at a time.
+    /// The folder for all of this node's data. Only one process may use it at a time.
     pub data_dir: PathBuf,
-    /// What signs for this node.
+    /// This node's signing keys.
     pub keys: NodeSigners,
-    /// The addresses of nodes' listeners for peers, as this operator knows them, this node's own included. A node of the
-    /// genesis record that begins with an empty folder needs those of all others of it; a node that joins later, that of
-    /// any one.
+    /// The peer listener addresses known to this operator, including this node's own. A genesis node starting with an
+    /// empty folder needs the addresses of all other genesis nodes. A node that joins later needs only one.
     pub members: Vec<Member>,
-    /// Limits and times.
+    /// Limits and timeouts.
     pub tuning: Tuning,
-    /// The cluster epoch, for a node that joins a cluster that was recovered: no ledger has told it yet. None: that of the
-    /// genesis record, of the ledger, or of a recovery.
+    /// The cluster epoch, for a node that joins a recovered cluster and has no ledger to learn it from. If `None`, the
+    /// epoch comes from the genesis record, the ledger or a recovery.
     pub cluster_epoch: Option<u32>,
 }
 
-/// A node's secret keys, one purpose each. The keys wipe themselves from memory when dropped.
+/// A node's secret keys, one per purpose. They are zeroed when dropped.
 #[derive(Clone)]
 pub struct NodeSecrets {
     /// Cosigns checkpoints.
@@ -50,40 +49,40 @@ pub struct NodeSecrets {
 }
 
 impl NodeSecrets {
-    /// The public halves: cosigner, log, promise, batch.
+    /// Returns the public keys, in the order cosigner, log, promise, batch.
     #[must_use]
     pub fn public(&self) -> [PublicKey; 4] {
         [&self.cosigner, &self.log, &self.promise, &self.batch].map(public_key)
     }
 }
 
-/// Whatever holds one of the node's keys.
+/// A handle that signs with one of the node's keys.
 pub type NodeSigner = Arc<dyn Signer>;
 
-/// What signs for a node, one purpose each: keys in memory, or devices that hold them.
+/// A node's signers, one per purpose. Each is an in-memory key or a hardware device.
 #[derive(Clone)]
 pub struct NodeSigners {
     /// Cosigns checkpoints.
     pub cosigner: NodeSigner,
     /// Signs published checkpoints as the log.
     pub log: NodeSigner,
-    /// Signs promises, refusals and answers: thousands a second when the day is busy.
+    /// Signs promises, refusals and inquiry answers: thousands per second at peak.
     pub promise: NodeSigner,
-    /// Signs batches: up to some tens a second.
+    /// Signs batches: up to a few dozen per second.
     pub batch: NodeSigner,
-    /// Keys that the organisations have given this node besides, or are about to.
+    /// Additional keys that the organisations have registered for this node, or are about to.
     pub other: OtherKeys,
 }
 
-/// Keys beside a node's main ones: those that a decision is to put in their place, and those that it has replaced. The
-/// ledger says which of them sign, so files need not change at the very moment of a decision.
+/// A node's upcoming and previous keys. The ledger determines which key signs, so key files need not be swapped at the
+/// exact moment that a governance decision takes effect.
 #[derive(Clone, Default)]
 pub struct OtherKeys {
-    /// Cosign checkpoints, whenever a policy in force names them.
+    /// Keys that cosign checkpoints whenever a policy in force lists them.
     pub cosigners: Vec<NodeSigner>,
-    /// Sign published checkpoints.
+    /// Keys that sign published checkpoints.
     pub logs: Vec<NodeSigner>,
-    /// Sign promises, when registered.
+    /// Keys that sign promises once they are registered.
     pub promises: Vec<NodeSigner>,
 }
 
@@ -104,14 +103,14 @@ impl NodeSigners {
         std::iter::once(&self.log).chain(&self.other.logs)
     }
 
-    /// The promise key that is registered, if it is here; otherwise the main one.
+    /// Returns the registered promise key if this node holds it, and the main key otherwise.
     #[must_use]
     pub fn promise_for(&self, registered: Option<PublicKey>) -> &NodeSigner {
         let mut others = self.other.promises.iter();
         others.find(|key| Some(key.public_key()) == registered).unwrap_or(&self.promise)
     }
 
-    /// The public halves: cosigner, log, promise, batch.
+    /// Returns the public keys, in the order cosigner, log, promise, batch.
     #[must_use]
     pub fn public(&self) -> [PublicKey; 4] {
         [&self.cosigner, &self.log, &self.promise, &self.batch].map(|signer| signer.public_key())
@@ -143,68 +142,70 @@ impl std::fmt::Debug for NodeSecrets {
     }
 }
 
-/// Limits and times of a core. [`Tuning::default`] is what a national election needs.
+/// A core's limits and timeouts. [`Tuning::default`] suits a national election.
 #[derive(Debug, Clone)]
 pub struct Tuning {
-    /// Whether this node, when it leads, brings Raft's members after the organisations' decisions. Off only for a node that a
-    /// test runs alone.
+    /// Whether this node, as leader, updates Raft membership to follow governance decisions. Only single-node tests
+    /// disable this.
     pub reconcile: bool,
-    /// Whether this node signs nothing before the others have said what they remember of its cosigner keys. Off only for a node
-    /// that a test runs alone.
+    /// Whether this node waits to sign until its peers have reported what they remember about its cosigner keys. Only
+    /// single-node tests disable this.
     pub recall: bool,
-    /// A promise says that a published checkpoint covers the record within this time.
+    /// The time within which a promised record will be covered by a published checkpoint.
     pub promise_deadline: Duration,
-    /// How long a submission waits for its verdict if the caller does not say.
+    /// How long a submission waits for its verdict by default.
     pub wait_default: Duration,
-    /// The longest it may wait, whatever the caller says.
+    /// The upper limit on that wait, whatever the caller requests.
     pub wait_max: Duration,
-    /// Most bytes of records in the outbox.
+    /// Maximum total size of the records in the outbox.
     pub outbox_bytes_max: u64,
-    /// Most bytes of records that wait for sequencing, those forwarded by others included.
+    /// Maximum total size of the records waiting to be sequenced, including those forwarded by peers.
     pub pending_bytes_max: usize,
-    /// Most submissions under admission at once.
+    /// Maximum number of submissions in admission at once.
     pub admissions_max: usize,
     /// How long a forwarded record may stay unapplied before it is forwarded again.
     pub reforward_after: Duration,
-    /// How long the leader may hold back a record that it took, while the ledger grows, before it is shunned;
+    /// How long the leader may withhold an accepted record, while the ledger grows, before this node blocks it.
     pub starve_after: Duration,
-    /// and for how long.
+    /// How long such a leader stays blocked.
     pub shun_for: Duration,
     /// How often refusals at admission are summarised, if there were any.
     pub refusals_every: Duration,
     /// Timeout of one call to a peer.
     pub peer_timeout: Duration,
-    /// How often cosignatures that are still missing are asked for.
+    /// How often to request missing cosignatures.
     pub cosign_retry: Duration,
-    /// A clock that differs this much from sequenced time is alarmed on.
+    /// The offset between the local clock and sequenced time that raises a warning.
     pub skew_warn_ms: u64,
-    /// A clock that differs this much withholds this node's cosignature.
+    /// The clock offset at which this node stops cosigning.
     pub skew_withhold_ms: u64,
-    /// Raft: how often the leader shows that it lives, ms.
+    /// Raft heartbeat interval, in milliseconds.
     pub heartbeat_ms: u64,
-    /// Raft: shortest silence of the leader after which a follower stands for election, ms.
+    /// Minimum Raft election timeout, in milliseconds.
     pub election_ms_min: u64,
-    /// Raft: longest such silence, ms.
+    /// Maximum Raft election timeout, in milliseconds.
     pub election_ms_max: u64,
-    /// Raft: size of a log segment, bytes.
+    /// Size of a Raft log segment, in bytes.
     pub raft_segment_bytes: u64,
-    /// Raft: free space below which proposals are refused, bytes.
+    /// Raft refuses proposals when free disk space falls below this many bytes.
     pub disk_reserve_bytes: u64,
-    /// The judging state is saved whenever the ledger has grown by so many entries: what a start has to judge again at most.
+    /// The judging state is saved after this many new entries, which bounds the replay at startup.
     pub save_entries: u64,
-    /// Raft: the log is compacted below a published checkpoint once it has grown by so many entries since the last time,
+    /// The Raft log is compacted below a published checkpoint after it has grown by this many entries.
     pub compact_entries: u64,
-    /// or by so many bytes.
+    /// The Raft log is also compacted after it has grown by this many bytes.
     pub compact_bytes: u64,
-    /// Raft: entries that a compacted log keeps at most, so that a node that was away for a short time needs no catch-up,
+    /// Maximum number of entries kept after compaction, so that a briefly absent node does not need catch-up.
     pub log_entries_kept: u64,
-    /// and their bytes at most.
+    /// Maximum total size of the entries kept after compaction.
     pub log_bytes_kept: u64,
-    /// Free space on the ledger's disk below which no submissions are taken, bytes; see `intake/space.rs` for the sum.
+    /// Submissions are refused when the ledger's disk has fewer free bytes than this. See `intake/space.rs` for the
+    /// calculation.
     pub ledger_reserve_bytes: u64,
-    /// What this node says that it runs. Anything but this software's own version is for rehearsals of an upgrade.
+    /// The software version that this node reports. Override it only to rehearse an upgrade.
     pub software: String,
-    /// SHA-256 of the executable that this node states in a ledger, from version 2 of the rules on; none: it states nothing.
+    /// The SHA-256 of the executable, which the node records in the ledger under rules version 2 or later. If `None`,
+    /// nothing is recorded.
     pub executable_sha256: Option<Digest>,
     /// Where the index of the published view is kept.
     pub index: Index,
@@ -215,7 +216,7 @@ pub struct Tuning {
 /// Where the index of the published view is kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Index {
-    /// In the database sled, beside the ledger.
+    /// In a sled database next to the ledger.
     Sled,
     /// In memory: for simulations.
     Memory,
@@ -259,16 +260,16 @@ impl Default for Tuning {
     }
 }
 
-/// What a core takes from outside, so that a simulation can replace it.
+/// A core's injected dependencies, which a simulation can replace.
 #[derive(Debug, Clone)]
 pub struct CoreSeams {
-    /// Files.
+    /// The file system.
     pub disk: Arc<dyn Disk>,
     /// Wall clock.
     pub clock: Arc<dyn Clock>,
     /// Randomness.
     pub entropy: Arc<dyn Entropy>,
-    /// Work that blocks or computes for long.
+    /// Runs blocking or CPU-heavy work.
     pub blocking: Arc<dyn Blocking>,
     /// Connections to peers, for consensus and for this crate's own peer service.
     pub dialer: Arc<dyn Dialer>,

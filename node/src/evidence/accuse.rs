@@ -1,7 +1,8 @@
-//! A note with other roots than this node's: an accusation as soon as there is something signed that contradicts it.
+//! Turns a peer's note with conflicting roots into evidence, as soon as a signed note contradicts it.
 //!
-//! Best is a published checkpoint of that size or of a larger one, with a proof out of this node's own ledger that it begins
-//! otherwise; until then the signatures that this node holds over its own text.
+//! The strongest evidence is a published checkpoint of the same size, or a larger one with a consistency proof from
+//! this node's ledger that shows a different prefix. Until one exists, the signatures that this node has collected on
+//! its own checkpoint are used instead.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -16,28 +17,29 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::Evidence;
 
-/// Most notes kept of one signer, and most pairs of batches of one proposer: as there are files against one key.
+/// Maximum number of notes per signer and of batch pairs per proposer. Matches the limit on files per key.
 const SUSPECTS_MAX: usize = super::FILES_MAX as usize;
 
-/// Notes with other roots, by their text and signers.
+/// Notes with conflicting roots, keyed by their text and signers.
 #[derive(Debug, Default)]
 pub(crate) struct Suspects {
     notes: Mutex<BTreeMap<[u8; 32], Suspect>>,
     /// Held while the evidence about a note is written, so that a second caller finds the file.
     writing: Mutex<()>,
-    /// Digests of pairs of batches that were written, by proposer.
+    /// Digests of the batch pairs already written, by proposer.
     pairs: Mutex<BTreeMap<u32, BTreeSet<[u8; 32]>>>,
 }
 
 #[derive(Debug, Clone)]
 struct Suspect {
     note: UnverifiedCheckpoint,
-    /// Written against a published checkpoint, and where: nothing better will come.
+    /// Set once evidence against a published checkpoint was written, which is final. Holds the file's path if the write
+    /// succeeded.
     written: Option<Option<PathBuf>>,
 }
 
 impl Suspects {
-    /// Adds a note; false if it is known, or there are too many of each of its signers.
+    /// Adds a note. Returns false if it is already known or all of its signers have reached their limit.
     fn add(&self, note: &UnverifiedCheckpoint) -> bool {
         let mut suspects = self.notes.lock();
         let of = |signer: &NoteSignature| suspects.values().filter(|known| has_signed(&known.note, signer)).count();
@@ -50,15 +52,15 @@ impl Suspects {
         new
     }
 
-    /// Whether a proposer's pair was not seen before.
+    /// Records a proposer's batch pair. Returns false if it is already known or the proposer has reached the limit.
     pub(super) fn is_new_pair(&self, proposer: u32, pair: [u8; 32]) -> bool {
         let mut pairs = self.pairs.lock();
         let pairs = pairs.entry(proposer).or_default();
         pairs.len() < SUSPECTS_MAX && pairs.insert(pair)
     }
 
-    /// Writes the evidence about a note, once: a publication may come in between, and then its task has written. Where the file is
-    /// by the time this returns. Blocks.
+    /// Writes the evidence about a note at most once and returns the file's path. The task that watches publications
+    /// may have written it first. Blocks.
     fn write_once(&self, note: &UnverifiedCheckpoint, write: impl FnOnce() -> Option<PathBuf>) -> Option<PathBuf> {
         let _writing = self.writing.lock();
         let id = id_of(note);
@@ -82,13 +84,13 @@ impl Suspects {
     }
 }
 
-/// Whether the key of a line has signed a note. All lines of notes kept here have been verified.
+/// Returns whether `signer`'s key has signed the note. All signatures on notes kept here are already verified.
 fn has_signed(note: &UnverifiedCheckpoint, signer: &NoteSignature) -> bool {
     let same = |line: &NoteSignature| line.key_hash() == signer.key_hash() && line.name() == signer.name();
     note.note().signatures().iter().any(same)
 }
 
-/// Over the text and who signed it: the same note offered again is the same, whatever the time of its cosignatures.
+/// Hashes a note's text and signers, so that a resent note gets the same id even if its cosignature timestamps differ.
 fn id_of(note: &UnverifiedCheckpoint) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(note.note().text().as_bytes());
@@ -101,8 +103,8 @@ fn id_of(note: &UnverifiedCheckpoint) -> [u8; 32] {
 }
 
 impl Evidence {
-    /// A peer has signed other roots. Returns where that was written, if it was; of a note seen before nothing. A file is
-    /// durable when this returns.
+    /// Records that a peer signed conflicting roots. Returns the path of the file, which is durable by then, or `None`
+    /// if nothing was written or the note was already known.
     pub(crate) async fn suspect(
         self: &Arc<Self>,
         theirs: &UnverifiedCheckpoint,
@@ -132,7 +134,7 @@ impl Evidence {
         written.await
     }
 
-    /// Accuses with each newly published checkpoint whom it contradicts, until this node stops.
+    /// Checks the suspect notes against each newly published checkpoint, until the node stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut published = self.ledger.published.subscribe();
         loop {
@@ -156,13 +158,13 @@ impl Evidence {
         }
     }
 
-    /// Against what this node holds over its own text of that size.
+    /// Builds a claim from the signatures that this node holds on its own checkpoint of the same size.
     fn against_own(&self, theirs: &UnverifiedCheckpoint, ours: Option<&SignedNote>) -> Option<Claim> {
         let ours = ours.filter(|ours| !signers_of(&self.members.trust_now(), ours).is_empty())?;
         Some(Claim::Notes { first: theirs.note().to_string(), second: ours.to_string(), link: None })
     }
 
-    /// Against a published checkpoint of that size, or of a larger one.
+    /// Builds a claim from a published checkpoint of the same or a larger size.
     fn against_published(&self, theirs: &UnverifiedCheckpoint) -> Result<Option<Claim>, StoreError> {
         let (size, claimed) = (theirs.claimed().size, theirs.claimed().roots);
         let first = theirs.note().to_string();

@@ -1,5 +1,7 @@
-//! Batches compared between nodes. When roots differ, two nodes have applied different entries; if their batches for one
-//! place differ as well, both are signed by one proposer, and together they convict it.
+//! Compares recent batches between nodes to detect an equivocating leader.
+//!
+//! Nodes with different roots have applied different entries. If they also hold different batches for the same slot,
+//! one proposer signed both, and the pair convicts it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,26 +15,27 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::Evidence;
 use crate::proto::{BatchDigest, CompareBatchesReply, CompareBatchesRequest};
 
-/// Batches kept for comparison, and their bytes together: those of the last seconds to minutes.
+/// Maximum number and (below) total size of the batches kept for comparison. This covers the last few seconds to
+/// minutes.
 const KEPT_MAX: usize = 512;
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// Most digests one request compares.
+/// Maximum number of digests compared per request.
 const COMPARED_MAX: usize = 1_024;
 
-/// Whose batch, and for which place.
+/// Identifies a batch's slot and proposer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct BatchKey {
     /// Cluster epoch.
     epoch: u32,
     /// Raft term.
     term: u64,
-    /// Number within it.
+    /// The batch's number within the term.
     number: u64,
-    /// Who proposed.
+    /// The proposing node.
     proposer: u32,
 }
 
-/// The batches applied last, signed as they came.
+/// The most recently applied batches, in their original signed form.
 #[derive(Debug, Default)]
 pub(crate) struct Batches(Mutex<Inner>);
 
@@ -43,10 +46,10 @@ struct Inner {
 }
 
 impl Batches {
-    /// Keeps a batch; another one for its place comes back.
+    /// Stores a batch. If a different batch was stored for the same slot, returns that one.
     pub(crate) fn keep(&self, batch: &Batch, payload: &Bytes) -> Option<Bytes> {
         let Batch { epoch, term, number, proposer, .. } = *batch;
-        // A copy: the payload lies in a buffer of the connection that it came by, which is about twice as long.
+        // Copy the payload, because it would otherwise pin a connection buffer about twice its size.
         let kept = Bytes::copy_from_slice(payload);
         let mut inner = self.0.lock();
         let before = inner.by_place.insert(BatchKey { epoch, term, number, proposer }, kept);
@@ -74,7 +77,7 @@ impl Batches {
         self.0.lock().by_place.get(place).cloned()
     }
 
-    /// The first batch of ours that is another one than theirs.
+    /// Returns our first batch whose digest differs from the peer's for the same slot.
     fn first_other(&self, theirs: &[BatchDigest]) -> Option<Bytes> {
         let inner = self.0.lock();
         let other = |digest: &BatchDigest| {
@@ -88,12 +91,12 @@ impl Batches {
 }
 
 impl Evidence {
-    /// Peer service: the first batch of ours that differs from theirs for one place; empty if there is none.
+    /// Handles a peer's comparison request. The reply holds our first conflicting batch, or is empty if there is none.
     pub(crate) fn compare_batches(&self, request: &CompareBatchesRequest) -> CompareBatchesReply {
         CompareBatchesReply { batch: self.batches.first_other(&request.batches).unwrap_or_default() }
     }
 
-    /// Asks a node whose roots differ what it was sent, and keeps the pair that convicts a proposer.
+    /// Compares batches with a peer whose roots differ, and saves any pair that convicts a proposer.
     pub(crate) async fn compare_with(self: Arc<Self>, peer: u32) {
         let request = CompareBatchesRequest { batches: self.batches.digests() };
         let theirs = match self.members.peers.compare_batches(peer, request).await {
@@ -105,7 +108,7 @@ impl Evidence {
         self.context.seams.blocking.run(move || this.two_batches(&theirs)).await;
     }
 
-    /// Keeps two batches for one place, ours and this one, if they are that. Blocks.
+    /// Saves evidence if `theirs` is validly signed and conflicts with our batch for the same slot. Blocks.
     pub(crate) fn two_batches(&self, theirs: &Bytes) {
         let key_of = |id| self.ledger.with_nodes(|nodes| nodes.batch_key(id));
         let Ok(signed) = SignedBatch::verify(theirs, self.context.trust.election_id(), key_of) else { return };
@@ -116,7 +119,7 @@ impl Evidence {
         }
     }
 
-    /// Keeps a proposer's pair once. Blocks.
+    /// Saves a proposer's conflicting pair as evidence, unless it was already saved. Blocks.
     pub(crate) fn accuse_of_two(&self, proposer: u32, ours: &[u8], theirs: &[u8]) {
         let mut pair = [*blake3::hash(ours).as_bytes(), *blake3::hash(theirs).as_bytes()];
         pair.sort_unstable();

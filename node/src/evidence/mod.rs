@@ -1,12 +1,12 @@
-//! Evidence files: signed statements that contradict each other or the rules, kept for a court.
+//! Writes evidence files for a court: signed statements that contradict each other or the rules.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `mod` | writing them: only what verifies as a stranger would verify it is called evidence |
-//! | `accuse` | notes with other roots, as soon as something signed contradicts them |
-//! | `compare` | batches compared between nodes: a leader may have sent them different ones |
+//! | `mod` | writes the files; only claims that a third party could verify are labelled as evidence |
+//! | `accuse` | handles notes with conflicting roots, once a signed note contradicts them |
+//! | `compare` | compares batches between nodes, in case a leader sent them different ones |
 //!
-//! Evidence never stops a node: what cannot be written is reported.
+//! Failing to write evidence never stops a node; the failure is logged.
 
 mod accuse;
 mod compare;
@@ -31,8 +31,8 @@ use crate::apply::ledger::Ledger;
 use crate::core::context::Context;
 use crate::roster::members::Members;
 
-/// Most files that one process writes against one key, and most of one kind that accuse no key. A flood must not fill
-/// the disk, and files against one key must not crowd out those against another.
+/// Maximum number of files that a process writes per accused key, and per kind for files that accuse no key. A flood
+/// must not fill the disk, and evidence against one key must not crowd out evidence against another.
 const FILES_MAX: u32 = 32;
 
 /// Writes evidence files into one folder.
@@ -59,7 +59,7 @@ impl EvidenceFiles {
         }
     }
 
-    /// A file with this claim, if it verifies with nothing but the genesis digest.
+    /// Builds an evidence file for a claim and checks that it verifies from the genesis digest alone.
     fn file(&self, claim: Claim, receipts: Vec<Vec<u8>>) -> Result<(File, VerifiedEvidence), String> {
         let mut file = File::new(self.election, self.genesis.clone(), claim);
         file.receipts = receipts;
@@ -67,7 +67,7 @@ impl EvidenceFiles {
         verified.map(|verified| (file, verified)).map_err(|error| error.to_string())
     }
 
-    /// Keeps `bytes` that look wrong and convict no key by themselves; blocks.
+    /// Saves suspicious bytes that do not convict a key on their own. Blocks.
     pub(crate) fn keep_raw(&self, what: &str, time_ms: u64, bytes: &[u8]) -> Option<PathBuf> {
         self.write(what, &format!("{what}.raw"), &[what.to_owned()], time_ms, bytes)
     }
@@ -81,7 +81,7 @@ impl EvidenceFiles {
         self.write(what, &format!("{what}.evidence"), &against, time_ms, &file.to_bytes())
     }
 
-    /// Durably, or reported and otherwise lost.
+    /// Writes a file durably. On failure, logs the problem and returns `None`.
     fn write(&self, what: &str, name: &str, against: &[String], time_ms: u64, bytes: &[u8]) -> Option<PathBuf> {
         metrics::counter!("tamga_evidence_total", "what" => what.to_owned()).increment(1);
         if !self.places.take(against) {
@@ -93,7 +93,7 @@ impl EvidenceFiles {
         let path = self.folder.join(format!("{time_ms}-{number:03}-{name}"));
         let written = (|| {
             self.disk.create_dir_all(&self.folder)?;
-            // Under its name it is whole: people copy this folder while the node runs.
+            // Write atomically, because operators copy this folder while the node runs.
             self.disk.replace(&path, bytes)
         })();
         match written {
@@ -106,12 +106,12 @@ impl EvidenceFiles {
     }
 }
 
-/// How many files there are against each key. There are as many keys as the organisations have registered.
+/// Counts the files written against each key. Its size is bounded by the number of registered keys.
 #[derive(Debug, Default)]
 struct Places(Mutex<BTreeMap<String, u32>>);
 
 impl Places {
-    /// Takes a place with each of those who are accused; false if none of them has one left.
+    /// Counts one file against each accused key. Returns false if all of them have reached the limit.
     fn take(&self, accused: &[String]) -> bool {
         let mut taken = self.0.lock();
         if accused.iter().all(|one| taken.get(one).is_some_and(|taken| *taken >= FILES_MAX)) {
@@ -122,7 +122,7 @@ impl Places {
     }
 }
 
-/// The keys that a file speaks against, those of both sides where it does not say which one is false.
+/// Returns the keys that the evidence accuses, including both sides if it does not show which one lied.
 fn accused(evidence: &VerifiedEvidence) -> Vec<String> {
     let (first, second) = match evidence.consequence() {
         Consequence::Convicts { keys, .. } | Consequence::AgainstPublished { keys, .. } => (keys.as_slice(), &[][..]),
@@ -131,21 +131,21 @@ fn accused(evidence: &VerifiedEvidence) -> Vec<String> {
     first.iter().chain(second).map(|holder| holder.key.to_string()).collect()
 }
 
-/// Writes evidence. See the module.
+/// The component that collects and writes evidence.
 #[derive(Debug)]
 pub(crate) struct Evidence {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) files: EvidenceFiles,
-    /// Notes with other roots than this node's.
+    /// Notes whose roots conflict with this node's.
     pub(crate) suspects: Suspects,
-    /// Batches applied last, to be compared with other nodes'.
+    /// Recently applied batches, for comparison with other nodes.
     pub(crate) batches: Batches,
 }
 
 impl Evidence {
-    /// Writes a claim as evidence if it verifies; otherwise `raw`, which convicts no key. Blocks.
+    /// Saves a claim as evidence if it verifies. Otherwise saves `raw`, which convicts no key. Blocks.
     pub(crate) fn keep_evidence(&self, claim: Claim, raw: &[u8]) -> Option<PathBuf> {
         let (what, now_ms) = (claim.slug(), self.context.now_ms());
         match self.files.file(claim, self.receipts_of_decisions()) {
@@ -163,7 +163,8 @@ impl Evidence {
         }
     }
 
-    /// Receipts of the organisations' decisions: without them a stranger does not know later nodes, keys and policies.
+    /// Returns receipts for the governance decisions. A third party needs them to learn about nodes, keys and policies
+    /// added after genesis.
     fn receipts_of_decisions(&self) -> Vec<Vec<u8>> {
         let history = match self.members.history() {
             Ok(bytes) => History::from_bytes(&bytes).unwrap_or_default(),
@@ -176,7 +177,7 @@ impl Evidence {
         some.map(Receipt::to_bytes).collect()
     }
 
-    /// An unauthentic item was found in a committed batch. Blocks.
+    /// Saves evidence against the proposer of a committed batch that contains an unauthentic item. Blocks.
     pub(crate) fn accuse_proposer(
         &self,
         state: &tamga_ledger::state::State,
@@ -184,7 +185,7 @@ impl Evidence {
         item: usize,
         bytes: &[u8],
     ) -> Option<PathBuf> {
-        // Nodes are asked for under the state's lock elsewhere; apply holds it here.
+        // Elsewhere, looking up nodes takes the state's lock. Here apply already holds it.
         let claim = Claim::of_item(batch.to_vec(), item as u64, bytes, |id| state.key(id).map(|entry| entry.key));
         let now_ms = self.context.now_ms();
         match self.files.file(claim, Vec::new()) {
@@ -205,7 +206,7 @@ mod tests {
     fn one_liar_leaves_places_for_the_evidence_against_another() {
         let places = Places::default();
         let of = |names: &[&str]| names.iter().map(ToString::to_string).collect::<Vec<_>>();
-        // Each time beside an honest key, of which the file cannot say that it is that.
+        // Each file also names an honest key, because it cannot show which of the two lied.
         for _ in 0..FILES_MAX {
             assert!(places.take(&of(&["liar", "honest"])));
         }

@@ -1,10 +1,10 @@
-//! What a program asks that drafts a record: which number is free, and what the ledger would say.
+//! Answers queries about draft records: which sequence number is free, and what the verdict would be.
 //!
-//! One of those who will sign the record signs the question, if a key is at hand ([`tamga_ledger::reservation`]).
-//! Often none is: a clerk writes the record, others read and sign it, elsewhere and later. So unsigned questions are
-//! answered too. What a stranger can do with them is bounded: they get no numbers out of the reserve for signed ones,
-//! and nothing is said of records whose verdict would tell who has been identified. The commission's key is told the
-//! root over admitted voters once nothing else keeps voting from being sealed.
+//! If a key is available, one of the record's signers signs the query ([`tamga_ledger::reservation`]). Often none is,
+//! because a clerk drafts the record and others sign it later, elsewhere. Unsigned queries are therefore answered too,
+//! with limits: they cannot use the numbers reserved for signed queries, and they get no verdict that would reveal who
+//! has been identified. A query signed with the commission's key receives the root over admitted voters once nothing
+//! else prevents the Voting seal.
 
 use std::sync::Arc;
 
@@ -26,36 +26,36 @@ use crate::core::context::Context;
 use crate::leader::clocks::TimeKeeper;
 use crate::roster::members::Members;
 
-/// What a node answers about a draft.
+/// A node's answer to a query about a draft.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Drafted {
-    /// The number to put into the record; of a list, into its first one. The others follow it.
+    /// The sequence number for the record. For a list, this is the first record's number, and the rest are consecutive.
     pub sequence: u64,
-    /// What the ledger would say of the record with this number, if all its signers had signed now. None where that
-    /// would tell who has been identified.
+    /// The verdict that the record would get if all its signers signed it now. `None` if that would reveal who has been
+    /// identified.
     pub verdict: Option<Verdict>,
-    /// For a Voting seal that lacks nothing else: the root over admitted voters that it has to carry.
+    /// The root over admitted voters, given for a Voting seal that is otherwise acceptable.
     pub admitted_root: Option<Digest>,
 }
 
-/// Why a question about a draft is not answered.
+/// The reason a query about a draft was not answered.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DraftFailed {
-    /// These bytes will never be a record of this ledger.
+    /// The draft can never be a valid record of this ledger.
     #[error("this is not the draft of a record that the ledger could take: {0}")]
     Rejected(#[from] Rejection),
-    /// Its author numbers its records itself, or is not registered.
+    /// The author is not registered, or assigns its own sequence numbers.
     #[error(
         "the author's key is not registered, or belongs to a device or a node, which number their records themselves"
     )]
     Author,
-    /// A signature that is not one of the record's signers', or not of now.
+    /// The query's signature is not from one of the record's signers, or its timestamp is not current.
     #[error(
         "the request for a number is not signed with a valid key of one of the record's signers, or the clock of whoever signed it is off by more than a minute"
     )]
     Reservation,
-    /// No quorum, or no majority that gives out numbers.
+    /// No quorum was available for the read or for allocating numbers.
     #[error(transparent)]
     Unavailable(#[from] BarrierError),
 }
@@ -66,23 +66,24 @@ impl From<CodecError> for DraftFailed {
     }
 }
 
-/// Answers programs that draft records. See the module.
+/// The component that answers queries about drafts.
 #[derive(Debug)]
 pub(crate) struct Drafts {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) time: Arc<TimeKeeper>,
-    /// Submissions and questions that may be under admission at once.
+    /// Limits how many submissions and queries are in admission at once.
     pub(crate) admissions: Arc<Semaphore>,
-    /// Record numbers given out to drafts.
+    /// Sequence numbers allocated to drafts.
     pub(crate) numbers: Numbers,
 }
 
 impl Drafts {
-    /// Answers a question about a draft. `numbers` is how many records of this author follow each other, this one
-    /// included; 0 if the record has a number already. `reservation` is the signature on the question; it may be
-    /// missing.
+    /// Answers a query about a draft.
+    ///
+    /// `numbers` is how many consecutive sequence numbers to allocate, or 0 if the record already has one.
+    /// `reservation` is the optional signature on the query.
     pub(crate) async fn drafted(
         self: &Arc<Self>,
         record: Bytes,
@@ -114,15 +115,16 @@ impl Drafts {
         let (this, now_ms) = (Arc::clone(self), self.time.now_ms());
         let review = move || {
             let told = match Kind::from_number(record.kind) {
-                // Roll leaves are public, and who of them has been admitted is not.
+                // Roll leaves are public, but which of those voters have been admitted is not.
                 Some(Kind::RollAmendment) => false,
-                // A seal names the root over all of them, and takes long to judge: only its signer is told.
+                // A seal contains the root over all admitted voters and is slow to judge, so only its signer gets a
+                // verdict.
                 Some(Kind::Seal) => signed,
                 _ => true,
             };
             let state = this.ledger.state.read();
             let verdict = if told { state.review_draft(now_ms, &record.to_bytes())? } else { None };
-            // The root is judged last: an author who could seal voting now may know it.
+            // The root is checked last, so only an author who could seal voting now learns it.
             let due = matches!(verdict, Some(Verdict::Refused(Refusal::SealRootMismatch)));
             Ok(Drafted { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) })
         };

@@ -1,8 +1,9 @@
-//! Has this voter been admitted? Answered for everything that was decided before the question, on any node.
+//! Answers inquiries about whether a voter has been admitted, with linearizable reads on any node.
 //!
-//! inquiry ─► may they ask? ─► a quorum confirms the leader (ReadIndex), this node applies up to there ─► signed answer
+//! The node checks that the sender may ask, has a quorum confirm the leader (Raft ReadIndex), applies the log up to
+//! that index and signs the answer.
 //!
-//! Works on leaders, followers and learners alike, and not at all without a quorum: no answer is better than an old one.
+//! This works on leaders, followers and learners. Without a quorum it fails, because a stale answer is worse than none.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use super::admission::Intake;
 use crate::core::{BarrierError, InquiryFailed};
 
 impl Intake {
-    /// Answers an inquiry with signed bytes. Neither tag nor answer is ever logged or measured.
+    /// Returns the signed answer to an inquiry. The voter's tag and the answer never appear in logs or metrics.
     pub(crate) async fn inquire(self: &Arc<Self>, sent: Bytes) -> Result<Vec<u8>, InquiryFailed> {
         let answer = self.inquire_uncounted(sent).await;
         let outcome = match &answer {
@@ -37,8 +38,8 @@ impl Intake {
         let Ok(_place) = self.admissions.try_acquire() else {
             return Err(unavailable("too many questions are waiting at this node"));
         };
-        // First whether they may ask: a quorum is not troubled for strangers. A key this node does not have yet may be in
-        // what it has not applied.
+        // Check authorisation first, so that unauthorised senders do not cause quorum reads. An unknown key is checked
+        // again afterwards, since it may be registered in entries that this node has not applied yet.
         let early = self.check_inquiry(&sent).await;
         if let Err(error) = &early
             && !matches!(error, InquiryError::Key)
@@ -52,7 +53,7 @@ impl Intake {
             Ok(inquiry) => inquiry,
             Err(_) => self.check_inquiry(&sent).await?,
         };
-        // One look: size and answer belong together.
+        // Read under a single lock, so that the ledger size and the answer are consistent.
         let now_ms = self.time.now_ms();
         let answer = inquiry.answer(&sent, &self.ledger.state.read(), now_ms);
         self.ledger.check_shelf().map_err(|_| unavailable("a file of this node is damaged; ask another node"))?;

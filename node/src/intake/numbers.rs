@@ -1,12 +1,12 @@
-//! Record numbers for drafts: each number of an author is given out once, whichever node is asked.
+//! Allocates sequence numbers to drafts, so that each of an author's numbers is issued once across the cluster.
 //!
-//! A record carries its author's next number, and a number counts once. Several people draft for one author at the
-//! same time, and sign much later: what the ledger has used says nothing about drafts that wait for signatures. So
-//! the node that is asked looks for a number that neither it nor a majority of the nodes has given out; any two
-//! majorities share a node, which gives a number to one of two.
+//! A record carries its author's next sequence number, which can be used only once. Several people may draft for one
+//! author at the same time and sign much later, and the ledger knows nothing about drafts awaiting signatures. The node
+//! therefore claims a number from a majority of the nodes. Any two majorities share a node, which grants the number to
+//! only one claimant.
 //!
-//! The nodes remember this in memory only. A number that is given out twice all the same, because nodes started again
-//! in between, costs a new signature and nothing else.
+//! Allocations are kept in memory only. If restarts cause a number to be issued twice, one record just has to be signed
+//! again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,31 +21,30 @@ use tokio::time::{Duration, sleep};
 use super::drafts::Drafts;
 use crate::proto::{ClaimNumbersReply, ClaimNumbersRequest};
 
-/// How far above the highest number that the ledger has used numbers are given out.
+/// How far beyond the ledger's highest used number allocations may go.
 ///
-/// The ledger takes numbers up to 255 below the highest one used (docs/RULES.md §3). So whichever of these is used
-/// first, none of the others becomes too old by it; and a stranger who asks for numbers without end cannot drive them
-/// so far that drafts under way are refused.
+/// The ledger accepts numbers up to 255 below the highest one used (docs/RULES.md §3). Whichever allocated number is
+/// used first, the others therefore remain valid, and an attacker who keeps requesting numbers cannot push them so far
+/// that pending drafts are refused.
 pub(crate) const NUMBERS_AHEAD: u64 = 192;
-/// Likewise for numbers that are asked for unsigned: strangers cannot use up those above.
+/// The lower limit for unsigned requests, which keeps anonymous callers from exhausting the numbers above it.
 const NUMBERS_AHEAD_UNSIGNED: u64 = 128;
-/// How often a node tries again after another one has given out the same numbers.
+/// How many attempts to make when other nodes claim the same numbers.
 const ROUNDS: u32 = 10;
-/// Longest pause before that, so that two nodes do not meet for ever.
+/// Maximum random backoff between attempts, so that two nodes do not keep colliding.
 const PAUSE_MS_MAX: u8 = 20;
 
-/// The highest number given out, by author. Authors are registered keys, so there are no more of them than the ledger
-/// has.
+/// The highest allocated number for each author. Its size is bounded by the number of keys registered in the ledger.
 #[derive(Debug, Default)]
 pub(crate) struct Numbers(Mutex<BTreeMap<KeyId, u64>>);
 
 impl Numbers {
-    /// The highest number given out to this author's drafts; 0 for none.
+    /// Returns the highest number allocated to this author, or 0 if there is none.
     fn highest(&self, author: &KeyId) -> u64 {
         self.0.lock().get(author).copied().unwrap_or(0)
     }
 
-    /// Gives out the numbers from `first` to `last`, unless one that is not below them has been given out.
+    /// Claims `first..=last`. Returns false if `first` or any higher number is already allocated.
     fn claim(&self, author: KeyId, first: u64, last: u64) -> bool {
         let mut given = self.0.lock();
         let highest = given.entry(author).or_default();
@@ -56,9 +55,11 @@ impl Numbers {
         free
     }
 
-    /// Heeds how far another node says that numbers are given out; it was asked for those up to `asked`. No honest node
-    /// is further ahead than this. The ledger would never get as far as one that lies can say, so that this author's
-    /// drafts would get no numbers of their own any more, here and, by this node's answers, elsewhere.
+    /// Adopts a peer's highest allocated number, reported in reply to our claim of numbers up to `asked`.
+    ///
+    /// Values further ahead than an honest node could be are ignored. Otherwise a lying peer could report a number that
+    /// the ledger never reaches. This author's drafts would then get no unique numbers from this node, or from the
+    /// nodes it answers.
     fn heed(&self, author: KeyId, highest: u64, asked: u64) {
         if highest <= asked.saturating_add(2 * NUMBERS_AHEAD) {
             self.claim(author, highest, highest);
@@ -67,8 +68,8 @@ impl Numbers {
 }
 
 impl Drafts {
-    /// Peer service: another node asks whether these numbers are free here; they are not from now on. Authors that
-    /// the ledger does not know get none.
+    /// Handles a peer's claim, reserving the numbers if they are free here. Returns `None` if the ledger does not know
+    /// the author.
     pub(crate) fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
         let author = KeyId(request.author.as_ref().try_into().ok()?);
         let used = self.ledger.number_after(&author)? - 1;
@@ -77,11 +78,11 @@ impl Drafts {
         Some(ClaimNumbersReply { granted, highest: self.numbers.highest(&author) })
     }
 
-    /// The first of so many consecutive numbers for an author of whom the ledger has used those below `next`.
-    /// `signed` says that one of the record's signers asks, and not a stranger.
+    /// Allocates `count` consecutive numbers and returns the first. `next` is the author's next number according to the
+    /// ledger. `signed` is true if one of the record's signers signed the request.
     ///
     /// # Errors
-    /// In words, when no majority of the nodes answers.
+    /// Returns a message if a majority of the nodes does not respond.
     pub(crate) async fn give_numbers(
         self: &Arc<Self>,
         author: KeyId,
@@ -104,12 +105,13 @@ impl Drafts {
             let [random] = random_bytes(&*self.context.seams.entropy);
             sleep(Duration::from_millis(u64::from(random % PAUSE_MS_MAX))).await;
         }
-        // More drafts wait than there are numbers, or a stranger asks without end: a random one. Two drafts may get the same.
+        // The numbers are exhausted, by too many drafts or by abuse. Pick one at random, even though two drafts may
+        // collide.
         let random = u64::from_be_bytes(random_bytes(&*self.context.seams.entropy));
         Ok(next + random % (ahead - count + 1))
     }
 
-    /// Whether a majority of the nodes, this one included, gives out these numbers here and nowhere else.
+    /// Returns whether a majority of the nodes, including this one, grants these numbers to this node.
     async fn others_agree(&self, author: KeyId, first: u64, last: u64) -> Result<bool, String> {
         let others = self.members.peers.ids();
         let needed = others.len().div_ceil(2);
@@ -123,7 +125,7 @@ impl Drafts {
             match answer {
                 Ok(reply) if reply.granted => agreed += 1,
                 Ok(reply) => {
-                    // What others have given out is given out here too: the next try begins behind it.
+                    // Treat the peer's allocations as our own, so that the next attempt starts after them.
                     self.numbers.heed(author, reply.highest, last);
                     refused += 1;
                 }

@@ -1,4 +1,5 @@
-//! Records that this node writes itself, signed with its promise key: summaries of refusals, and which program it runs.
+//! Writes the node's own records, signed with its promise key: refusal summaries and statements of which program it
+//! runs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,20 +17,20 @@ use crate::core::Answer;
 use crate::core::context::Context;
 use crate::roster::members::Members;
 
-/// The highest record number that this process has used. The ledger gets a record later than it is signed, and a number
-/// is used once.
+/// The highest sequence number that this process has used. It is tracked here because a record reaches the ledger some
+/// time after it is signed, and numbers must not repeat.
 #[derive(Debug, Default)]
 pub(crate) struct OwnNumbers(AtomicU64);
 
 impl OwnNumbers {
-    /// The next number, if the ledger says that `free` is not used yet.
+    /// Allocates the next number. `free` is the next unused number according to the ledger.
     fn next(&self, free: u64) -> u64 {
         let used = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |used| Some(free.max(used + 1)));
         used.map_or(free, |used| free.max(used + 1))
     }
 }
 
-/// Writes the records of this node itself. See the module.
+/// The component that writes this node's own records.
 #[derive(Debug)]
 pub(crate) struct OwnRecords {
     pub(crate) context: Arc<Context>,
@@ -40,8 +41,8 @@ pub(crate) struct OwnRecords {
 }
 
 impl OwnRecords {
-    /// Signs a record about the election and submits it as anybody does: into this node's outbox. None if it cannot be
-    /// signed now.
+    /// Signs an election-scoped record and submits it through normal admission to this node's outbox. Returns `None` if
+    /// it cannot be signed now.
     pub(crate) async fn write_own<B: Body>(self: &Arc<Self>, body: &B) -> Option<Answer> {
         let signer = self.members.promise_key();
         let author = signer.public_key().id();

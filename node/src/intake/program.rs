@@ -1,7 +1,8 @@
-//! Which program this node runs, written into the ledger: an audit lists with what each node judged.
+//! Records in the ledger which program this node runs, so that an audit can list the software that each node judged
+//! with.
 //!
-//! Version 2 of the rules has statements for it (docs/RULES.md §16). A node writes one for each executable that it is
-//! started with, and none when it starts again with the same one.
+//! Such statements exist from rules version 2 (docs/RULES.md §16). A node writes one whenever it starts with a
+//! different executable.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +15,11 @@ use tokio::time::sleep;
 use super::own_records::OwnRecords;
 use crate::core::Answer;
 
-/// How often a node looks whether it can write its statement.
+/// How often to retry writing the statement.
 const LOOK: Duration = Duration::from_secs(1);
 
 impl OwnRecords {
-    /// Sees to it that the ledger has the statement, then waits until this node stops. An error: it was refused.
+    /// Ensures that the statement is submitted, then waits until the node stops. Returns an error if it is refused.
     pub(crate) async fn state_program(self: Arc<Self>) -> Result<(), String> {
         let program =
             self.context.tuning.executable_sha256.filter(|_| self.context.trust.election().rules_version >= 2);
@@ -35,14 +36,14 @@ impl OwnRecords {
         Ok(())
     }
 
-    /// Whether the statement is in the ledger, or promised and so on its way.
+    /// Submits the statement if necessary. Returns whether it is in the ledger or has been promised.
     async fn has_stated(self: &Arc<Self>, program: Digest, started_ms: u64) -> Result<bool, String> {
         let stated = (self.members.promise_key().public_key().id(), Topic::Program as u8);
         let newest = self.ledger.state.read().statements().get(&stated).and_then(|newest| newest.statement.subject.0);
         if newest == Some(program) {
             return Ok(true);
         }
-        // What an earlier run has promised may hold this very statement.
+        // The outbox may still hold this same statement from an earlier run.
         let earlier = self.intake.outbox.usage().oldest_ms.is_some_and(|oldest_ms| oldest_ms < started_ms);
         if earlier || self.context.is_catching_up() {
             return Ok(false);
@@ -52,7 +53,7 @@ impl OwnRecords {
         match self.write_own(&statement).await {
             Some(Answer::Promise(_)) => Ok(true),
             Some(Answer::Refusal { code, .. }) => Err(format!("the statement is refused: {code}")),
-            // No room, or the organisations have not registered this node's key yet.
+            // There is no space, or the organisations have not registered this node's key yet.
             Some(Answer::Unavailable { .. }) | None => Ok(false),
         }
     }

@@ -1,8 +1,8 @@
-//! Refusals at admission leave no record of the author's. They are counted here, and what was counted becomes a record of the
-//! node's own, a [`RefusalSummary`], once an hour in which anything was refused.
+//! Counts submissions refused at admission, which otherwise leave no trace in the ledger. Once an hour, if there were
+//! any, the node records the counts as a [`RefusalSummary`].
 //!
-//! Counts of a span stay until the summary is promised: a crash before that forgets them (an hour at most), and the next
-//! summary's span begins at the restart, so that the gap shows.
+//! Counts stay in memory until the summary is promised. A crash before then loses up to an hour of counts. The next
+//! summary's period starts at the restart, which makes the gap visible.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use super::own_records::OwnRecords;
 use crate::core::Answer;
 
-/// Most (author, code) pairs counted by themselves; further ones count under no author.
+/// Maximum number of (author, code) pairs counted separately. Further pairs are counted without an author.
 const REFUSALS_MAX: usize = 10_000;
 
 type Counts = BTreeMap<(Option<KeyId>, String), u64>;
@@ -27,9 +27,9 @@ pub(crate) struct RefusalCounts(Mutex<Inner>);
 #[derive(Debug, Default)]
 struct Inner {
     since_start: Counts,
-    /// Not in any summary yet.
+    /// Counts that are not in any summary yet.
     due: Counts,
-    /// Since when.
+    /// The start of the period that `due` covers.
     from_ms: u64,
 }
 
@@ -41,7 +41,7 @@ fn add(counts: &mut Counts, author: Option<KeyId>, code: &str, count: u64) {
 }
 
 impl RefusalCounts {
-    /// Counting from now on.
+    /// Creates empty counts for a period starting at `now_ms`.
     pub(crate) fn new(now_ms: u64) -> Self {
         Self(Mutex::new(Inner { from_ms: now_ms, ..Inner::default() }))
     }
@@ -57,10 +57,10 @@ impl RefusalCounts {
         self.0.lock().since_start.clone()
     }
 
-    /// What is due until now; the counts are taken out.
+    /// Removes the pending counts and returns them as a summary.
     fn take(&self, node: u32, now_ms: u64) -> Option<RefusalSummary> {
         let mut inner = self.0.lock();
-        // A clock that was ahead has been set back: the span begins now, and the next summary has the counts.
+        // If the clock was set back, restart the period now and leave the counts for the next summary.
         inner.from_ms = inner.from_ms.min(now_ms);
         if inner.due.is_empty() || now_ms <= inner.from_ms {
             return None;
@@ -70,7 +70,7 @@ impl RefusalCounts {
         Some(RefusalSummary { node, from_ms, until_ms: now_ms, rows })
     }
 
-    /// It was not taken: its counts belong to the next one.
+    /// Restores the counts of a summary that was not accepted, so that the next one includes them.
     fn give_back(&self, summary: RefusalSummary) {
         let mut inner = self.0.lock();
         inner.from_ms = summary.from_ms;
@@ -80,24 +80,24 @@ impl RefusalCounts {
     }
 }
 
-/// The rows of a summary: the most frequent pairs by themselves, the rest under no author.
+/// Builds a summary's rows. The most frequent pairs get their own rows; the rest are merged without an author.
 fn rows(counts: Counts) -> Vec<RefusalCount> {
     let mut by_count: Vec<_> = counts.into_iter().collect();
     by_count.sort_by(|(a, more), (b, less)| less.cmp(more).then_with(|| a.cmp(b)));
     let mut kept = Counts::new();
     for ((author, code), count) in by_count {
-        // One row is kept for each code without an author; there are some dozens of codes.
+        // Reserve one authorless row for each code. There are a few dozen codes.
         let own = author.is_some() && kept.len() < REFUSAL_ROWS_MAX - CODES_MAX;
         *kept.entry((author.filter(|_| own), code)).or_default() += count;
     }
     kept.into_iter().map(|((author, code), count)| RefusalCount { author: Maybe(author), code, count }).collect()
 }
 
-/// More codes than admission has.
+/// An upper bound on the number of admission refusal codes.
 const CODES_MAX: usize = 100;
 
 impl OwnRecords {
-    /// Summarises now and then until the node stops.
+    /// Writes summaries periodically until the node stops.
     pub(crate) async fn summarise_refusals(self: Arc<Self>) {
         loop {
             tokio::select! {
@@ -108,7 +108,7 @@ impl OwnRecords {
         }
     }
 
-    /// Writes down what is due: into this node's outbox, durable before it is forgotten here.
+    /// Submits the pending counts to this node's outbox. They are only discarded once the summary is durable.
     pub(crate) async fn summarise_now(self: &Arc<Self>) {
         let Some(summary) = self.intake.refusals.take(self.context.node, self.context.now_ms()) else { return };
         match self.write_own(&summary).await {

@@ -1,4 +1,4 @@
-//! Room on the disks: nothing is taken that could not be stored, and nothing is committed that could not be applied.
+//! Monitors free disk space, so that the node accepts nothing it cannot store and commits nothing it cannot apply.
 //!
 //! ```text
 //! free ─────────────────────────────────────────────────────────────────────► 0
@@ -6,15 +6,17 @@
 //!      reserve + 2·backlog              reserve/2 + 2·backlog           (a failed write is fatal)
 //! ```
 //!
-//! *backlog* is what stands in this node's log and is not in its ledger yet. The sum, byte by byte:
-//! - a record of b bytes with its confidential body becomes at most 1.25·b bytes of entries, bodies and frames and 70 bytes
-//!   of tiles and indexes; a record is never below 200 bytes, so 2·b covers both (FORMAT §12);
-//! - messages that consensus has let in already when it stops: 16 of 4 MiB at most, twice that in the ledger, 128 MiB: the
-//!   default reserve is 256 MiB, half of it for these;
-//! - the outbox counts what it takes between two measurements against the other half.
+//! *backlog* is the data that is in this node's Raft log but not yet in its ledger. The thresholds follow from these
+//! bounds:
+//! - A record of b bytes, including its confidential body, takes at most 1.25·b bytes of entries, bodies and frames,
+//!   plus 70 bytes of tiles and indexes. Records are at least 200 bytes, so 2·b covers both (FORMAT §12).
+//! - When consensus stops, it may already have accepted 16 messages of 4 MiB. They take twice that in the ledger, 128
+//!   MiB, which is half of the default 256 MiB reserve.
+//! - Outbox writes between two measurements are counted against the other half.
 //!
-//! The log's own reserve (`disk_reserve_bytes`) is consensus' business; both look at the same file system as a rule, and
-//! then the larger one speaks first. Reading goes on throughout, and everything begins again by itself when there is room.
+//! Consensus enforces the log's own reserve (`disk_reserve_bytes`). Both reserves usually apply to the same file
+//! system, so the larger one triggers first. Reads are unaffected, and the node resumes automatically once space is
+//! freed.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -31,24 +33,24 @@ use crate::roster::members::Members;
 
 /// How often free space is measured.
 const EVERY: Duration = Duration::from_millis(250);
-/// A record's frame in the outbox, and its share of a segment's head.
+/// Outbox overhead per record: its frame and its share of the segment header.
 const OUTBOX_OVERHEAD_BYTES: u64 = 64;
 
-/// Free space as last measured, and what may be taken until the next measurement.
+/// The last measurement of free space, and the write budget until the next one.
 #[derive(Debug, Default)]
 pub(crate) struct Space {
-    /// No submission is taken.
+    /// Set while submissions are refused.
     low: AtomicBool,
-    /// No entry is taken.
+    /// Set while Raft entries are refused.
     full: AtomicBool,
     /// Free bytes as last measured, the smaller of ledger and outbox.
     free: AtomicU64,
-    /// What the outbox may still take before the next measurement.
+    /// Bytes that the outbox may still write before the next measurement.
     budget: AtomicI64,
 }
 
 impl Space {
-    /// Takes `bytes` of what may be taken until the next measurement.
+    /// Deducts a record of `bytes` from the budget and returns whether it fits.
     pub(crate) fn take(&self, bytes: usize) -> bool {
         let bytes = i64::try_from(bytes as u64 + OUTBOX_OVERHEAD_BYTES).unwrap_or(i64::MAX);
         !self.is_low() && self.budget.fetch_sub(bytes, Ordering::Relaxed) >= bytes
@@ -66,11 +68,11 @@ impl Space {
         self.free.load(Ordering::Relaxed)
     }
 
-    /// Takes over a measurement.
+    /// Updates the flags and the budget from a new measurement.
     fn measured(&self, ledger: u64, outbox: u64, backlog: u64, reserve: u64) {
         let due = backlog.saturating_mul(2);
         let above = |flag: &AtomicBool, free: u64, limit: u64| {
-            // Room that was too little counts as too little until there is a sixteenth more, so that the answer does not flicker.
+            // Hysteresis: once a flag is set, clearing it needs 1/16 more space, so that it does not flap.
             let limit = if flag.load(Ordering::Relaxed) { limit.saturating_add(limit / 16) } else { limit };
             flag.store(free < limit, Ordering::Relaxed);
         };
@@ -83,7 +85,7 @@ impl Space {
     }
 }
 
-/// Measures the room on the disks, and holds up what could not be stored. See the module.
+/// The task that measures free disk space and applies backpressure.
 #[derive(Debug)]
 pub(crate) struct Room {
     pub(crate) context: Arc<Context>,
@@ -94,12 +96,12 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    /// Whether this node takes no submissions for want of room.
+    /// Returns whether this node is refusing submissions for lack of disk space.
     pub(crate) fn disk_low(&self) -> bool {
         self.space.is_low() || self.context.consensus.get().is_some_and(tamga_consensus::Consensus::lacks_room)
     }
 
-    /// Measures until this node stops.
+    /// Measures free space periodically until the node stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut tick = interval(EVERY);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -112,7 +114,7 @@ impl Room {
         }
     }
 
-    /// Measures once.
+    /// Measures free space once and pauses or resumes consensus accordingly.
     pub(crate) async fn measure_space(self: &Arc<Self>) {
         let (disk, folder) = (Arc::clone(&self.context.seams.disk), self.context.data_dir.clone());
         let measured = self.context.seams.blocking.run(move || {
@@ -142,7 +144,7 @@ impl Room {
         }
     }
 
-    /// Bytes of payloads in the log that are not in the ledger yet, as far as they were seen since the start.
+    /// Returns the payload bytes that are in the log but not yet in the ledger, counting only those seen since startup.
     fn backlog_bytes(&self) -> u64 {
         let applied = self.ledger.store.position().map(|position| position.index);
         self.verifier.prepared.backlog_bytes(applied)
@@ -163,7 +165,7 @@ mod tests {
             (space.is_low(), space.is_full())
         };
         assert_eq!(standing(300 * MIB, 0), (false, false));
-        // What is in the log already has to fit twice.
+        // The backlog counts twice.
         assert_eq!(standing(300 * MIB, 30 * MIB), (true, false));
         assert_eq!(standing(300 * MIB, 0), (false, false));
         assert_eq!(standing(255 * MIB, 0), (true, false));

@@ -1,7 +1,7 @@
-//! Erasing the confidential bodies of a node when the law no longer lets them be kept.
+//! Erases a node's confidential bodies once the law no longer allows them to be kept.
 //!
-//! Entries, both trees, proofs and checkpoints stay as they are: the trees hash digests of the bodies only. The ledger can
-//! still be audited, as by an auditor who never had the bodies.
+//! Entries, both trees, proofs and checkpoints are unaffected, because the trees only hash digests of the bodies. The
+//! ledger can still be audited to the same extent as by an auditor who never had the bodies.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use tamga_platform::disk::Disk;
 /// Entries read at a time.
 const STEP: u64 = 4_096;
 
-/// Why nothing was erased.
+/// The reason erasure failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum EraseError {
@@ -26,12 +26,12 @@ pub enum EraseError {
     /// The folder cannot be locked.
     #[error("cannot lock {path}: {source}")]
     Lock {
-        /// Which.
+        /// The data folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// The ledger is still in use.
+    /// The ledger has no Archive seal yet.
     #[error(
         "the ledger has no Archive seal yet: until then courts, auditors and other nodes need the confidential bodies"
     )]
@@ -41,11 +41,13 @@ pub enum EraseError {
     Store(#[from] StoreError),
 }
 
-/// Erases for ever the confidential bodies (class V: voters' tags) in the data folder of a node that is not running.
-/// Returns the bytes that they took. Whether the medium forgets them is for the operator to see to: encrypted disks.
+/// Permanently erases the confidential bodies (class V: voters' tags) in a stopped node's data folder, and returns
+/// their size in bytes. The operator must ensure that the storage medium retains no copy, for example by using
+/// encrypted disks.
 ///
 /// # Errors
-/// [`EraseError`]; before [`EraseError::Store`] nothing was changed.
+/// Returns an [`EraseError`] if the folder cannot be locked, the ledger is not archived or the store fails. Only after
+/// [`EraseError::Store`] may files have changed.
 pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
     let _lock = disk.lock(&data_dir.join("LOCK")).map_err(|source| match source.kind() {
         io::ErrorKind::WouldBlock => EraseError::Running(data_dir.to_owned()),
@@ -55,7 +57,8 @@ pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
     erase_archived(&store)
 }
 
-/// Folders of a node's data that may hold confidential bodies after [`erase`] too. What is in `evidence` a court may need.
+/// Lists the folders that may still hold confidential bodies after [`erase`]. A court may need the contents of
+/// `evidence`.
 #[must_use]
 pub fn not_erased(disk: &dyn Disk, data_dir: &Path) -> Vec<PathBuf> {
     let names = disk.list(data_dir).unwrap_or_default().into_iter();
@@ -75,8 +78,8 @@ fn erase_archived(store: &Store) -> Result<u64, EraseError> {
     Ok(bytes)
 }
 
-/// Whether the Archive seal is in the ledger. Only decisions about nodes and keys can follow it, so the search begins at the
-/// end.
+/// Returns whether the ledger contains the Archive seal. Only decisions about nodes and keys can follow it, so the
+/// search runs backwards from the end.
 fn is_archived(store: &Store) -> Result<bool, StoreError> {
     let mut end = store.size().get();
     while end > 0 {

@@ -1,12 +1,13 @@
-//! Whether the difference between this node's clock and a batch's time says that the leader's clock is wrong.
+//! Decides whether a gap between the local clock and a batch's timestamp means that the leader's clock is wrong.
 //!
-//! - *The batch is later than this clock.* It counts if the batch's time is later than the ledger's too. If it is not, an
-//!   earlier leader's clock was ahead: the ledger's time stands still until real time has caught up with it, and the
-//!   present leader is right.
-//! - *The batch is earlier than this clock.* It counts if entries arrive as they are sequenced. After a pause, a cut
+//! - *The batch is ahead of the local clock.* This counts only if the batch is also later than the ledger's time.
+//!   Otherwise an earlier leader's clock was ahead: the ledger's time is frozen until real time catches up, and the
+//!   current leader is not at fault.
+//! - *The batch is behind the local clock.* This counts only if entries are arriving promptly. After a pause, a lost
 //!   connection or a full disk they arrive late, and their age says nothing about any clock.
 //!
-//! A candidate that is withheld by mistake is judged again, because the leader repeats the last candidate until it is published.
+//! A cosignature withheld by mistake is reconsidered, because the leader repeats the last pending checkpoint until it
+//! is published.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,17 +19,17 @@ use crate::core::context::Context;
 use crate::intake::space::Room;
 use crate::roster::members::Members;
 
-/// What is remembered for that.
+/// Tracks whether entries have been arriving promptly.
 #[derive(Debug)]
 pub(crate) struct Clocks {
     contact: Mutex<Contact>,
 }
 
-/// Since when entries arrive as they are sequenced.
+/// The current period of uninterrupted contact with the cluster.
 #[derive(Debug, Clone, Copy)]
 struct Contact {
     since: Instant,
-    /// When that was looked at last. A long gap means that the process stood still.
+    /// The time of the last check. A long gap means that the process was suspended.
     looked: Instant,
 }
 
@@ -38,7 +39,7 @@ impl Clocks {
         Self { contact: Mutex::new(Contact { since: now, looked: now }) }
     }
 
-    /// Notes whether entries can arrive now. `limit` is the age from which on one would be late.
+    /// Records whether entries can arrive now. `limit` is the age at which an entry counts as late.
     fn look(&self, in_touch: bool, limit: Duration) {
         let (mut contact, now) = (self.contact.lock(), Instant::now());
         if !in_touch || now.duration_since(contact.looked) >= limit {
@@ -47,22 +48,22 @@ impl Clocks {
         contact.looked = now;
     }
 
-    /// Whether entries have arrived as they are sequenced for so long that one of this age was not on its way
-    /// meanwhile.
+    /// Returns whether contact has been uninterrupted for at least `limit`, so that an entry of that age cannot just
+    /// have been delayed.
     pub(crate) fn is_steady(&self, limit: Duration) -> bool {
         let (contact, now) = (*self.contact.lock(), Instant::now());
         now.duration_since(contact.looked) < limit && now.duration_since(contact.since) >= limit
     }
 }
 
-/// Sets the metrics of this clock less the leader's.
+/// Sets the metrics for clock skew (the local clock minus the leader's).
 #[expect(clippy::cast_precision_loss, reason = "a gauge is a float")]
 pub(crate) fn record_skew(skew_ms: i64) {
     metrics::gauge!("tamga_clock_skew_ms").set(skew_ms as f64);
     metrics::gauge!("tamga_clock_skew_seconds").set(skew_ms as f64 / 1_000.0);
 }
 
-/// Watches whether entries arrive as they are sequenced. See the module.
+/// Monitors contact with peers, to tell late entries from a wrong clock.
 #[derive(Debug)]
 pub(crate) struct PeerContact {
     pub(crate) context: Arc<Context>,
@@ -77,21 +78,21 @@ impl PeerContact {
         Self { context, members, room, clocks: Clocks::new() }
     }
 
-    /// The age from which on a batch withholds this node's cosignature.
+    /// Returns the skew at which this node withholds its cosignature.
     fn skew_limit(&self) -> Duration {
         Duration::from_millis(self.context.tuning.skew_withhold_ms)
     }
 
-    /// Whether the age of an entry that arrives now says how the leader's clock stands.
+    /// Returns whether the age of an entry arriving now reflects the leader's clock.
     pub(crate) fn hears_in_time(&self) -> bool {
         self.clocks.is_steady(self.skew_limit())
     }
 
-    /// Looks whether entries can arrive: most nodes are heard, and there is room for what they send.
+    /// Checks whether entries can arrive: a majority is reachable and there is disk space.
     pub(super) fn look_at_contact(&self) {
         let peers = self.members.peers.ids();
         let heard = peers.iter().filter(|peer| self.members.peer_status.fresh(**peer).is_some()).count();
-        // This node is one more of both.
+        // Count this node on both sides.
         let majority = 2 * (heard + 1) > peers.len() + 1;
         let full = self.room.space.is_full()
             || self.context.consensus.get().is_some_and(|consensus| consensus.status().disk_full);
@@ -117,15 +118,15 @@ mod tests {
         assert!(!clocks.is_steady(LIMIT), "this node has just started");
         pass(60, true).await;
         assert!(clocks.is_steady(LIMIT));
-        // The process stands still: no clock is compared.
+        // While the process is suspended, no check runs.
         tokio::time::advance(Duration::from_secs(70)).await;
         assert!(!clocks.is_steady(LIMIT), "asked before the first look");
-        // From the first look on.
+        // The period restarts at the first check.
         pass(60, true).await;
         assert!(!clocks.is_steady(LIMIT));
         pass(1, true).await;
         assert!(clocks.is_steady(LIMIT));
-        // Cut off, or without room.
+        // The node is disconnected or out of disk space.
         pass(10, false).await;
         pass(30, true).await;
         assert!(!clocks.is_steady(LIMIT));

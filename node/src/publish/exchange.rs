@@ -1,4 +1,4 @@
-//! Cosignatures from and to peers. What a peer sends is verified before it is kept.
+//! Exchanges cosignatures with peers. Everything received is verified before it is stored.
 
 use std::sync::Arc;
 
@@ -12,11 +12,11 @@ use super::candidates::Permission;
 use super::sign::join;
 use super::{Checkpoints, Inner};
 
-/// Longest note taken from a peer: 64 signature lines fit many times.
+/// Maximum size of a peer's note. It is ample for 64 signature lines.
 const OFFER_BYTES_MAX: usize = 32 * 1024;
 
 impl Checkpoints {
-    /// Peer service: a note of node `from`. Our own note for the same text, empty if there is none.
+    /// Handles a note offered by node `from`. Returns our note for that size, or an empty string if we have none.
     pub(crate) async fn offered(self: &Arc<Self>, from: u32, note: &str) -> String {
         if note.len() > OFFER_BYTES_MAX || self.context.is_stopping() {
             return String::new();
@@ -25,8 +25,9 @@ impl Checkpoints {
             Ok(note) => {
                 let size = note.claimed().size;
                 let (this, supervisor) = (Arc::clone(self), self.context.supervisor.clone());
-                // A task of its own: a peer that gives up drops this call. Signing would end between the memory and the
-                // disk, and the next offer would find the text remembered and sign it at once.
+                // Spawn a task, because this call is cancelled if the peer gives up. Signing could then stop after
+                // updating the last-signed state in memory but before writing it to disk, and the next offer would be
+                // signed at once.
                 let merging = async move { supervisor.guard("cosigning", this.merge(Some(from), &note)).await };
                 let _a_panic_was_told = tokio::spawn(merging).await;
                 self.signatures(size).await
@@ -38,7 +39,7 @@ impl Checkpoints {
         }
     }
 
-    /// Peer service: our note at `size` (0: the latest published one); empty if there is none.
+    /// Returns our note for `size`, or an empty string if we have none. Size 0 means the latest published checkpoint.
     pub(crate) async fn signatures(&self, size: TreeSize) -> String {
         let published = self.ledger.published.borrow().clone();
         if let Some(published) = published.filter(|published| size.is_empty() || published.checkpoint.size == size) {
@@ -51,7 +52,7 @@ impl Checkpoints {
         }
     }
 
-    /// Joins a peer's note with ours.
+    /// Merges the signatures of a peer's note into ours.
     pub(super) async fn merge(self: &Arc<Self>, from: Option<u32>, theirs: &UnverifiedCheckpoint) {
         let claimed = theirs.claimed();
         let size = claimed.size.get();
@@ -76,8 +77,8 @@ impl Checkpoints {
         if candidate.note.note().signatures().is_empty() {
             return;
         }
-        // A key of the policy has signed this size. After a restart apply does not say whether the end of the ledger is a
-        // checkpoint candidate; this signature does.
+        // A key in the policy has signed this size. After a restart, apply cannot tell whether the end of the ledger is
+        // a pending checkpoint; this signature shows that it is.
         let shown = candidate.permission == Permission::WhenShown && !candidate.signed && !candidate.published;
         let newly_signed = shown
             && inner.candidates.newest() == Some(size)
@@ -89,14 +90,14 @@ impl Checkpoints {
             newly_published = self.publisher.publish_if_satisfied(&mut inner, size).await;
         }
         drop(inner);
-        // Once it is published the note has this node's line as the log, which the others want as well.
+        // Publishing adds this node's log signature, which the peers need too.
         if newly_signed || newly_published {
             self.offer(size).await;
         }
     }
 
-    /// The note with signatures that verify under keys of the policy, and no others; none if nothing is left. Of keys
-    /// that have signed `known` nothing is new.
+    /// Returns a copy of the note with only the signatures that verify under a policy key and are not already in
+    /// `known`. Returns `None` if none remain.
     fn cleaned(&self, theirs: &UnverifiedCheckpoint, known: Option<&SignedNote>) -> Option<UnverifiedCheckpoint> {
         let trust = self.members.trust_now();
         let mut cleaned = UnverifiedCheckpoint::unsigned(theirs.claimed().clone()).ok()?;
@@ -106,7 +107,7 @@ impl Checkpoints {
             known.any(|known| known.key_hash() == line.key_hash() && known.name() == line.name())
         };
         for line in theirs.note().signatures().iter().filter(|line| !is_known(line)) {
-            // Of every policy that may be asked about this text.
+            // Accept keys from every policy that could apply to this checkpoint.
             let keys = trust.policies_due(TreeSize::ZERO, theirs.claimed().size).flat_map(Policy::keys);
             let mut keys = keys.chain(trust.policy().keys()).filter(|key| line.claims(key));
             if keys.any(|key| key.verify(text, line).is_ok()) {
@@ -116,7 +117,7 @@ impl Checkpoints {
         (!cleaned.note().signatures().is_empty()).then_some(cleaned)
     }
 
-    /// A note for a size below this node's, of which it has no candidate: the roots must be the same.
+    /// Checks a note's roots against our ledger, for a size that we have reached but have no pending checkpoint for.
     async fn compare_with_ledger(self: &Arc<Self>, from: Option<u32>, theirs: &UnverifiedCheckpoint) {
         let size = theirs.claimed().size;
         if size > self.ledger.store.size() || size.is_empty() {
@@ -135,7 +136,8 @@ impl Checkpoints {
         }
     }
 
-    /// A note with other roots than ours. If a quorum stands behind it this node is the one that differs, and halts.
+    /// Handles a note whose roots differ from ours. If a quorum signed it, this node is the one that diverged, and it
+    /// halts.
     async fn differs(
         self: &Arc<Self>,
         inner: &mut Inner,
@@ -166,12 +168,12 @@ impl Checkpoints {
         }
     }
 
-    /// Shows all peers our note of that size and takes over what they answer.
+    /// Sends our note for `size` to all peers and merges their replies.
     pub(super) async fn offer(self: &Arc<Self>, size: u64) {
         self.offer_to(self.members.peers.ids(), size).await;
     }
 
-    /// As [`offer`](Self::offer), to these peers.
+    /// Like [`offer`](Self::offer), but only for the given peers.
     pub(super) async fn offer_to(self: &Arc<Self>, peers: Vec<u32>, size: u64) {
         let note = {
             let inner = self.cosigning.inner.lock().await;
@@ -189,7 +191,7 @@ impl Checkpoints {
         }
     }
 
-    /// Offers the newest candidate again that is signed and not published.
+    /// Offers the newest signed but unpublished checkpoint again.
     pub(super) async fn offer_again(self: &Arc<Self>) {
         let (due, newest) = {
             let inner = self.cosigning.inner.lock().await;
@@ -206,7 +208,7 @@ impl Checkpoints {
             && (!self.cosigning.cosigns_under(trust.policy())
                 || self.cosigning.logs_under(trust.policy()).next().is_none())
         {
-            // Offers of the others bring their cosignatures; the log's signature they add when they publish.
+            // Peers' offers carry their cosignatures, but they only add the log signature when they publish.
             self.take_over_published().await;
         }
     }
@@ -224,7 +226,7 @@ impl Checkpoints {
         }
     }
 
-    /// Boxed, since merging may offer and offering takes over.
+    /// Merges a peer's reply. The future is boxed because it is recursive: merging may offer, and offering merges.
     fn take_over(self: Arc<Self>, peer: u32, note: String) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             if note.is_empty() || note.len() > OFFER_BYTES_MAX {

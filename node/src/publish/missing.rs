@@ -1,4 +1,5 @@
-//! Whose signature is not under the newest candidate, and since when: what an operator asks when publication stands still.
+//! Tracks which organisations have not cosigned the newest pending checkpoint, and since when. Operators need this when
+//! publication stalls.
 
 use std::collections::BTreeSet;
 
@@ -9,13 +10,13 @@ use super::{CheckpointSigner, Inner};
 use crate::core::MissingCosigner;
 
 impl CheckpointSigner {
-    /// Looks who is missing now, after the newest candidate or what is under it has changed.
+    /// Updates the list of missing organisations after the newest pending checkpoint or its signatures changed.
     pub(super) fn look_who_is_missing(&self, inner: &Inner) {
         let Some(candidate) = inner.candidates.newest().and_then(|size| inner.candidates.get(size)) else { return };
         let (trust, size) = (self.members.trust_now(), candidate.note.claimed().size);
         let policy = trust.policy_at(size);
         let mut signed = organisations_under(candidate.note.note(), policy);
-        // After a restart the published note is there before the one in hand has its lines.
+        // After a restart, the published note is available before the pending note has regained its signatures.
         let published = self
             .ledger
             .published
@@ -33,7 +34,7 @@ impl CheckpointSigner {
     }
 }
 
-/// The organisations whose lines are there. All lines in a note in hand have been verified.
+/// Returns the organisations that signed the note. Its signatures must already be verified.
 fn organisations_under(note: &SignedNote, policy: &Policy) -> BTreeSet<String> {
     let keys = policy.witnesses().iter().map(|witness| &witness.key);
     let signed = keys.filter(|key| note.signatures().iter().any(|line| line.claims(key)));
@@ -47,7 +48,8 @@ fn still_missing(before: &[MissingCosigner], missing: Vec<String>, now_ms: u64) 
     missing.into_iter().map(one).collect()
 }
 
-/// The gauge is a fixed time, so that `time() - …` is how long an organisation is missing; 0 when it is not.
+/// Updates the gauges. Each holds a timestamp, so `time() - …` gives how long an organisation has been missing. It is 0
+/// if the organisation has signed.
 #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; milliseconds since 1970 are far below 2^53")]
 fn record(before: &[MissingCosigner], now: &[MissingCosigner]) {
     let set = |organisation: &str, since_ms: u64| {

@@ -1,8 +1,14 @@
-//! Where the other nodes are reached. An address is only a hint: the certificate proves to the dialer which node is there.
-//! Four sources are tried in turn: this
-//! operator's configuration, what the node itself has announced over a connection that proved who it is, what Raft's
-//! membership says, and what other nodes say. So a node that was added by record needs no change of the others' configuration, and one that moved is
-//! found again once it has reached anybody.
+//! Tracks the addresses of the other nodes. An address is only a hint, since the certificate proves which node
+//! answered.
+//!
+//! Four sources are tried in turn:
+//! 1. this operator's configuration;
+//! 2. the address that the node itself announced over an authenticated connection;
+//! 3. Raft's membership;
+//! 4. addresses reported by other nodes.
+//!
+//! Adding a node therefore needs no change to the others' configuration, and a node that moved is found again once it
+//! reaches any peer.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,7 +18,7 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 use tamga_consensus::{Dialer, Member, NodeId, Stream};
 
-/// Longest address taken from a node: a host name of 253 bytes with its port.
+/// Maximum length of an address received from a peer, including the port.
 const ADDRESS_BYTES_MAX: usize = 255;
 
 /// The known addresses of each node.
@@ -36,28 +42,28 @@ impl Addresses {
         Self { configured: configured.collect(), inner: Mutex::default() }
     }
 
-    /// What `node` says of itself. Something that cannot be an address is ignored.
+    /// Records the address that `node` announced for itself. Invalid addresses are ignored.
     pub(crate) fn announced(&self, node: u32, address: &str) {
         if is_address(address) {
             self.inner.lock().announced.insert(NodeId(u64::from(node)), address.to_owned());
         }
     }
 
-    /// What one node says of another.
+    /// Records an address for `node` that another node reported.
     pub(crate) fn gossip(&self, node: u32, address: &str) {
         if is_address(address) {
             self.inner.lock().gossiped.insert(NodeId(u64::from(node)), address.to_owned());
         }
     }
 
-    /// The address under which `node` is to become a member; none if it is not known.
+    /// Returns the address to use when adding `node` to Raft, if one is known.
     pub(crate) fn of(&self, node: u32) -> Option<String> {
         let id = NodeId(u64::from(node));
         let told = |inner: &Inner| inner.announced.get(&id).or_else(|| inner.gossiped.get(&id)).cloned();
         self.configured.get(&id).cloned().or_else(|| told(&self.inner.lock()))
     }
 
-    /// The address to try now. The next attempt takes another one, unless this one is kept.
+    /// Returns the address to try now. The next attempt uses a different one unless `keep` is called.
     fn attempt(&self, node: NodeId, given: &str) -> Option<(usize, String)> {
         let mut inner = self.inner.lock();
         let mut known: Vec<String> = Vec::new();
@@ -67,7 +73,7 @@ impl Addresses {
             known.extend(address.filter(|address| !known.contains(address)));
         }
         let place = inner.next.get(&node).copied().unwrap_or(0) % known.len().max(1);
-        // A caller that loses patience drops the attempt: then the next one goes elsewhere as well.
+        // Advance now, so that a cancelled attempt also moves on to the next address.
         inner.next.insert(node, place + 1);
         Some((place, known.into_iter().nth(place)?))
     }
@@ -85,7 +91,7 @@ fn is_address(text: &str) -> bool {
     host_and_port && plain && text.len() <= ADDRESS_BYTES_MAX
 }
 
-/// Dials nodes where they are found.
+/// A dialer that tries each of a node's known addresses in rotation.
 #[derive(Debug)]
 pub(crate) struct FindingDialer {
     pub(crate) addresses: Arc<Addresses>,

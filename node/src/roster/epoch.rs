@@ -1,12 +1,13 @@
-//! Cluster epochs: when so many nodes are lost, or contradict each other, that no majority can go on, the organisations decide
-//! that some of them begin anew from the last published size (docs/WHY-NODES.md).
+//! Cluster epochs. If so many nodes are lost or in conflict that no majority can continue, the organisations decide
+//! that some nodes restart from the last published size (docs/WHY-NODES.md).
 //!
-//! ```text
-//! decision, signed outside ─► `tamga-node recover` on each node that goes on: ledger cut to the size, log begun behind
-//!      `position`, the decision kept in `data_dir/cluster-epoch` ─► first leader proposes the decision, alone ─► leaf `size`
-//! ```
-//! Until the decision is in the ledger nothing else is sequenced. Batches are signed for the epoch in force; consensus of
-//! another epoch has another cluster id, so nodes of before and after never hear one another's entries.
+//! 1. The organisations sign the decision outside the cluster.
+//! 2. `tamga-node recover` runs on each remaining node. It truncates the ledger to `size`, starts a new log after the
+//!    epoch's position, and stores the decision in `data_dir/cluster-epoch`.
+//! 3. The first leader proposes the decision on its own, and it becomes leaf `size`.
+//!
+//! Nothing else is sequenced until the decision is in the ledger. Batches are signed for the current epoch. Each epoch
+//! has its own Raft cluster id, so nodes of different epochs never accept each other's entries.
 
 use std::io;
 use std::path::Path;
@@ -25,31 +26,31 @@ use tamga_platform::disk::Disk;
 use super::Governed;
 use crate::core::CoreError;
 
-/// The decision that this node goes on by, in its data folder.
+/// The file in the data folder that holds the decision for this node's epoch.
 pub(crate) const EPOCH_FILE: &str = "cluster-epoch";
-/// Domain of the cluster ids of later epochs.
+/// The key derivation context for the cluster ids of later epochs.
 const CLUSTER_CONTEXT: &str = "tamga 2025 cluster id of an epoch v1";
 
-/// A decision to begin anew, not verified yet. Its signatures are checked apart ([`NewEpoch::check`]).
+/// An unverified decision to start a new epoch. [`NewEpoch::check`] verifies its signatures.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NewEpoch {
     /// The number of the epoch.
     pub(crate) number: u32,
-    /// The published size from which it goes on.
+    /// The published size from which the epoch continues.
     pub(crate) size: u64,
-    /// Both roots of that size.
+    /// The roots of both trees at that size.
     pub(crate) roots: Roots,
-    /// Nodes that go on as voters,
+    /// The nodes that continue as voters.
     pub(crate) voters: Vec<u32>,
-    /// and as learners.
+    /// The nodes that continue as learners.
     pub(crate) learners: Vec<u32>,
-    /// The record's id, and
+    /// The record's id.
     pub(crate) id: RecordId,
-    /// the signed record.
+    /// The encoded, signed record.
     pub(crate) bytes: Bytes,
 }
 
-/// Why bytes are no decision to begin anew.
+/// The reason some bytes are not a valid epoch decision.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NotAnEpoch {
     #[error("it is no signed record")]
@@ -91,12 +92,12 @@ impl NewEpoch {
         }
     }
 
-    /// The organisations have signed it, by the registry and the policy that `trust` knows.
+    /// Checks that the organisations signed the decision, according to the registry and policy in `trust`.
     pub(crate) fn check(&self, trust: &Trust) -> Result<(), NotAnEpoch> {
         Governed::verify(&self.bytes, trust).map(drop).ok_or(NotAnEpoch::NotSigned)
     }
 
-    /// What a node's data folder holds; none in a cluster that was never recovered.
+    /// Reads the decision from a node's data folder. Returns `None` if the cluster was never recovered.
     pub(crate) fn read(disk: &dyn Disk, data_dir: &Path, trust: &Trust) -> Result<Option<Self>, CoreError> {
         let path = data_dir.join(EPOCH_FILE);
         let bytes = match disk.read(&path, SUBMISSION_BYTES_MAX as u64) {
@@ -114,13 +115,13 @@ impl NewEpoch {
     }
 }
 
-/// Behind which position the log of an epoch begins: above everything that any log of an earlier one can hold, and the same
-/// for every node without asking another.
+/// Returns the position after which an epoch's log starts. It is beyond anything that an earlier epoch's log can reach,
+/// and every node computes it independently.
 pub(crate) const fn begins_behind(number: u32) -> LogPosition {
     LogPosition { term: (number as u64) << 32, leader: 0, index: (number as u64) << 40 }
 }
 
-/// The cluster id of consensus: the election's own in the genesis record's epoch, another one in each later epoch.
+/// Returns an epoch's Raft cluster id: the election id for the genesis epoch, and a derived id for each later one.
 pub(crate) fn cluster_id(trust: &Trust, number: u32) -> ClusterId {
     if number <= trust.election().cluster_epoch {
         return ClusterId(trust.election_id().0);
@@ -135,13 +136,13 @@ pub(crate) fn cluster_id(trust: &Trust, number: u32) -> ClusterId {
 #[derive(Debug)]
 pub(crate) struct Epoch {
     number: u32,
-    /// What the ledger has to have before anything else of this epoch.
+    /// The decision that must be this epoch's first ledger entry.
     decision: Option<(RecordId, Bytes)>,
 }
 
 impl Epoch {
-    /// From what the ledger says, the node's own file, and its operator: for a node that joins later, to which no ledger says
-    /// anything yet.
+    /// Determines the epoch from the ledger, the node's saved decision (`kept`) and the operator's setting (`stated`).
+    /// The setting is for a node that joins later and has no ledger yet.
     pub(crate) fn choose(ledger: &Nodes, first: u32, kept: Option<NewEpoch>, stated: Option<u32>) -> Self {
         let known = if ledger.is_empty() { first } else { ledger.cluster_epoch() };
         let kept = kept.filter(|kept| kept.number > known);
@@ -158,7 +159,7 @@ impl Epoch {
         self.decision.clone().filter(|_| ledger.cluster_epoch() < self.number)
     }
 
-    /// Whether the ledger has not got to this epoch yet.
+    /// Returns whether the ledger has yet to reach this epoch.
     pub(crate) fn is_ahead_of(&self, ledger: &Nodes) -> bool {
         ledger.cluster_epoch() < self.number
     }

@@ -1,25 +1,25 @@
-//! Who the nodes are, as far as connections are concerned.
+//! Tracks the cluster's nodes for the purpose of making and accepting connections.
 //!
 //! ```text
-//! genesis ─► Governance records in this node's ledger ─────────► in force ─┬─► TLS: whom to let in, whom to cut off
-//!            Governance records that peers have shown, ahead of it ───────┘├─► peers: whom to call
-//!                                                                          └─► reconciler: what Raft's members should be
+//! genesis ─► Governance records in this node's ledger ───────► active nodes ─┬─► TLS: which nodes to accept or drop
+//!            Governance records from peers, ahead of the ledger ────────────┘├─► peers: which nodes to call
+//!                                                                            └─► reconciler: Raft's membership
 //! ```
 //!
-//! Judging and batches ask the judging state itself, at the place in question. The roster decides about connections
-//! only, and it may be ahead of this node's ledger. Otherwise a node that is new or was away would refuse a leader that
-//! joined meanwhile, and could never catch up.
+//! Judging and batch verification use the judging state at the relevant position instead. The roster only governs
+//! connections, and it may be ahead of this node's ledger. Otherwise a new or returning node would reject a leader that
+//! joined in the meantime, and could never catch up.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `mod` | who they are |
-//! | `members` | all that a node knows of the others, for its other parts |
-//! | `addresses`, `peers` | where they are; calls to them |
-//! | `announce`, `peer_status` | how they are: what nodes tell each other |
-//! | `reconcile` | the leader brings Raft's members after the organisations' decisions |
-//! | `trusted` | who must cosign, epoch after epoch |
-//! | `incarnation` | a node whose disk was wiped never takes part under its old id |
-//! | `epoch` | a cluster that was recovered begins anew |
+//! | `mod` | the list of nodes |
+//! | `members` | everything that a node knows about its peers, for its other components |
+//! | `addresses`, `peers` | peers' addresses, and calls to them |
+//! | `announce`, `peer_status` | the status that nodes exchange |
+//! | `reconcile` | the leader updates Raft's membership to follow governance decisions |
+//! | `trusted` | who must cosign in each policy epoch |
+//! | `incarnation` | stops a node whose disk was wiped from rejoining under its old id |
+//! | `epoch` | starts a new epoch after a cluster recovery |
 
 pub(crate) mod addresses;
 pub(crate) mod announce;
@@ -45,22 +45,22 @@ use tamga_ledger::submission::{Confidential, Content, KeySource, Submission, aut
 use tamga_ledger::trust::Trust;
 use tokio::sync::watch;
 
-/// Most nodes that records shown by peers may add before the own ledger confirms them.
+/// Maximum number of nodes learned from peers that this node's ledger has not confirmed yet.
 const SHOWN_MAX: usize = 64;
 
-/// All nodes there ever were. See the module.
+/// All nodes that have ever been registered, including removed ones.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Roster {
     ledger: Arc<Nodes>,
-    /// Known from records that peers have shown; none of them is in `ledger`.
+    /// Nodes known only from records that peers supplied. None of them is in `ledger`.
     shown: BTreeMap<u32, NodeEntry>,
-    /// Voters of Raft's membership, as this node knows it. One that the organisations have removed is heard until it is none
-    /// any more: its vote may be needed for the very change that takes it away.
+    /// Raft's voters, as known to this node. A removed node stays connected until it is no longer a voter, because its
+    /// vote may be needed to commit its own removal.
     voters: BTreeSet<u32>,
 }
 
 impl Roster {
-    /// As the judging state has it; before leaf 0, the nodes of the genesis record.
+    /// Builds the roster from the judging state, or from the genesis record if the ledger is empty.
     #[must_use]
     pub fn of(state: &State, trust: &Trust) -> Self {
         if state.head().size.is_empty() {
@@ -74,7 +74,7 @@ impl Roster {
         Self { ledger: Arc::new(Nodes::of_genesis(trust.election())), ..Self::default() }
     }
 
-    /// A node that has not been removed.
+    /// Returns a node, unless it is unknown or has been removed.
     #[must_use]
     pub fn get(&self, id: u32) -> Option<&NodeEntry> {
         self.ledger.member(id).or_else(|| self.shown.get(&id).filter(|node| node.removed.is_none()))
@@ -87,45 +87,45 @@ impl Roster {
         ever.is_some_and(|node| node.removed.is_some())
     }
 
-    /// What this node's ledger says, without what peers have shown.
+    /// Returns the nodes in this node's ledger, excluding those learned from peers.
     #[must_use]
     pub fn ledger(&self) -> &Nodes {
         &self.ledger
     }
 
-    /// All that have not been removed.
+    /// Returns all nodes that have not been removed.
     pub fn in_force(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         let shown = self.shown.iter().map(|(id, node)| (*id, node)).filter(|(_, node)| node.removed.is_none());
         self.ledger.members().chain(shown)
     }
 
-    /// Those that have been removed and still vote in Raft.
+    /// Returns the nodes that have been removed but are still Raft voters.
     pub fn on_their_way_out(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         let removed = |id: &u32| self.ledger.get(*id).filter(|node| node.removed.is_some()).map(|node| (*id, node));
         self.voters.iter().filter_map(removed)
     }
 
-    /// Whether a node is heard: it has not been removed, or Raft still needs its vote.
+    /// Returns whether a node may connect: it has not been removed, or Raft still needs its vote.
     #[must_use]
     pub fn hears(&self, id: u32) -> bool {
         self.get(id).is_some() || self.on_their_way_out().any(|(node, _)| node == id)
     }
 
-    /// Whose certificate is whose, for all that are heard.
+    /// Returns the certificate pins of all nodes that may connect.
     pub fn pins(&self) -> impl Iterator<Item = (Digest, NodeId)> {
         self.in_force()
             .chain(self.on_their_way_out())
             .flat_map(|(id, node)| node.pins().map(move |pin| (pin, NodeId(u64::from(id)))))
     }
 
-    /// Takes over the ledger's word; what was shown and is in the ledger now is forgotten.
+    /// Adopts the ledger's registry, dropping peer-supplied nodes whose id or certificate it now contains.
     pub(crate) fn follow(&mut self, ledger: Arc<Nodes>) {
         self.shown.retain(|id, node| !(ledger.get(*id).is_some() || ledger.holds_spki(&node.keys.tls_spki_sha256)));
         self.ledger = ledger;
     }
 
-    /// Takes over what the organisations have signed, ahead of the ledger. A node that the ledger has is left alone: there
-    /// the judge has the word, and a signed record may have been refused.
+    /// Applies a signed decision ahead of the ledger. Nodes already in the ledger are left unchanged: the judge is
+    /// authoritative for them, and it may refuse a signed record.
     pub(crate) fn foresee(&mut self, decision: &Governed) {
         match &decision.0 {
             Governance::NodeAdd { organisation, role, keys } => {
@@ -146,7 +146,7 @@ impl Roster {
                     node.removed = Some(0);
                 }
             }
-            // Who votes or cosigns is none of TLS' business, and of a node that is known the ledger tells its keys.
+            // TLS does not depend on who votes or cosigns, and a known node's keys come from the ledger.
             Governance::NodeSetRole { .. }
             | Governance::NodeRotateKeys { .. }
             | Governance::OrganisationKeys { .. }
@@ -157,13 +157,13 @@ impl Roster {
     }
 }
 
-/// A decision that organisations satisfying the trust policy's quorum have signed, whether or not this node's ledger has
-/// it. Only [`Governed::verify`] makes one.
+/// A governance decision signed by a quorum of organisations, which may not be in this node's ledger yet. Only
+/// [`Governed::verify`] creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Governed(Governance);
 
 impl Governed {
-    /// Reads a record as a peer has shown it. Nothing of it is believed but what the organisations have signed.
+    /// Verifies a record from a peer. Returns `None` unless it is a decision signed by a quorum of organisations.
     pub(crate) fn verify(bytes: &[u8], trust: &Trust) -> Option<Self> {
         let submission = Submission::from_bytes(bytes).ok()?;
         let keys = RecordKeys(trust);
@@ -176,17 +176,17 @@ impl Governed {
         quorum.then(|| Self(decision.clone()))
     }
 
-    /// Reads all decisions since the genesis record, as a peer has shown them, in their order. Each counts by the organisations'
-    /// keys and the policy that those before it leave.
+    /// Verifies a peer's list of all decisions since genesis, in order. Each is checked against the keys and policy
+    /// that result from the earlier ones.
     ///
-    /// Only for readers that know nothing later than the genesis record: a peer that leaves out the replacement of a key, or
-    /// shows an old one again, can have the replaced key count.
+    /// Use this only when nothing newer than the genesis record is known. A peer that omits a key replacement, or
+    /// replays an old one, can make a replaced key count.
     pub(crate) fn walk(shown: &[Bytes], genesis: &Trust) -> Vec<Self> {
         let (mut trust, mut nodes) = (genesis.clone(), Nodes::of_genesis(genesis.election()));
         let mut signed = Vec::new();
         for (number, bytes) in (1..).zip(shown) {
             let Some(decision) = Self::verify(bytes, &trust) else { continue };
-            // Their order matters here, not at which leaves they stand.
+            // Only their order matters here, not their real leaf indexes.
             let changed = nodes.apply(&decision.0, number);
             if changed && let Ok(next) = trust.with_nodes(&nodes) {
                 trust = next;
@@ -197,7 +197,7 @@ impl Governed {
     }
 }
 
-/// The voters as these decisions, in the ledger's order, leave them.
+/// Returns the voters after applying `decisions` in ledger order.
 pub(crate) fn voters_after(genesis: &Nodes, decisions: &[Governed]) -> BTreeSet<u32> {
     let mut voters: BTreeSet<u32> = genesis.voters().map(|(id, _)| id).collect();
     for Governed(decision) in decisions {
@@ -239,7 +239,7 @@ impl KeySource for RecordKeys<'_> {
     }
 }
 
-/// The roster as it changes, for all parts that have connections.
+/// Publishes the current roster to the components that manage connections.
 #[derive(Debug)]
 pub(crate) struct RosterNow(watch::Sender<Arc<Roster>>);
 
@@ -256,17 +256,17 @@ impl RosterNow {
         self.0.subscribe()
     }
 
-    /// The ledger has decided something, or has been replayed.
+    /// Updates the roster after the ledger recorded a decision or was replayed.
     pub(crate) fn follow(&self, ledger: Arc<Nodes>) {
         self.change(|roster| roster.follow(ledger));
     }
 
-    /// Peers have shown decisions.
+    /// Applies decisions received from peers.
     pub(crate) fn foresee(&self, decisions: &[Governed]) {
         self.change(|roster| decisions.iter().for_each(|decision| roster.foresee(decision)));
     }
 
-    /// Raft's voters are these.
+    /// Records Raft's current voters.
     pub(crate) fn vote(&self, voters: BTreeSet<u32>) {
         self.change(|roster| roster.voters = voters);
     }

@@ -1,15 +1,16 @@
-//! Raft's members follow the organisations' decisions. The leader takes one step at a time until there is none left.
+//! Updates Raft's membership to match governance decisions. The leader makes one change at a time until none is left.
 //!
 //! ```text
-//! decided, no member ──► learner ──► caught up ──► voter (if so decided)
-//! decided otherwise, or removed: voter ──► learner ──► gone (if removed); the leader itself first hands over
+//! added:              non-member ──► learner ──► caught up ──► voter (if so decided)
+//! demoted or removed: voter ──► learner ──► gone (if removed); the leader first transfers leadership
 //! ```
 //!
-//! Membership has no legal meaning: members only carry bytes. The steps are a function of the leader's own
-//! ledger and of Raft's membership, so a new leader goes on where the old one stopped. Only one change is under way at a
-//! time, and a voter is added only once it has the log, so every two quorums on the way intersect. What is decided is done
-//! at once and in the order of the decisions: to replace a node, the organisations add the new one, wait until it votes, and
-//! then remove the old one.
+//! Raft membership has no legal meaning: members only replicate bytes. The steps depend only on the leader's ledger and
+//! Raft's membership, so a new leader continues where the old one stopped. Only one change runs at a time, and a node
+//! becomes a voter only once it has the log, so successive quorums always intersect.
+//!
+//! Decisions take effect immediately and in order. To replace a node, the organisations add the new one, wait until it
+//! votes, and then remove the old one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,29 +29,30 @@ use crate::apply::ledger::Ledger;
 use crate::core::context::Context;
 use crate::intake::space::Room;
 
-/// How often the leader compares.
+/// How often the leader compares the membership with the decisions.
 const TICK: Duration = Duration::from_millis(250);
-/// How long a leader without room waits before it looks for a successor again.
+/// How long a leader that is low on disk space waits before looking for a successor again.
 const RESIGN_AGAIN: Duration = Duration::from_secs(10);
-/// Between attempts to find a successor, and how many are made: without another voter, waiting does not help.
+/// The delay between attempts to find a successor and (below) the number of attempts. If there is no other voter,
+/// waiting longer does not help.
 const SUCCESSOR_RETRY: Duration = Duration::from_millis(200);
 const SUCCESSOR_ATTEMPTS: u32 = 3;
 
 /// One change of the membership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Step {
-    /// A node is to receive the log.
+    /// Add a node as a learner.
     Learn(Member),
-    /// A learner is to vote, once it has the log.
+    /// Promote a learner to voter once it has the log.
     Promote(NodeId),
-    /// A voter is to learn only.
+    /// Demote a voter to learner.
     Demote(NodeId),
-    /// A node is to leave.
+    /// Remove a learner.
     Leave(NodeId),
 }
 
-/// The steps from `members` towards what is `decided` of the nodes in force, the most urgent first; none if there is nothing to do, or nothing can be done
-/// now.
+/// Returns the steps that would bring `members` closer to the `decided` roles, most urgent first. The list is empty if
+/// nothing needs doing or nothing can be done now.
 fn next_steps(
     decided: &BTreeMap<u32, NodeRole>,
     members: &[MemberStatus],
@@ -66,7 +68,7 @@ fn next_steps(
     let missing = decided.keys().copied().filter(|id| !is_member(*id));
     let learn = missing.filter_map(|id| Some(Step::Learn(Member { id: id_of(id), address: address_of(id)? })));
     let with = |voter: bool| members.iter().filter(move |member| member.voter == voter);
-    // Others first: while this node still leads it can see to them.
+    // Demote the other nodes first, while this node is still leader and can do so.
     let (others, this): (Vec<&MemberStatus>, Vec<_>) = with(true).partition(|member| member.member.id != own);
     let surplus = others.into_iter().chain(this).filter(|member| role(member) != Some(NodeRole::Voter));
     let demote = surplus.map(|member| Step::Demote(member.member.id));
@@ -76,7 +78,7 @@ fn next_steps(
     learn.chain(demote).chain(gone).chain(promote).collect()
 }
 
-/// Brings Raft's members after the organisations' decisions. See the module.
+/// The task that updates Raft's membership to match governance decisions.
 #[derive(Debug)]
 pub(crate) struct Reconciler {
     pub(crate) context: Arc<Context>,
@@ -100,7 +102,7 @@ impl Reconciler {
 
     async fn reconcile_in(self: &Arc<Self>, consensus: &Consensus, term: u64) {
         let leads = || Some(consensus.status()).filter(|status| status.role == Role::Leader && status.term == term);
-        // What was decided and changed in earlier terms is applied here first.
+        // First apply everything committed in earlier terms.
         while consensus.read_barrier().await.is_err() {
             sleep(TICK).await;
             if leads().is_none() {
@@ -109,7 +111,7 @@ impl Reconciler {
         }
         let mut resigned: Option<Instant> = None;
         while let Some(status) = leads() {
-            // Whom the decision that recovered this cluster leaves in force, the ledger has to say first.
+            // After a recovery, wait until the ledger contains the decision that says which nodes remain.
             if self.ledger.with_nodes(|nodes| self.epoch.is_ahead_of(nodes)) {
                 sleep(TICK).await;
                 continue;
@@ -122,7 +124,7 @@ impl Reconciler {
                 self.succeeded(consensus.settle_membership().await, "completing a change that was half done");
             }
             for step in self.steps(&status) {
-                // A learner that lags must not hold up what else is to be done.
+                // A lagging learner must not block the remaining steps.
                 if self.succeeded(self.take(consensus, &step).await, &step) {
                     break;
                 }
@@ -131,8 +133,8 @@ impl Reconciler {
         }
     }
 
-    /// A leader without room stops all sequencing, so it hands over to a voter that has said lately that
-    /// it has room. (Room for the log itself is consensus' own business.)
+    /// Transfers leadership to a voter that recently reported free disk space, because a leader with a full disk stops
+    /// all sequencing. Consensus separately handles space for the log itself.
     async fn resign(&self, consensus: &Consensus, status: &Status) {
         let roomy = |member: &&MemberStatus| {
             let heard = u32::try_from(member.member.id.0).ok().and_then(|id| self.members.peer_status.fresh(id));
@@ -165,7 +167,7 @@ impl Reconciler {
         }
     }
 
-    /// Whether the step was taken, or another one is under way.
+    /// Logs the result of a step, and returns whether it succeeded or another change is in progress.
     fn succeeded(&self, taken: Result<LogPosition, MembershipError>, what: &(impl std::fmt::Debug + ?Sized)) -> bool {
         match taken {
             Ok(position) => {
@@ -177,7 +179,7 @@ impl Reconciler {
                 self.context.fail(fatal.what());
                 true
             }
-            // Tried again until it is so.
+            // The step is retried until it succeeds.
             Err(error) => {
                 tracing::debug!(%error, ?what, "the members are not changed yet");
                 !matches!(error, MembershipError::Lagging { .. } | MembershipError::Refused(_))
@@ -187,7 +189,8 @@ impl Reconciler {
 }
 
 impl Members {
-    /// Hands leadership over if this node has it, and waits until another node has it. Whether this node leads no more.
+    /// Transfers leadership if this node is the leader, and waits for the transfer. Returns whether this node is no
+    /// longer leader.
     pub(crate) async fn hand_over_leadership(&self, limit: Duration) -> bool {
         let Some(consensus) = self.context.consensus.get() else { return true };
         let deadline = Instant::now() + limit;
@@ -217,7 +220,7 @@ impl Members {
         }
     }
 
-    /// Before a planned stop: takes nothing new, and hands leadership over.
+    /// Prepares for a planned shutdown: stops accepting new work and transfers leadership.
     pub(crate) async fn leave(&self, limit: Duration) {
         self.context.leaving.store(true, Ordering::Relaxed);
         self.announce_now.notify_one();

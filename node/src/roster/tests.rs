@@ -1,4 +1,4 @@
-//! The roster by hazard: decisions nobody signed, ids and keys that are taken, a ledger that is behind or decides otherwise.
+//! Tests the roster against unsigned decisions, reused ids and keys, and a ledger that lags or decides differently.
 
 use tamga_ledger::ids::Signature;
 use tamga_ledger::judge::Integrated;
@@ -11,7 +11,7 @@ use crate::roster::*;
 use crate::testing::{TestElection, organisation_name, record_key, secrets};
 
 const NOW_MS: u64 = 1_760_000_000_000;
-/// Three of four organisations are the quorum.
+/// The quorum is three of these four organisations.
 const NODES: u32 = 4;
 
 fn election() -> (TestElection, Trust) {
@@ -20,7 +20,7 @@ fn election() -> (TestElection, Trust) {
     (election, trust)
 }
 
-/// Keys of a node that comes later; `pin` stands for its certificate.
+/// Returns the keys of a node added after genesis. `pin` stands in for its certificate.
 fn keys(id: u32, pin: u8) -> NodeKeys {
     let secrets = secrets(100 + id);
     NodeKeys {
@@ -88,7 +88,7 @@ fn only_a_decision_that_a_quorum_of_organisations_has_signed_is_believed() {
     let (election, trust) = election();
     assert_eq!(Governed::verify(&signed(&election, &[2, 1, 3], &add(5, 50)), &trust), Some(Governed(add(5, 50))));
     assert_eq!(Governed::verify(&signed(&election, &[2, 1], &add(5, 50)), &trust), None, "two of four");
-    // Three keys, one of them no organisation's.
+    // Three keys, one of which belongs to no organisation.
     assert_eq!(Governed::verify(&signed(&election, &[2, 1, 9], &add(5, 50)), &trust), None);
     let other = TestElection::new(NODES, 1, 2, NOW_MS + 1);
     assert_ne!(other.id(), election.id());
@@ -104,7 +104,8 @@ fn only_a_decision_that_a_quorum_of_organisations_has_signed_is_believed() {
     assert!((0..good.len()).all(|cut| Governed::verify(&good[..cut], &trust).is_none()));
 }
 
-/// Organisations replace their record keys. What they decided before still says who votes: a newcomer asks a majority of those.
+/// Decisions signed before a record key was replaced still determine the voters, a majority of whom a new node must
+/// ask.
 #[test]
 fn decisions_count_by_the_keys_that_the_organisations_had_then() {
     let (election, trust) = election();
@@ -135,12 +136,12 @@ fn what_peers_show_may_let_somebody_in_and_takes_nobodys_place() {
     roster.foresee(&Governed(add(5, 50)));
     assert_eq!((ids(&roster), roster.ledger().len()), (vec![1, 2, 3, 4, 5], 4));
     let before = roster.clone();
-    // An id or a certificate that is taken, by the ledger's nodes or by those that were shown.
+    // The id or certificate is already used, by a node in the ledger or by one learned from peers.
     for taken in [add(3, 60), add(6, 3), add(5, 61), add(6, 50)] {
         roster.foresee(&Governed(taken.clone()));
         assert_eq!(roster, before, "{taken:?}");
     }
-    // The ledger's own nodes are removed by the ledger only.
+    // Only the ledger can remove a node that is in the ledger.
     roster.foresee(&Governed(remove(3)));
     assert_eq!(roster, before);
     roster.foresee(&Governed(Governance::NodeSetRole { node: 5, role: NodeRole::Learner as u8 }));
@@ -154,7 +155,7 @@ fn what_peers_show_may_let_somebody_in_and_takes_nobodys_place() {
 
     roster.foresee(&Governed(remove(5)));
     assert!(roster.is_removed(5) && roster.get(5).is_none() && !roster.pins().any(|(_, id)| id == NodeId(5)));
-    // In whatever order they come again.
+    // It stays removed, in whatever order the decisions are replayed.
     roster.foresee(&Governed(add(5, 50)));
     assert!(roster.is_removed(5));
 }
@@ -176,7 +177,7 @@ fn the_ledgers_word_replaces_what_was_shown() {
     for shown in [add(5, 50), add(6, 60), add(7, 70)] {
         roster.foresee(&Governed(shown));
     }
-    // Node 5 came as shown; node 8 came with the certificate that was shown for node 6, which the judge can never take now.
+    // Node 5 was added as announced. Node 8 took the certificate announced for node 6, so node 6 can never be accepted.
     let state = ledger(&election, &[add(5, 50), add(8, 60)]);
     roster.follow(Arc::clone(state.nodes()));
     assert_eq!(ids(&roster), [1, 2, 3, 4, 5, 8, 7]);

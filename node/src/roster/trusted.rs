@@ -1,9 +1,11 @@
-//! Who must cosign, as far as this node knows: from its own ledger, and ahead of it from what peers prove.
+//! Tracks the current trust policy, which says who must cosign.
 //!
 //! ```text
-//! own ledger (State::nodes) ──────────────┬─► trust now ─► cosigning, publishing, verifying
-//! histories of peers, walked from genesis ┘   (a node that is behind meets checkpoints under policies it has not judged yet)
+//! own ledger (State::nodes) ───────────────┬─► current policy ─► cosigning, publishing, verifying
+//! peers' histories, verified from genesis ─┘
 //! ```
+//!
+//! Peers' histories matter because a node that is behind sees checkpoints under policies that it has not judged yet.
 
 use std::sync::Arc;
 
@@ -20,19 +22,20 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::members::Members;
 use crate::apply::lock::Lock;
 
-/// Archived checkpoints looked at for one decision. The first one holds unless this node learned the archive from others.
+/// Maximum number of archived checkpoints searched per decision. The first one matches unless this node got its archive
+/// from peers.
 const CANDIDATES_MAX: usize = 256;
 
 /// The trust policy in force, and the history that proves it.
 #[derive(Debug)]
 pub(crate) struct Trusted {
     now: Lock<Arc<Trust>>,
-    /// Leaf of the last decision that the history covers, 0 for none, and its bytes.
+    /// The leaf of the last decision in the cached history (0 if none), and the encoded history.
     history: Mutex<(u64, Arc<Vec<u8>>)>,
 }
 
 impl Trusted {
-    /// From the genesis record, or from the registry that the ledger has.
+    /// Starts from the genesis record, updated with the ledger's registry.
     pub(crate) fn new(genesis: &Trust, ledger: &Nodes) -> Self {
         let trusted = Self {
             now: Lock::new(Arc::new(genesis.clone())),
@@ -46,7 +49,7 @@ impl Trusted {
         Arc::clone(&self.now.read())
     }
 
-    /// The ledger's word; what peers have proven ahead of it stays.
+    /// Adopts the ledger's registry, unless peers have already proven a newer one.
     fn follow(&self, genesis: &Trust, ledger: &Nodes) {
         let now = self.now();
         if *now.registry() == *ledger || now.registry().last_leaf() > ledger.last_leaf() {
@@ -54,29 +57,29 @@ impl Trusted {
         }
         match genesis.with_nodes(ledger) {
             Ok(trust) => *self.now.write() = Arc::new(trust),
-            // The rules refuse what would make no policy.
+            // This should not happen: the rules refuse decisions that would leave an invalid policy.
             Err(error) => tracing::error!(%error, "the ledger's registry makes no trust policy"),
         }
     }
 }
 
 impl Members {
-    /// Who must cosign now.
+    /// Returns the current trust policy.
     pub(crate) fn trust_now(&self) -> Arc<Trust> {
         self.trusted.now()
     }
 
-    /// The registry in the ledger has changed, or may have.
+    /// Updates the trust policy after the ledger's registry may have changed.
     pub(crate) fn follow_trust(&self, ledger: &Nodes) {
         self.trusted.follow(&self.context.trust, ledger);
     }
 
-    /// The way from the genesis record to today's policy as far as it is published, encoded. Blocks.
+    /// Returns the encoded history of published decisions, from the genesis record to the current policy. Blocks.
     pub(crate) fn history(&self) -> Result<Arc<Vec<u8>>, StoreError> {
         let published = self.ledger.published.borrow().as_ref().map_or(0, |published| published.checkpoint.size.get());
         let leaves: Vec<u64> =
             self.ledger.with_nodes(Nodes::leaves).into_iter().filter(|leaf| *leaf < published).collect();
-        // Not their number: a node's next change of role takes the place of the one before.
+        // Key the cache by the last leaf rather than the count, because a node's role change replaces its previous one.
         let last = leaves.last().copied().unwrap_or(0);
         let known = self.trusted.history.lock().clone();
         if known.0 == last {
@@ -100,14 +103,14 @@ impl Members {
         let complete = steps.len() == leaves.len();
         let bytes = Arc::new(History::of_decisions(steps, &self.context.trust).to_bytes());
         if !complete {
-            // A checkpoint is shown a moment before it can be found in the archive: asked again, it is there.
+            // A checkpoint becomes visible just before it is archived. Skip caching, so that the next call finds it.
             return Ok(bytes);
         }
         *self.trusted.history.lock() = (last, Arc::clone(&bytes));
         Ok(bytes)
     }
 
-    /// The first archived checkpoint that covers a decision and holds by the policies before it and after it.
+    /// Finds the first archived checkpoint that covers a decision and satisfies the policies both before and after it.
     fn covering(&self, leaf: LeafIndex) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let (trust, published) = (self.trust_now(), self.ledger.store.size());
         let Ok(before) = TreeSize::new(leaf.get()) else { return Ok(None) };
@@ -116,7 +119,8 @@ impl Members {
         Ok(archived.into_iter().find(|archived| trust.verify_due(before, archived.note.as_bytes()).is_ok()))
     }
 
-    /// Walks a peer's history. What it proves beyond this node's own knowledge is trusted from here on. Returns it if it does.
+    /// Fetches and verifies a peer's history, and adopts its policy if that is newer. Returns the history if it is
+    /// valid.
     pub(crate) async fn learn_history(self: &Arc<Self>, peer: u32) -> Option<History> {
         let bytes = match self.peers.history(peer).await {
             Ok(bytes) if bytes.len() <= HISTORY_BYTES_MAX => bytes,
@@ -133,7 +137,7 @@ impl Members {
         });
         match walked.await {
             Ok((history, trust)) => {
-                // Nodes count too: a checkpoint may be published by one that joined later, with a log key of its own.
+                // Node changes matter too: a node that joined later may publish a checkpoint with its own log key.
                 let (known, proven) = (self.trust_now().registry().last_leaf(), trust.registry().last_leaf());
                 if proven > known {
                     tracing::info!(peer, leaf = proven, "learned of decisions ahead of this node's own ledger");
@@ -148,8 +152,8 @@ impl Members {
         }
     }
 
-    /// Verifies a checkpoint of a node that may be ahead of this one; if it does not satisfy the policy known here, peers are
-    /// asked how the policy has changed.
+    /// Verifies a checkpoint from a node that may be ahead of this one. If it fails under the known policy, asks peers
+    /// for policy changes and retries.
     pub(crate) async fn verify_ahead(
         self: &Arc<Self>,
         note: &[u8],

@@ -1,4 +1,4 @@
-//! What is read and checked before anything listens: genesis record, keys, and that they belong together.
+//! Loads the genesis record and keys, and checks that they match, before any listener starts.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,7 +19,7 @@ use crate::publish::witnesses::Witnesses;
 use crate::server::certificates::Certificates;
 use crate::server::tls::{LivePins, Pins, TlsDialer};
 
-/// What is read and checked before anything listens.
+/// The validated inputs for starting a node.
 pub(super) struct Prepared {
     genesis: Submission,
     pub(super) trust: Trust,
@@ -75,15 +75,14 @@ impl Prepared {
     }
 }
 
-/// The nodes whose addresses are known; this one under its own listener unless configured otherwise.
+/// Returns the nodes with known addresses. This node's address defaults to that of its peer listener.
 fn members(config: &Config, own: SocketAddr) -> Vec<Member> {
     let mut known: BTreeMap<u32, String> = BTreeMap::from([(config.node, own.to_string())]);
     known.extend(config.peers.iter().map(|peer| (peer.id, peer.address.clone())));
     known.into_iter().map(|(id, address)| Member { id: NodeId(u64::from(id)), address }).collect()
 }
 
-/// A node that the genesis record does not have: added later, or to be added. Whose keys these are the ledger tells, once it
-/// is here.
+/// Checks the setup of a node that is not in the genesis record. Its keys can only be checked once it has the ledger.
 fn check_joining(config: &Config, trust: &Trust, identity: &LoadedIdentity) -> Result<(), RunError> {
     let node = config.node;
     if let Some(other) = owner(trust, identity) {
@@ -96,7 +95,7 @@ fn check_joining(config: &Config, trust: &Trust, identity: &LoadedIdentity) -> R
     Ok(())
 }
 
-/// The node of the genesis record that has one of these keys.
+/// Returns the genesis node, if any, that has one of these keys.
 fn owner(trust: &Trust, identity: &LoadedIdentity) -> Option<u32> {
     let own = identity.signers.public();
     let has = |node: &&NodeRegistration| {

@@ -1,4 +1,4 @@
-//! The three listening sockets, and the file that tells where they are.
+//! Binds the three listening sockets and writes their addresses to a file.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -41,19 +41,19 @@ impl Sockets {
     }
 }
 
-/// `addresses.json`: there while the node serves.
+/// The file `addresses.json`, which exists while the node is serving.
 pub(super) struct AddressesFile(PathBuf);
 
 impl AddressesFile {
-    /// The file of this data folder, there or not.
+    /// Returns a handle to the file in `folder`, whether or not it exists.
     pub(super) fn of(folder: &Path) -> Self {
         Self(folder.join(ADDRESSES_FILE))
     }
 
-    /// A full disk does without it: the file is a hint.
+    /// Writes the file. A full disk is not an error, because the file is only a hint.
     pub(super) fn write(disk: &dyn Disk, folder: &Path, addresses: &Addresses) -> Result<Self, RunError> {
         let Self(path) = Self::of(folder);
-        // Plain numbers and addresses always become JSON.
+        // Serialising numbers and addresses cannot fail.
         let text = serde_json::to_string_pretty(addresses).unwrap_or_default() + "\n";
         match disk.replace(&path, text.as_bytes()) {
             Err(error) if lacks_room(&error) => tracing::warn!(%error, path = %path.display(), "cannot write the file"),
@@ -62,7 +62,8 @@ impl AddressesFile {
         Ok(Self(path))
     }
 
-    /// Also called at start-up, for the file of a process that was killed. An error does no harm: the file is a hint.
+    /// Removes the file. Also called at startup, to clean up after a killed process. Errors are only logged, because
+    /// the file is only a hint.
     pub(super) fn remove(&self, disk: &dyn Disk) {
         if let Err(error) = disk.remove(&self.0)
             && error.kind() != std::io::ErrorKind::NotFound

@@ -1,4 +1,5 @@
-//! The accept loop both listeners share: a place in the gate for every connection, an end for every task.
+//! The accept loop that the listeners share. It enforces the connection limits and ensures that every connection task
+//! ends.
 
 use std::future::Future as _;
 use std::io;
@@ -19,16 +20,16 @@ use super::gate::Gate;
 use super::network::Listener;
 use super::stop::Stop;
 
-/// Pause after the system refused a connection (mostly: too many open files), so that it can recover.
+/// Pause after `accept` fails (usually from too many open files), to let the system recover.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(100);
 
-/// Serves one accepted connection to its end; ends soon after the signal.
+/// Serves accepted connections. An implementation must return soon after the stop signal.
 #[async_trait]
 pub trait Handler: Send + Sync + 'static {
-    /// For logs and metrics.
+    /// Returns the listener's name, for logs and metrics.
     fn name(&self) -> &'static str;
 
-    /// Where connections are served; nothing for the runtime that accepts them.
+    /// Returns the runtime on which to serve connections, or `None` to use the one that accepts them.
     fn runtime(&self) -> Option<&Handle> {
         None
     }
@@ -37,7 +38,7 @@ pub trait Handler: Send + Sync + 'static {
     async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop);
 }
 
-/// Accepts until the signal, then lets connections finish for as long as `drain` says and ends the others.
+/// Accepts connections until `stop` is signalled, then gives open ones `drain` to finish and aborts the rest.
 pub async fn accept_connections(
     listener: Box<dyn Listener>,
     handler: Arc<dyn Handler>,
@@ -105,14 +106,14 @@ async fn pause(name: &'static str, error: &io::Error) {
     tokio::time::sleep(PAUSE_AFTER_ERROR).await;
 }
 
-// ---- An accepted stream: its first bytes may be looked at before it is served, and its peer must keep taking our bytes
+// ---- Accepted streams: protocol detection and the write timeout
 
-/// What a client that speaks HTTP/2 without TLS says first (RFC 9113 §3.4).
+/// The connection preface of cleartext HTTP/2 (RFC 9113 §3.4).
 const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 /// First byte of a TLS handshake record.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// What the first bytes say.
+/// The protocol indicated by a connection's first bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Opening {
     Tls,
@@ -120,7 +121,7 @@ pub(super) enum Opening {
     Http1,
 }
 
-/// An accepted stream. It fails when the peer takes none of our bytes for too long.
+/// An accepted stream whose writes fail if the peer stops reading for too long.
 pub(super) struct Guarded {
     inner: Box<dyn Stream>,
     seen: Vec<u8>,
@@ -134,8 +135,8 @@ impl Guarded {
         Self { inner, seen: Vec::new(), given: 0, stall_max, stalled: None }
     }
 
-    /// Reads until it is clear what the peer speaks; what was read is given again to the next reader. The caller sets
-    /// the time limit.
+    /// Reads just enough to detect the protocol. The bytes are replayed to the next reader. The caller must apply a
+    /// timeout.
     pub(super) async fn opening(&mut self) -> io::Result<Opening> {
         loop {
             if self.seen.first() == Some(&TLS_HANDSHAKE) {

@@ -1,13 +1,14 @@
-//! TLS certificates that change while the node runs.
+//! Reloads TLS certificates while the node is running.
 //!
-//! | certificate | lies in | is shown |
+//! | certificate | location | presented |
 //! |---|---|---|
-//! | readers see | `[public] certificate`, `key`; without them the node's own | as soon as both files are whole and belong together |
-//! | the node's own, towards nodes | `keys_dir/tls.crt`, `tls.key` | while its key is the registered one |
+//! | public | `[public] certificate` and `key`; defaults to the node's own | once both files are complete and match |
+//! | the node's own, for peers | `keys_dir/tls.crt`, `tls.key` | while its key is the registered one |
 //! | its successor | `keys_dir/next/tls.crt`, `tls.key` | once a decision registers it, without a restart |
 //!
-//! Nodes look at each other's keys alone, so a node's own certificate never expires for them. Readers' programs look at dates:
-//! what they see is warned of from thirty days before its end (`tamga_certificate_expires_seconds`, log, `/certificates`).
+//! Nodes only check each other's keys, so a node's own certificate never expires for its peers. Readers' software does
+//! check dates, so the node warns 30 days before the public certificate expires (in
+//! `tamga_certificate_expires_seconds`, the log and `/certificates`).
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -29,34 +30,34 @@ use crate::core::Roster;
 use crate::keys::{KeyError, Passphrases, load_tls};
 use crate::run::{RunError, Seams};
 
-/// How often the files are looked at.
+/// How often the files are checked.
 const CHECK: Duration = Duration::from_secs(60);
-/// From so long before the end on it is warned of, once a day.
+/// How long before expiry daily warnings start.
 const WARN_S: i64 = 30 * DAY_S;
-/// From so long before the end on it is an error.
+/// How long before expiry the warnings become errors.
 const URGENT_S: i64 = 7 * DAY_S;
 const DAY_S: i64 = 86_400;
 
-/// What `/certificates` of the admin listener says.
+/// The response of the admin listener's `/certificates`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct CertificatesStatus {
     /// SHA-256 of the SubjectPublicKeyInfo that readers see.
     pub public_spki_sha256: Digest,
-    /// Where that certificate comes from.
+    /// The file that holds that certificate.
     pub public_file: PathBuf,
-    /// When it ceases to hold, Unix seconds.
+    /// Its expiry time, in Unix seconds.
     pub public_not_after_s: i64,
-    /// Whole days until then; negative if it has ended.
+    /// Whole days until it expires; negative if it has expired.
     pub public_days_left: i64,
-    /// Why a newer file is not shown.
+    /// The reason a changed certificate file is not being used, if any.
     pub public_fault: Option<String>,
     /// SHA-256 of the SubjectPublicKeyInfo that nodes see.
     pub peer_spki_sha256: Digest,
-    /// A successor that is here and not registered yet.
+    /// The same digest for a successor key that is installed but not yet registered.
     pub peer_next_spki_sha256: Option<Digest>,
 }
 
-/// The certificates of a running node. Clones are the same.
+/// The certificates of a running node. Clones share the same state.
 #[derive(Debug, Clone)]
 pub struct Certificates {
     inner: Arc<Inner>,
@@ -71,7 +72,7 @@ struct Inner {
     seams: CertificateSeams,
     public: Shown,
     peer: Shown,
-    /// The node's own, as it was read at the start.
+    /// The node's own identity, as loaded at startup.
     own: TlsIdentity,
     now: Mutex<Now>,
 }
@@ -89,7 +90,7 @@ impl std::fmt::Debug for CertificateSeams {
     }
 }
 
-/// Where the certificate that readers see lies.
+/// The paths of the public certificate and its key.
 #[derive(Debug, Clone)]
 struct Files {
     certificate: PathBuf,
@@ -125,10 +126,11 @@ impl Files {
 }
 
 impl Certificates {
-    /// What is shown from the start on: the files of the configuration, or else the node's own certificate.
+    /// Loads the initial certificates. The public one comes from the configured files, or else is the node's own.
     ///
     /// # Errors
-    /// [`RunError::Config`], [`RunError::Keys`]: at a start what readers see has to be whole.
+    /// [`RunError::Config`] if only one of certificate and key is configured, or [`RunError::Keys`] if they are
+    /// unreadable or do not match.
     pub fn open(config: &Config, seams: &Seams, own: &TlsIdentity) -> Result<Self, RunError> {
         let files = Files::of(&config.public)?;
         let public = files.as_ref().map(|files| files.read(&*seams.disk)).transpose()?;
@@ -152,19 +154,19 @@ impl Certificates {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// What the public listener shows.
+    /// Returns the certificate that the public listener presents.
     #[must_use]
     pub fn public(&self) -> Shown {
         self.inner.public.clone()
     }
 
-    /// What nodes are shown, by listener and dialer.
+    /// Returns the certificate that the peer listener and the dialer present to other nodes.
     #[must_use]
     pub fn peer(&self) -> Shown {
         self.inner.peer.clone()
     }
 
-    /// For the operator.
+    /// Returns the certificates' status for operators.
     #[must_use]
     pub fn status(&self) -> CertificatesStatus {
         let now = self.inner.now.lock();
@@ -181,7 +183,7 @@ impl Certificates {
         }
     }
 
-    /// Looks at the files now and then, and at every decision, until the signal.
+    /// Reloads the certificates periodically and whenever the roster changes, until `stop` is signalled.
     pub async fn keep(self, mut nodes: watch::Receiver<Arc<Roster>>, stop: Stop) {
         let stopped = stop.stopped();
         tokio::pin!(stopped);
@@ -205,7 +207,7 @@ impl Inner {
         i64::try_from(self.seams.clock.now_ms() / 1_000).unwrap_or(i64::MAX)
     }
 
-    /// Shows what has to be shown by now. Blocks.
+    /// Updates both certificates and warns of expiry. Blocks.
     fn look(&self, registered: Option<Digest>) {
         let mut now = self.now.lock();
         self.look_at_peer(&mut now, registered);
@@ -213,7 +215,7 @@ impl Inner {
         self.warn(&mut now);
     }
 
-    /// The node's own certificate, or its successor once that is the registered one.
+    /// Switches the peer certificate to whichever of the node's own and its successor is registered.
     fn look_at_peer(&self, now: &mut Now, registered: Option<Digest>) {
         let folder = self.keys_dir.join("next");
         let next = match load_tls(&*self.seams.disk, &folder, &self.seams.passphrases) {
@@ -241,7 +243,7 @@ impl Inner {
         }
     }
 
-    /// The files of the configuration; without them what nodes are shown.
+    /// Reloads the public certificate from the configured files, or uses the peer certificate if none are configured.
     fn look_at_public(&self, now: &mut Now) {
         let read = match &self.files {
             Some(files) => files.read(&*self.seams.disk),
@@ -257,7 +259,7 @@ impl Inner {
                 }
                 Err(error) => Some(error.to_string()),
             },
-            // Half of a renewal may be written: looked at again.
+            // A renewal may be only half written. The next check tries again.
             Err(error) => Some(error.to_string()),
         };
         if let Some(fault) = fault.as_ref().filter(|fault| now.fault.as_ref() != Some(*fault)) {
@@ -286,7 +288,8 @@ impl Inner {
     }
 }
 
-/// Once a day. If the last warning lies in the future, the clock was wrong then: it must not keep later ones back.
+/// Returns whether a day has passed since the last warning. If that warning is in the future, the clock was wrong, and
+/// it must not suppress later ones.
 fn is_warning_due(clock_s: i64, warned_s: i64) -> bool {
     !(0..DAY_S).contains(&clock_s.saturating_sub(warned_s))
 }

@@ -1,4 +1,4 @@
-//! Listening sockets as a seam, the counterpart of consensus' `Dialer`.
+//! Injectable listening sockets, the counterpart of the consensus crate's `Dialer`.
 
 use std::fmt::Debug;
 use std::io;
@@ -8,32 +8,32 @@ use async_trait::async_trait;
 use tamga_consensus::Stream;
 use tokio::net::{TcpListener, TcpSocket};
 
-/// Connections the system may hold for us before we accept them.
+/// The listen backlog: how many connections the system queues until they are accepted.
 const BACKLOG: u32 = 1_024;
 
 /// Opens listening sockets.
 #[async_trait]
 pub trait Network: Debug + Send + Sync + 'static {
-    /// Listens on `address`; port 0 lets the system choose.
+    /// Listens on `address`. Port 0 lets the system choose.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Returns the operating system's error if the address cannot be bound.
     async fn listen(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>>;
 }
 
 /// A listening socket.
 #[async_trait]
 pub trait Listener: Debug + Send + Sync + 'static {
-    /// Where it listens.
+    /// Returns the address that the socket is bound to.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Returns the operating system's error if the address cannot be queried.
     fn local_address(&self) -> io::Result<SocketAddr>;
 
-    /// The next connection and where it comes from.
+    /// Waits for the next connection and returns it with its remote address.
     ///
     /// # Errors
-    /// Any; the listener stays usable.
+    /// Returns an error if accepting fails. The listener remains usable.
     async fn accept(&self) -> io::Result<(Box<dyn Stream>, SocketAddr)>;
 }
 
@@ -45,7 +45,7 @@ pub struct TcpNetwork;
 impl Network for TcpNetwork {
     async fn listen(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>> {
         let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-        // A restarted node takes its port back although old connections still linger.
+        // Let a restarted node rebind its port while old connections linger.
         socket.set_reuseaddr(true)?;
         socket.bind(address)?;
         Ok(Box::new(socket.listen(BACKLOG)?))

@@ -1,10 +1,10 @@
-//! The signal that ends listeners and long answers.
+//! The shutdown signal for listeners and long-running responses.
 
 use std::future::Future;
 
 use tokio::sync::watch;
 
-/// Gives the signal, once. Dropping it gives the signal too: nothing outlives its owner.
+/// Sends the stop signal. Dropping it also sends the signal, so that no task outlives its owner.
 #[derive(Debug)]
 pub struct Stopper(watch::Sender<bool>);
 
@@ -13,35 +13,35 @@ pub struct Stopper(watch::Sender<bool>);
 pub struct Stop(watch::Receiver<bool>);
 
 impl Stopper {
-    /// A signal not given yet.
+    /// Creates a sender and a receiver for a new signal.
     #[must_use]
     pub fn new() -> (Self, Stop) {
         let (sender, receiver) = watch::channel(false);
         (Self(sender), Stop(receiver))
     }
 
-    /// Gives the signal.
+    /// Sends the signal.
     pub fn stop(&self) {
         self.0.send_replace(true);
     }
 }
 
 impl Stop {
-    /// The signal that a watch gives by becoming true, or by ending.
+    /// Wraps a watch channel. The signal fires when its value becomes true or its sender is dropped.
     pub(crate) const fn following(signal: watch::Receiver<bool>) -> Self {
         Self(signal)
     }
 
-    /// Whether the signal was given.
+    /// Returns whether the signal has been sent.
     pub(crate) fn is_given(&self) -> bool {
         *self.0.borrow() || self.0.has_changed().is_err()
     }
 
-    /// Resolves once the signal is given.
+    /// Resolves once the signal has been sent.
     pub fn stopped(&self) -> impl Future<Output = ()> + Send + use<> {
         let mut receiver = self.0.clone();
         async move {
-            // An error means that the sender is gone, which is the signal too.
+            // An error means that the sender was dropped, which also counts as the signal.
             let _ = receiver.wait_for(|stopped| *stopped).await;
         }
     }

@@ -1,7 +1,8 @@
-//! A core that is a cluster of its own, over any disk and clock: for tests of what one node keeps.
+//! A single-node cluster over any disk and clock, for testing what one node persists.
 //!
-//! The election has several nodes, as every election must; node 1 alone orders records, because its log was begun with
-//! itself as the only member. The other organisations' cosignatures are made here, with the test election's keys.
+//! The election has several nodes, as every election must, but node 1 sequences records alone because its log is
+//! initialised with itself as the only member. The other organisations' cosignatures are produced here with the test
+//! election's keys.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -25,15 +26,15 @@ use crate::core::{
     Answer, Core, CoreError, CoreSeams, CoreSetup, Index, Member, NodeId, NodeSigners, Published, Tuning,
 };
 
-/// The node that is alone.
+/// The id of the only running node.
 const NODE: u32 = 1;
-/// Small, so that a log of a few hundred records has several.
+/// Small enough that a log of a few hundred records spans several segments.
 const RAFT_SEGMENT_BYTES: u64 = 64 * 1024;
 const WAIT_STEPS: u32 = 12_000;
 const WAIT_STEP: Duration = Duration::from_millis(5);
 
-/// No node answers, and none refuses: a refusal at once would have the node knock at the other members' doors without
-/// end, at the speed of a paused clock.
+/// A dialer that hangs forever. Failing immediately would make the node redial its peers in a busy loop under a paused
+/// clock.
 #[derive(Debug)]
 struct Nobody;
 
@@ -44,7 +45,7 @@ impl Dialer for Nobody {
     }
 }
 
-/// Keeps nothing.
+/// An application that discards all entries.
 #[derive(Debug, Default)]
 struct Forgetful(Option<LogPosition>);
 
@@ -60,35 +61,35 @@ impl Application for Forgetful {
     }
 }
 
-/// The node.
+/// A running single-node cluster.
 #[derive(Debug)]
 pub struct Alone {
     /// Its core.
     pub core: Arc<Core>,
 }
 
-/// What a lone node is started with, once and again.
+/// The settings for starting and restarting a lone node.
 #[derive(Clone)]
 pub struct AloneSetup {
     /// The genesis record.
     pub genesis: Submission,
-    /// How many nodes it names, numbered from 1.
+    /// The number of nodes in the genesis record, numbered from 1.
     pub nodes: u32,
-    /// Those of node 1.
+    /// The keys of node 1.
     pub secrets: NodeSigners,
     /// The node's folder.
     pub folder: PathBuf,
-    /// Disk, clock, randomness, blocking work, and who can be dialled.
+    /// The injected disk, clock, randomness, blocking executor and dialer.
     pub seams: Seams,
-    /// [`alone_tuning`], or what differs from it.
+    /// The tuning, usually based on [`alone_tuning`].
     pub tuning: Tuning,
 }
 
-/// Times and sizes for a node that is alone.
+/// Returns timeouts and sizes suitable for a lone node.
 #[must_use]
 pub fn alone_tuning() -> Tuning {
     Tuning {
-        // The other nodes of the election do not exist: as members they would take its quorum away.
+        // The election's other nodes are not running. Adding them as members would cost this node its quorum.
         reconcile: false,
         recall: false,
         heartbeat_ms: 100,
@@ -101,7 +102,7 @@ pub fn alone_tuning() -> Tuning {
     }
 }
 
-/// Seams around a disk and a clock, with no node to dial.
+/// Bundles the given dependencies with a dialer that reaches no node.
 #[must_use]
 pub fn alone_seams(
     disk: Arc<dyn Disk>,
@@ -113,26 +114,26 @@ pub fn alone_seams(
 }
 
 impl AloneSetup {
-    /// The lone node of a test election.
+    /// Creates the setup for node 1 of a test election.
     #[must_use]
     pub fn of(election: &TestElection, folder: &Path, seams: Seams) -> Self {
         let (genesis, secrets) = (election.genesis().clone(), secrets(NODE).into());
         Self { genesis, nodes: election.nodes(), secrets, folder: folder.to_owned(), seams, tuning: alone_tuning() }
     }
 
-    /// Begins the node's log with itself as the only member. Once, before the first start.
+    /// Initialises the node's log with itself as the only member. Call this once, before the first start.
     ///
     /// # Errors
-    /// As consensus gives them.
+    /// Returns an error if consensus fails to start or initialise.
     pub async fn begin(&self) -> Result<(), CoreError> {
         self.begin_as(NODE, &[NODE]).await
     }
 
-    /// Begins the log in this folder as that of `node`, with these members: a node with a log was born long ago, and needs
-    /// nobody's witness at its first start.
+    /// Initialises the log in this folder for `node`, with the given members. A node that already has a log counts as
+    /// established, so its first start needs no confirmation from peers.
     ///
     /// # Errors
-    /// As consensus gives them.
+    /// Returns an error if consensus fails to start or initialise.
     pub async fn begin_as(&self, node: u32, members: &[u32]) -> Result<(), CoreError> {
         let failed = |error: &dyn std::fmt::Display| CoreError::Consensus(error.to_string());
         let config = Config {
@@ -154,10 +155,10 @@ impl AloneSetup {
         begun.map_err(|error| failed(&error))
     }
 
-    /// Starts the node and waits until it leads and has caught up.
+    /// Starts the node and waits until it is leader and has caught up.
     ///
     /// # Errors
-    /// As [`Core::start`]; also when it becomes fatal, or never ready.
+    /// Returns an error if [`Core::start`] fails, or if the node hits a fatal error or never becomes ready.
     pub async fn start(&self) -> Result<Alone, CoreError> {
         let Seams { disk, clock, entropy, blocking, dialer } = self.seams.clone();
         let seams = CoreSeams { disk, clock, entropy, blocking, dialer };
@@ -189,7 +190,7 @@ fn member(node: u32) -> Member {
 }
 
 impl Alone {
-    /// Waits until `holds`; false if it never does.
+    /// Polls until `holds` returns true. Returns false on timeout.
     pub async fn eventually(&self, holds: impl Fn(&Self) -> bool) -> bool {
         for _ in 0..WAIT_STEPS {
             if holds(self) {
@@ -200,10 +201,10 @@ impl Alone {
         false
     }
 
-    /// Submits and returns the promise, verified. `wait` is how long for a verdict.
+    /// Submits a record and returns the verified promise. `wait` is how long to wait for a verdict.
     ///
     /// # Errors
-    /// The answer that is no promise, in words.
+    /// Returns a description of the answer if it is not a valid promise.
     pub async fn submit(&self, submission: Bytes, wait: Duration) -> Result<Promise, String> {
         match self.core.submit(submission, Some(wait)).await {
             Answer::Promise(bytes) => {
@@ -215,7 +216,7 @@ impl Alone {
         }
     }
 
-    /// Waits until this node has cosigned its newest cut; gives the note.
+    /// Waits until this node has cosigned its newest pending checkpoint, and returns the note.
     pub async fn cosigned(&self) -> Option<SignedNote> {
         let signed = |alone: &Self| {
             let status = alone.core.status();
@@ -228,7 +229,8 @@ impl Alone {
         SignedNote::from_bytes(self.core.cosignatures(size).await.as_bytes()).ok()
     }
 
-    /// Cosigns the newest cut for `others` too, at `time_s`, and waits until it is published.
+    /// Adds cosignatures from `others`, dated `time_s`, to the newest pending checkpoint and waits until it is
+    /// published.
     pub async fn publish(&self, others: &[CosignerKey], time_s: u64) -> Option<Arc<Published>> {
         let own = self.cosigned().await?;
         let size = self.core.status().cosigned_size;
@@ -246,7 +248,7 @@ impl Alone {
     }
 }
 
-/// The cosigners of all nodes of a test election but the lone one.
+/// Returns the cosigner keys of all nodes except the lone one.
 #[must_use]
 pub fn other_cosigners(election: &TestElection) -> Vec<CosignerKey> {
     let key = |node| CosignerKey::new(KeyName::new(&cosigner_name(node)).ok()?, secrets(node).cosigner).ok();

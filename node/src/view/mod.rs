@@ -1,6 +1,6 @@
-//! What the public sees at the last published checkpoint (the crate `tamga-site`), and its projection on disk.
+//! The public view at the last published checkpoint (from the `tamga-site` crate), and its on-disk cache.
 //!
-//! What is on disk is never believed without its size and roots, and rebuilt on any doubt.
+//! The cache is only used if its size and roots match the ledger. Otherwise it is rebuilt.
 
 mod store;
 

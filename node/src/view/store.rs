@@ -1,7 +1,7 @@
-//! The view's projection on disk: a few thousand small keys, valid for one size and its roots.
+//! Caches the public view in sled, as a few thousand small keys that are valid for one ledger size and its roots.
 //!
-//! sled keeps it. Its `flush` is no fsync, so that one writer applies one batch, flushes, and then syncs the
-//! database file through the disk seam. Values stay far below the size at which sled writes files that it never syncs.
+//! sled's `flush` does not fsync, so the single writer applies a batch, flushes, and then syncs the database file
+//! through the injected disk. Values stay far below the size at which sled writes separate files that it never syncs.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -21,58 +21,58 @@ use tamga_platform::panic_text;
 
 use super::{Decisions, PieceView, Turnout, UnitView, View};
 
-/// Layout of the keys; another layout is rebuilt.
+/// The version of the key layout. A cache with a different version is rebuilt.
 const LAYOUT: u32 = 6;
-/// sled's cache; the keys are few.
+/// The size of sled's cache. It is small because there are few keys.
 const CACHE_BYTES: u64 = 8 << 20;
 
-/// Why a projection could not be kept. It can be rebuilt: a node goes on without.
+/// An error from the view cache. The cache can be rebuilt, so the node continues without it.
 #[derive(Debug, thiserror::Error)]
 pub enum ViewStoreError {
-    /// The database.
+    /// The database returned an error.
     #[error("the index in {path}: {source}; it is rebuilt at the next start if its folder is removed")]
     Database {
-        /// Where.
+        /// The index folder.
         path: PathBuf,
-        /// What it said.
+        /// The underlying error.
         source: sled::Error,
     },
-    /// The disk.
+    /// A file operation failed.
     #[error("syncing the index in {path}: {source}")]
     Io {
-        /// Where.
+        /// The affected path.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
     /// The database panicked.
     #[error("the index in {path}: its database failed inside: {what}")]
     Panicked {
-        /// Where.
+        /// The index folder.
         path: PathBuf,
-        /// What it said.
+        /// The panic message.
         what: String,
     },
-    /// A value that cannot be written.
+    /// A value could not be serialised.
     #[error("a value of the index cannot be written: {0}")]
     Value(#[from] serde_json::Error),
 }
 
-/// Keeps one view. Blocks.
+/// Stores a single view. All methods block.
 pub trait ViewStore: Debug + Send + Sync + 'static {
-    /// Replaces the view kept; durable on return.
+    /// Replaces the stored view. It is durable when this returns.
     ///
     /// # Errors
-    /// [`ViewStoreError`].
+    /// [`ViewStoreError`] if the view cannot be written or synced.
     fn put(&self, view: &Arc<View>) -> Result<(), ViewStoreError>;
-    /// The view kept, if it is whole and of exactly this head; otherwise nothing, and nothing of it is kept.
+    /// Returns the stored view if it is complete and matches `head`. Otherwise clears the store and returns `None`.
     ///
     /// # Errors
-    /// [`ViewStoreError`].
+    /// [`ViewStoreError`] if the database cannot be read or cleared.
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError>;
 }
 
-/// The twin in memory.
+/// An in-memory view store.
 #[derive(Debug, Default)]
 pub struct MemViews(Mutex<Option<Arc<View>>>);
 
@@ -89,7 +89,7 @@ impl ViewStore for MemViews {
     }
 }
 
-/// sled. See the module.
+/// A view store backed by sled.
 #[derive(Debug)]
 pub struct SledViews {
     database: sled::Db,
@@ -99,14 +99,14 @@ pub struct SledViews {
     last: Mutex<Option<Arc<View>>>,
 }
 
-/// A panic of the database is an error like any other: what it keeps can be made again.
+/// Runs `work` and converts a database panic into an error, which is safe because the cache can be rebuilt.
 pub(crate) fn caught<T>(folder: &Path, work: impl FnOnce() -> Result<T, ViewStoreError>) -> Result<T, ViewStoreError> {
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| {
         Err(ViewStoreError::Panicked { path: folder.to_owned(), what: panic_text(panic.as_ref()).to_owned() })
     })
 }
 
-/// Removes sled's files: those in its folder, and those of the one folder in it.
+/// Removes sled's files from its folder and its one subfolder.
 fn remove_files(disk: &dyn Disk, folder: &Path) -> std::io::Result<()> {
     for name in disk.list(folder)? {
         let path = folder.join(name);
@@ -136,10 +136,10 @@ struct Meta {
 }
 
 impl SledViews {
-    /// Opens or creates the database in `folder`. One that cannot be opened is an error: remove the folder.
+    /// Opens or creates the database in `folder`.
     ///
     /// # Errors
-    /// [`ViewStoreError::Database`].
+    /// [`ViewStoreError::Database`] if it cannot be opened. Removing the folder fixes that.
     pub fn open(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
         let config = sled::Config::new()
             .path(folder)
@@ -151,11 +151,11 @@ impl SledViews {
         Ok(Self { database, folder: folder.to_owned(), disk, last: Mutex::default() })
     }
 
-    /// As [`SledViews::open`]; but a database that cannot be opened is removed and made anew, once. sled leaves one
-    /// behind when it is killed at the wrong moment, and then refuses it for ever, or panics.
+    /// Like [`SledViews::open`], but deletes and recreates the database, once, if it cannot be opened. If sled is
+    /// killed at the wrong moment, it leaves a database that it then always rejects or panics on.
     ///
     /// # Errors
-    /// [`ViewStoreError`], when there cannot be a new one either: mostly there is no room.
+    /// [`ViewStoreError`] if a new database cannot be created either, usually because the disk is full.
     pub fn open_or_renew(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
         match caught(folder, || Self::open(Arc::clone(&disk), folder)) {
             Ok(views) => Ok(views),
@@ -166,10 +166,10 @@ impl SledViews {
         }
     }
 
-    /// Removes the database in `folder` and begins a new one.
+    /// Deletes the database in `folder` and creates a new one.
     ///
     /// # Errors
-    /// [`ViewStoreError`].
+    /// [`ViewStoreError`] if the old files cannot be removed or the new database cannot be created.
     pub fn renew(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
         metrics::counter!("tamga_index_renewed_total").increment(1);
         remove_files(disk.as_ref(), folder).map_err(|source| ViewStoreError::Io { path: folder.to_owned(), source })?;
@@ -242,7 +242,7 @@ impl SledViews {
         }))
     }
 
-    /// What has to be written to get from `last` to `view`.
+    /// Builds the batch of writes that turns `last` into `view`.
     fn changes(view: &View, last: Option<&View>) -> Result<sled::Batch, ViewStoreError> {
         let mut batch = sled::Batch::default();
         let mut put = |key: String, value: Vec<u8>| batch.insert(key.as_bytes(), value);
@@ -298,7 +298,7 @@ impl ViewStore for SledViews {
     fn put(&self, view: &Arc<View>) -> Result<(), ViewStoreError> {
         let mut last = self.last.lock();
         let batch = Self::changes(view, last.as_deref())?;
-        // Crash here or in the middle: the batch is atomic, and what is there is believed only with its size and roots.
+        // A crash here is safe: the batch is atomic, and the stored view is only used if its size and roots match.
         self.database.apply_batch(batch).map_err(self.error())?;
         self.database.flush().map_err(self.error())?;
         let path = self.folder.join("db");

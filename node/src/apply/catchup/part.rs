@@ -1,8 +1,9 @@
-//! One part of a transfer: what a peer sent, and proving it. Nothing in here believes the peer.
+//! Verifies one part of a catch-up transfer. Nothing that the peer sent is trusted.
 //!
-//! A part is proven when it begins where this node's ledger ends and the tree that it grows is, by a consistency proof, a
-//! prefix of the target: a checkpoint that a quorum of organisations has cosigned. Then the entries are exactly those of
-//! the published ledger, whichever peer sent them; altered, missing, reordered or invented ones cannot be proven.
+//! The target is a checkpoint cosigned by a quorum of organisations. A part is proven if it starts where this node's
+//! ledger ends, and a consistency proof shows that the extended tree is a prefix of the target. Its entries are then
+//! exactly those of the published ledger, whichever peer sent them. Altered, missing, reordered or invented entries
+//! fail the proof.
 
 use bytes::Bytes;
 use tamga_ledger::evidence::{Claim, Link, WhichTree};
@@ -16,16 +17,16 @@ use tamga_ledger::trust::Trust;
 use crate::apply::rejudge::Read;
 use crate::proto::EntriesPart;
 
-/// Entries of one part.
+/// Maximum number of entries in a part.
 pub(super) const PART_ENTRIES_MAX: usize = 2_048;
-/// Bytes of entries and bodies after which a part ends.
+/// A part ends once its entries and bodies reach this many bytes.
 pub(super) const PART_BYTES: usize = 1 << 20;
-/// Published checkpoints of one part.
+/// Maximum number of published checkpoints in a part.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
-/// Longest message: every one of the above at its longest.
+/// Maximum message size, enough for a part that reaches all of the limits above.
 pub(crate) const PART_MESSAGE_BYTES: usize = 8 << 20;
 
-/// What no honest peer sends.
+/// A defect in a part that an honest peer would never send.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Poison {
     #[error("a part begins at leaf {found} where leaf {expected} was due")]
@@ -56,15 +57,16 @@ pub(super) enum Poison {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contradiction {
     pub(super) size: u64,
-    /// The roots that the published ledger has at that size.
+    /// The roots of the published ledger at that size.
     pub(super) roots: Roots,
-    /// The roots that the note has.
+    /// The roots that the note claims.
     pub(super) claimed: Roots,
     pub(super) note: String,
 }
 
 impl Contradiction {
-    /// The claim against the signers of the note, with a proof from the ledger's root at its size to the target.
+    /// Builds the claim against the note's signers, with a consistency proof from the ledger's root at that size to the
+    /// target.
     pub(super) fn claim(self, target: String, proof: &EntriesPart) -> Option<Claim> {
         let sha256 = self.roots.sha256 != self.claimed.sha256;
         let (tree, root, hashes) = if sha256 {
@@ -77,17 +79,17 @@ impl Contradiction {
     }
 }
 
-/// A proven part: entries of the published ledger. Made only by [`prove`].
+/// A part whose entries are proven to belong to the published ledger. Only [`prove`] creates one.
 #[derive(Debug)]
 pub(super) struct Proven {
     pub(super) round: Vec<Read>,
     pub(super) checkpoints: Vec<VerifiedCheckpoint>,
-    /// Where the ledger stands with it.
+    /// The ledger's frontier after this part is appended.
     pub(super) frontier: TwinFrontier,
     pub(super) contradiction: Option<Contradiction>,
 }
 
-/// Proves a part that is to continue `frontier`, ends at `upto` at the latest, and leads to `target`.
+/// Verifies that a part continues `frontier`, ends no later than `upto` and is consistent with `target`.
 pub(super) fn prove(
     part: EntriesPart,
     frontier: TwinFrontier,
@@ -118,7 +120,7 @@ pub(super) fn prove(
     Ok(Proven { round, checkpoints, frontier, contradiction })
 }
 
-/// Verified against the trust policy; sizes ascend and lie behind `first`, up to `end`.
+/// Verifies the notes against the trust policy. Their sizes must ascend, and be greater than `first` and at most `end`.
 fn verify_checkpoints(
     notes: &[String],
     first: u64,
@@ -140,7 +142,8 @@ fn verify_checkpoints(
     Ok(checkpoints)
 }
 
-/// Grows both trees and compares each checkpoint on the way. A difference counts only if the part as a whole is proven.
+/// Appends the entries to both trees and compares the roots at each checkpoint. A mismatch is only meaningful if the
+/// whole part is then proven.
 fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],
@@ -176,14 +179,14 @@ fn path(hashes: Vec<Bytes>) -> Result<Vec<Hash>, Poison> {
     hashes.iter().map(hash).collect::<Result<_, _>>().map_err(|_| Poison::Malformed("a hash of a proof"))
 }
 
-/// Puts one entry or body behind its length.
+/// Appends an entry or body with a length prefix.
 pub(super) fn put(into: &mut Vec<u8>, bytes: &[u8]) {
     debug_assert!(bytes.len() <= ENTRY_BYTES_MAX, "longer ones are in no ledger");
     into.extend_from_slice(&(bytes.len() as u16).to_be_bytes());
     into.extend_from_slice(bytes);
 }
 
-/// Takes apart what [`put`] put together; none if it is not whole, or has more than `max`.
+/// Splits items written by [`put`]. Returns `None` if the input is truncated or has more than `max` items.
 fn split(mut bytes: &[u8], max: usize) -> Option<Vec<&[u8]>> {
     let mut all = Vec::new();
     while !bytes.is_empty() {

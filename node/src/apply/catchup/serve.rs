@@ -1,6 +1,7 @@
-//! The source's side: entries of this node's ledger, proven against a checkpoint that the asking node holds.
+//! The sending side of catch-up: serves this node's entries with proofs against a checkpoint that the requester holds.
 //!
-//! A part is read only when the one before has been taken, so that a slow or idle receiver costs one part of memory.
+//! A part is read only after the previous one was consumed, so a slow or idle receiver costs only one part's worth of
+//! memory.
 
 use std::sync::{Arc, PoisonError};
 
@@ -17,37 +18,38 @@ use super::part::{PART_BYTES, PART_CHECKPOINTS_MAX, PART_ENTRIES_MAX, put};
 use crate::apply::ledger::Ledger;
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 
-/// Transfers that one node serves at once; each holds one part.
+/// Maximum number of concurrent transfers that a node serves. Each holds one part in memory.
 pub(crate) const SERVED_MAX: usize = 16;
 
-/// Transfers served to one node at once: more than one asks for, and few enough that it cannot keep the others from theirs.
+/// Maximum number of concurrent transfers to a single peer. This is more than a peer normally requests, but too few to
+/// starve other peers.
 const SERVED_TO_ONE_MAX: usize = 4;
 
-/// Why nothing is sent.
+/// The reason a request for entries was not served.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ServeError {
-    /// This node is not that far.
+    /// This node's ledger has not reached the target size yet.
     #[error("this node's ledger has {size} entries, less than the target {target}; ask again or another node")]
     NotYet {
-        /// This node's size.
+        /// The size of this node's ledger.
         size: u64,
-        /// What was asked for.
+        /// The requested target size.
         target: u64,
     },
-    /// A range that cannot be.
+    /// The requested range is invalid.
     #[error("entries {from} to {upto} of a ledger of size {target} make no range")]
     Range {
         /// First leaf.
         from: u64,
-        /// Leaf after the last one.
+        /// One past the last leaf.
         upto: u64,
-        /// Of which ledger.
+        /// The requested target size.
         target: u64,
     },
-    /// Too many at once.
+    /// Too many transfers are in progress.
     #[error("this node serves as many transfers as it can; ask another node")]
     Busy,
-    /// This node stops, or cannot read its own ledger.
+    /// This node is stopping or cannot read its own ledger.
     #[error("this node cannot serve entries now; ask another node")]
     Unavailable,
 }
@@ -62,7 +64,7 @@ struct Serving {
 }
 
 impl CatchUp {
-    /// Peer service: the parts of a range, for node `to`.
+    /// Handles node `to`'s request for a range of entries, returning a stream of parts.
     pub(crate) fn serve_entries(
         self: &Arc<Self>,
         to: u32,
@@ -115,7 +117,7 @@ impl Serving {
     }
 }
 
-/// Reads one part, and says where it ends.
+/// Reads one part and returns it with the index at which it ends.
 pub(super) fn read_part(
     store: &Store,
     from: u64,
@@ -129,7 +131,7 @@ pub(super) fn read_part(
     let mut end = from + read.len() as u64;
     let notes = store.checkpoints(size(from + 1)..size(end + 1), PART_CHECKPOINTS_MAX)?;
     if let Some(last) = notes.get(PART_CHECKPOINTS_MAX - 1) {
-        // There may be more of them: they come with the next part.
+        // There may be more checkpoints, so end here and leave them for the next part.
         end = last.size.get();
     }
     let (mut entries, mut bodies, mut at) = (Vec::new(), Vec::new(), from);
@@ -157,7 +159,7 @@ pub(super) fn read_part(
     Ok((part, at))
 }
 
-/// The confidential body of an entry. A stub's is not sent: nothing in the stub proves it.
+/// Returns an entry's confidential body. A stub's body is not sent, because nothing in the stub authenticates it.
 fn body_of(kept: &mut Bodies<'_>, leaf: LeafIndex, entry: &[u8]) -> Result<Vec<u8>, StoreError> {
     let body = match kept.read(leaf)? {
         Confidential::Kept { body, .. } => body,

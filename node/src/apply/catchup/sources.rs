@@ -1,7 +1,8 @@
-//! Where the entries come from: ranges of leaves, asked for from several peers ahead of their turn.
+//! Prefetches ranges of leaves from several peers during catch-up.
 //!
-//! Parts are taken in the order of leaves. Each range in flight holds at most two parts, so that the memory of a transfer
-//! is bounded whatever its length. A peer that fails rests a while; one that lied is put aside for the whole transfer.
+//! Parts are consumed in leaf order. Each range in flight buffers at most two parts, so memory use is bounded however
+//! long the transfer is. A peer that fails is skipped for a while; a peer that lied is excluded for the rest of the
+//! transfer.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -14,20 +15,20 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::roster::members::Members;
 
-/// Leaves of one range.
+/// Number of leaves per range.
 const RANGE_LEAVES: u64 = 8_192;
-/// Ranges asked for at once, and those of them from one peer.
+/// Maximum number of ranges in flight: in total, and (below) per peer.
 const RANGES_MAX: usize = 6;
 const RANGES_OF_ONE_PEER_MAX: usize = 3;
-/// How long a peer that failed, or is not that far, is left alone.
+/// How long to skip a peer that failed or has not reached the target yet.
 const REST: Duration = Duration::from_secs(1);
 
-/// A part as it came, and from whom.
+/// An unverified part and the peer that sent it.
 #[derive(Debug, Clone)]
 pub(super) struct Arrived {
     pub(super) peer: u32,
     pub(super) part: EntriesPart,
-    /// Where its range ends.
+    /// The end of the range that the part belongs to.
     pub(super) upto: u64,
 }
 
@@ -36,7 +37,7 @@ pub(super) struct Arrived {
 #[error("no node that could be asked is left; put aside: {0:?}")]
 pub(crate) struct NobodyLeft(Vec<u32>);
 
-/// A range in flight. Dropping it ends its task and with it the stream.
+/// A range in flight. Dropping it aborts its task, which closes the stream.
 #[derive(Debug)]
 struct Range {
     upto: u64,
@@ -51,22 +52,22 @@ impl Drop for Range {
     }
 }
 
-/// The ranges of leaves that are asked for, and from which peers.
+/// Tracks which ranges have been requested from which peers.
 #[derive(Debug)]
 pub(super) struct Sources {
     members: Arc<Members>,
     target: u64,
-    /// First leaf that no peer was asked for yet.
+    /// The first leaf that has not been requested yet.
     next: u64,
     ranges: VecDeque<Range>,
     resting: BTreeMap<u32, Instant>,
     aside: BTreeSet<u32>,
-    /// Spreads ranges over peers.
+    /// Round-robin counter that spreads ranges over peers.
     turn: usize,
 }
 
 impl Sources {
-    /// Nothing is asked for before the first [`Sources::next`].
+    /// Creates an idle fetcher. Nothing is requested until the first call to [`Sources::next`].
     pub(super) fn new(members: &Arc<Members>, from: u64, target: u64) -> Self {
         Self {
             members: Arc::clone(members),
@@ -79,7 +80,7 @@ impl Sources {
         }
     }
 
-    /// The next part, which is to begin at leaf `at`. Waits as long as a peer is left to ask.
+    /// Returns the next part, which should start at leaf `at`. Keeps trying as long as any peer is left to ask.
     pub(super) async fn next(&mut self, at: u64) -> Result<Arrived, NobodyLeft> {
         loop {
             self.ask_ahead(at).await?;
@@ -95,14 +96,14 @@ impl Sources {
         }
     }
 
-    /// The part was good, and the ledger now ends at `at`.
+    /// Records that the last part was valid and the ledger now ends at `at`.
     pub(super) fn taken(&mut self, at: u64) {
         if self.ranges.front().is_some_and(|range| range.upto <= at) {
             self.ranges.pop_front();
         }
     }
 
-    /// The part was not good: its sender is asked for nothing any more, and its ranges are asked for elsewhere.
+    /// Excludes a peer that sent an invalid part. Its ranges will be requested from other peers.
     pub(super) fn lied(&mut self, peer: u32) {
         self.aside.insert(peer);
         if let Some(first) = self.ranges.iter().position(|range| range.peer == peer) {
@@ -117,14 +118,14 @@ impl Sources {
         self.give_back(0);
     }
 
-    /// Asks anew for everything from the range at `place` on. What others have sent of it by now is sent again: the price
-    /// of a peer that failed.
+    /// Drops the range at index `place` and all later ones, so that they are requested again. Parts already received
+    /// for them are discarded, which is the cost of a failed peer.
     fn give_back(&mut self, place: usize) {
         self.ranges.truncate(place);
         self.next = self.ranges.back().map_or(0, |range| range.upto);
     }
 
-    /// Keeps as many ranges in flight as there may be.
+    /// Requests ranges until the in-flight limit is reached.
     async fn ask_ahead(&mut self, at: u64) -> Result<(), NobodyLeft> {
         self.next = self.next.max(at);
         while self.ranges.len() < RANGES_MAX && self.next < self.target {
@@ -141,7 +142,7 @@ impl Sources {
         self.members.peers.ids().into_iter().filter(|peer| !self.aside.contains(peer)).collect()
     }
 
-    /// The peer with the fewest ranges in flight that is not resting; in turn.
+    /// Picks the available peer with the fewest ranges in flight, breaking ties round-robin.
     fn choose(&mut self) -> Option<u32> {
         let now = Instant::now();
         self.resting.retain(|_, until| *until > now);
@@ -175,7 +176,7 @@ impl Sources {
             let mut stream = match members.peers.entries(peer, request).await {
                 Ok(stream) => stream,
                 Err(why) => {
-                    // Fails if the range was given up meanwhile.
+                    // Sending fails if the range has been dropped in the meantime.
                     let _ = send.send(Err(why)).await;
                     return;
                 }

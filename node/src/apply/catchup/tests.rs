@@ -1,4 +1,4 @@
-//! Parts of a real ledger, as an honest node sends them and as others might.
+//! Tests part verification on a real ledger, with both honest and tampered parts.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -25,11 +25,11 @@ const NOW_MS: u64 = 1_760_000_000_000;
 
 struct Source {
     trust: Trust,
-    /// As the ledger has them at its end, with the trust policies.
+    /// The nodes and trust policies as of the end of the ledger.
     nodes: Arc<Nodes>,
     store: Store,
     target: TreeHead,
-    /// Before each leaf.
+    /// The frontier before each leaf.
     frontiers: Vec<TwinFrontier>,
 }
 
@@ -44,7 +44,7 @@ fn note(trust: &Trust, head: TreeHead) -> String {
     note.to_string()
 }
 
-/// A ledger of 24 records, published at 9, 10 and at its end.
+/// Builds a ledger of 24 records with checkpoints at sizes 9, 10 and 24.
 fn source() -> Source {
     let election = TestElection::new(3, 2, 20, NOW_MS);
     let mut records = vec![Bytes::from(election.genesis().to_bytes())];
@@ -55,7 +55,7 @@ fn source() -> Source {
     ledger_of(&election, &records, &[9, 10, 24])
 }
 
-/// A ledger of these records, the genesis record first, with checkpoints of these sizes.
+/// Builds a ledger from `records` (genesis first) with checkpoints at the `published` sizes.
 fn ledger_of(election: &TestElection, records: &[Bytes], published: &[u64]) -> Source {
     let trust = Trust::from_submission(election.genesis().clone(), None).unwrap();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
@@ -97,7 +97,7 @@ fn every_range_of_the_published_ledger_is_proven() {
             assert_eq!(proven.round.len() as u64, upto - from);
             let published = [9, 10, 24].iter().filter(|size| from < **size && **size <= upto).count();
             assert_eq!(proven.checkpoints.len(), published);
-            // From leaf 10 on they are identifications.
+            // Leaves from 10 onwards are identifications, which have confidential bodies.
             assert_eq!(proven.round.iter().any(|read| !read.body.is_empty()), upto > 10);
         }
     }
@@ -154,7 +154,7 @@ fn a_part_of_another_place_length_or_proof_is_refused() {
 #[test]
 fn entries_that_nobody_published_do_not_reach_the_target() {
     let source = source();
-    // A whole ledger of its own, with proofs of its own: a source that rewrote history.
+    // A source that rewrote history has a complete ledger with self-consistent proofs.
     let other = source_of_another_history();
     assert_eq!(other.target.size, source.target.size);
     let first = (0..24).find(|at| other.frontiers[*at as usize] != source.frontiers[*at as usize]).unwrap();
@@ -163,7 +163,7 @@ fn entries_that_nobody_published_do_not_reach_the_target() {
     assert_eq!(source.prove(other.part(first, 24), first, 24).unwrap_err(), Poison::OtherRoots);
 }
 
-/// The same records at other times.
+/// Builds a ledger with the same records but different timestamps.
 fn source_of_another_history() -> Source {
     let mut other = source();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
@@ -187,21 +187,21 @@ fn checkpoints_on_the_way_are_verified_and_compared() {
     assert_eq!(honest.checkpoints.len(), 2);
     let with = |checkpoints: Vec<String>| source.prove(EntriesPart { checkpoints, ..honest.clone() }, 4, 12);
 
-    // Forged, unsigned, twice, of another place.
+    // Cases: forged, unsigned, duplicated, and outside the part's range.
     let unsigned = honest.checkpoints[0].split("\n\n").next().unwrap().to_owned() + "\n\n";
     let later = source.store.checkpoint_latest().unwrap().unwrap().note;
     let cases = [vec!["nonsense".to_owned()], vec![unsigned], vec![honest.checkpoints[0].clone(); 2], vec![later]];
     for checkpoints in cases {
         assert!(matches!(with(checkpoints).unwrap_err(), Poison::Checkpoint(_)));
     }
-    // Signed by a quorum, and still another ledger: nobody's lie about this transfer, but evidence.
+    // A quorum signed a different ledger. That is evidence against the signers, not a fault in this transfer.
     let mut head = TreeHead { size: TreeSize::new(9).unwrap(), roots: source.target.roots };
     head.roots.blake3 = tamga_ledger::tree::Hash::new([7; 32]);
     let contradiction = with(vec![note(&source.trust, head)]).unwrap().contradiction.unwrap();
     assert_eq!(contradiction.size, 9);
 }
 
-/// One of five organisations has left, and another one's node was down when this was published.
+/// One of five organisations has left, and another's node was down when the checkpoint was published.
 #[test]
 fn a_checkpoint_that_satisfies_a_later_policy_alone_is_proven_once_that_policy_is_known() {
     let election = TestElection::new(5, 2, 20, NOW_MS);
@@ -216,7 +216,7 @@ fn a_checkpoint_that_satisfies_a_later_policy_alone_is_proven_once_that_policy_i
     let source = ledger_of(&election, &records, &[4]);
     assert_eq!(source.nodes.epochs().len(), 1);
 
-    // What `check_part` takes as the sign to ask for the policies since.
+    // `check_part` treats this error as a signal to fetch newer policies.
     let part = source.part(0, 6);
     assert!(matches!(source.prove(part.clone(), 0, 6).unwrap_err(), Poison::Checkpoint(_)));
     let later = source.trust.with_nodes(&source.nodes).unwrap();

@@ -1,8 +1,8 @@
-//! One text file for a maintainer. The operator can read it before it leaves the machine.
+//! Writes a support bundle: one text file for a maintainer, which the operator can review before sending it.
 //!
-//! No secret gets in, by two means: nothing is copied that is meant to hold one (the configuration is written anew from its
-//! values, without comments; key files are not read into it), and the finished text is searched for what the key files and
-//! the passphrase say, in case somebody has logged it.
+//! Two measures keep secrets out. First, nothing meant to hold a secret is copied: key files are left out, and the
+//! configuration is regenerated from its values, without comments. Second, the finished text is searched for the
+//! contents of the key files and the passphrase, in case they were logged.
 
 use std::fmt::Write as _;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -20,9 +20,9 @@ use super::Report;
 use super::process::{Running, log_of, process_of};
 use crate::{FAILED, Failure};
 
-/// So much of the log's end is taken.
+/// How many bytes to include from the end of the log.
 const LOG_BYTES: u64 = 512 * 1024;
-/// Shorter words are not searched for: a PIN of four digits stands in many figures, and the gaps would tell it.
+/// Shorter secrets are not redacted: a four-digit PIN occurs inside many numbers, and the gaps would reveal it.
 const SECRET_CHARACTERS_MIN: usize = 8;
 const REMOVED: &str = "[removed: a secret]";
 
@@ -59,7 +59,7 @@ pub(super) fn write(
     OsDisk.replace(out, text.as_bytes()).map_err(|error| (FAILED, format!("cannot write {}: {error}", out.display())))
 }
 
-/// Names, sizes and modes, no content.
+/// Lists the names, sizes and modes of the node's files, without their contents.
 fn files(config: &Config) -> String {
     let mut lines = String::new();
     let mut folders = vec![config.data_dir.clone(), config.keys_dir.clone()];
@@ -90,7 +90,7 @@ fn end_of(path: &Path) -> String {
     read().unwrap_or_else(|error| format!("cannot read it: {error}"))
 }
 
-/// Everything that must not be in the text: what key files hold, in each usual notation, and passphrases.
+/// Collects the strings to redact: key file contents in each common encoding, and passphrases.
 fn secrets(config: &Config, process: Option<&Path>) -> Vec<Zeroizing<String>> {
     let mut secrets: Vec<Zeroizing<String>> = Vec::new();
     let mut files: Vec<PathBuf> = config.public.key.iter().cloned().collect();
@@ -100,7 +100,7 @@ fn secrets(config: &Config, process: Option<&Path>) -> Vec<Zeroizing<String>> {
     }
     for text in files.iter().filter_map(|path| std::fs::read_to_string(path).ok()).map(Zeroizing::new) {
         let mut lines = text.lines();
-        // The first line of an encrypted key has the public half, which the status names too.
+        // The first line of an encrypted key file holds the public key, which also appears in the status.
         let first = lines.next().unwrap_or_default();
         if let Some(digits) = first.strip_prefix("tamga-key/v1 ").and_then(|rest| rest.split(' ').nth(1)) {
             secrets.extend(notations(digits));
@@ -114,7 +114,7 @@ fn secrets(config: &Config, process: Option<&Path>) -> Vec<Zeroizing<String>> {
         secrets.extend(passphrases_of(process));
     }
     secrets.retain(|secret| secret.len() >= SECRET_CHARACTERS_MIN);
-    // The longest first: a part of one must not keep the whole from being found.
+    // Longest first, so that redacting a substring does not hide a longer secret from the search.
     secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     secrets
 }
@@ -133,7 +133,7 @@ fn notations(digits: &str) -> Vec<Zeroizing<String>> {
     all.map(Zeroizing::new).into()
 }
 
-/// The passphrase that the running node was given, by a variable or a file.
+/// Returns the passphrases given to the running node through an environment variable or a file.
 fn passphrases_of(process: &Path) -> Vec<Zeroizing<String>> {
     let words = |name: &str| {
         let bytes = std::fs::read(process.join(name)).map(Zeroizing::new).unwrap_or_default();

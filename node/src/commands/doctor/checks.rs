@@ -1,4 +1,4 @@
-//! What is looked at, one function a thing.
+//! The checks that `doctor` runs, one function each.
 
 use std::net::{TcpStream, ToSocketAddrs as _};
 use std::os::unix::fs::MetadataExt as _;
@@ -18,15 +18,15 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use super::Check;
 use super::process::Running;
 
-/// A clock that is further off is worth a look. From 60 seconds on the node neither leads nor cosigns.
+/// Clock offsets above this are reported. At 60 seconds the node stops leading and cosigning.
 const CLOCK_OFF_MS: u64 = 5_000;
-/// Nodes tell each other how they are every two seconds.
+/// A peer that is silent for longer is reported. Nodes exchange status every two seconds.
 const HEARD_WITHIN_MS: u64 = 15_000;
-/// An organisation is named once it takes longer than this to sign.
+/// An organisation is reported if it takes longer than this to cosign.
 const SIGNED_WITHIN_MS: u64 = 5_000;
-/// A disk that is full sooner needs somebody now.
+/// A disk that will fill up within this time needs attention now.
 const DISK_FULL_WITHIN_S: f64 = 48.0 * 3_600.0;
-/// Certificates are warned of so long before their end.
+/// How many days before a certificate expires to start warning.
 const CERTIFICATE_DAYS: i64 = 30;
 /// How long a peer may take to accept a connection.
 const CONNECT: Duration = Duration::from_secs(3);
@@ -117,7 +117,7 @@ fn keys(config: &Config) -> Check {
         .filter(|purpose| KeyFile::read(&OsDisk, &config.keys_dir, **purpose).is_ok_and(|file| file.is_clear()));
     match clear.count() {
         0 => Check::well(NAME, "encrypted or in devices, closed to other users"),
-        // The node itself refuses them where votes count.
+        // The node itself refuses unencrypted keys in a real election.
         _ if is_real(config) => Check::to_do(
             NAME,
             "in the clear, and this election is a real one",
@@ -127,7 +127,7 @@ fn keys(config: &Config) -> Check {
     }
 }
 
-/// Files of this program that root has left in another user's folder: if that user runs the node, it does not start.
+/// Finds root-owned node files in another user's folder. They would stop that user from starting the node.
 fn owner(path: &Path, config: &Config) -> Option<Check> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if folder.metadata().ok()?.uid() == 0 {
@@ -146,7 +146,7 @@ fn owner(path: &Path, config: &Config) -> Option<Check> {
     })
 }
 
-/// Whether a file here or below is root's and closed to others.
+/// Returns whether any file at or below `place` is owned by root and unreadable by others.
 fn is_closed_by_root(place: &Path) -> bool {
     let Ok(about) = place.symlink_metadata() else { return false };
     if about.is_dir() {
@@ -193,7 +193,7 @@ fn address(config: &Config) -> Check {
     }
 }
 
-/// Bytes in a folder and everything below it.
+/// Returns the total size of a folder's contents, recursively.
 fn bytes_in(folder: &Path) -> u64 {
     let entries = std::fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
     let bytes = entries.map(|entry| match entry.metadata() {
@@ -204,7 +204,7 @@ fn bytes_in(folder: &Path) -> u64 {
     bytes.sum()
 }
 
-/// Seconds until the disk is full if the ledger grows as it has grown since it was begun.
+/// Estimates the seconds until the disk is full, from the ledger's average growth rate since its creation.
 fn full_in_s(config: &Config, free: u64) -> Option<f64> {
     let ledger = config.data_dir.join("ledger");
     let begun = ledger.metadata().ok()?.created().ok()?;
@@ -335,7 +335,7 @@ fn damage(config: &Config, status: &Value) -> Check {
     Check::well(NAME, format!("no damage is known (`tamga-node fsck {}` reads every byte)", ledger.display()))
 }
 
-/// The nodes of `/status` but the one that tells.
+/// Returns the nodes listed in `/status`, except the reporting node itself.
 fn others(status: &Value) -> impl Iterator<Item = &Value> {
     let own = status["node"].as_u64();
     status["nodes"].as_array().into_iter().flatten().filter(move |node| node["id"].as_u64() != own)
@@ -367,7 +367,7 @@ fn peers(config: &Config, status: &Value) -> Check {
     Check::to_do(NAME, gone.join("; "), todo)
 }
 
-/// Of a stopped node: whether its peers' ports answer.
+/// Checks whether the peers' ports accept connections. Used when the node is not running.
 fn reachable(config: &Config) -> Check {
     const NAME: &str = "peers";
     let others: Vec<_> = config.peers.iter().filter(|peer| peer.id != config.node).collect();
@@ -391,7 +391,7 @@ fn reachable(config: &Config) -> Check {
     Check::to_do(NAME, faults.join("; "), "ask their operators whether they run; then look at the firewall between you")
 }
 
-/// The other nodes' answers to a stopped one. Nothing if its keys cannot be read.
+/// Queries the peers on behalf of a stopped node. Returns `None` if its keys cannot be read.
 fn asked(config: &Config, passphrases: &Passphrases) -> Option<Vec<AskedPeer>> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().ok()?;
     let asked = runtime.block_on(ask_peers(config, &crate::seams(passphrases.clone(), None))).ok()?;
@@ -413,7 +413,7 @@ fn by_answers(asked: &[AskedPeer]) -> Vec<Check> {
     let answers = || asked.iter().filter_map(|(node, _, answer)| Some((node, answer.as_ref().ok()?)));
     let mut ahead: Vec<i64> = answers().filter_map(|(_, answer)| answer.ahead_ms).collect();
     ahead.sort_unstable();
-    // The middle one: a single wrong clock says nothing about this one.
+    // Use the median, because one peer's wrong clock says nothing about ours.
     if let Some(ahead) = ahead.get(ahead.len() / 2) {
         checks.push(clock_off(-ahead));
     }
@@ -496,13 +496,14 @@ fn tasks(status: &Value) -> Check {
     Check::to_do(NAME, format!("failed since the start: {}", names.join(", ")), todo)
 }
 
-/// Whether a crowd of readers would be turned away early.
+/// Checks whether the open-file limit would turn readers away under heavy load.
 fn open_files(config: &Config, running: &Running) -> Option<Check> {
     let remark = config.short_of_files(running.metric("tamga_open_files_max")? as u64)?;
     Some(Check::to_do("open-files", remark.found, remark.todo))
 }
 
-/// What convicts a key: it must reach the organisations, and nobody looks into this folder by chance.
+/// Reports evidence files that convict a key. The organisations must see them, and nobody would otherwise check this
+/// folder.
 fn evidence(config: &Config) -> Option<Check> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();

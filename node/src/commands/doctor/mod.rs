@@ -1,7 +1,8 @@
-//! `tamga-node doctor`: how a node is, and what its operator has to do. Looks only; changes nothing.
+//! `tamga-node doctor` checks a node's health and tells the operator what to do. It changes nothing.
 //!
-//! A running node is asked on its admin listener. Of a stopped one the files are looked at, and whether its peers can be
-//! reached. With its keys in hand they are asked for their versions and clocks too.
+//! A running node is queried through its admin listener. For a stopped node, the command inspects its files and tests
+//! whether its peers are reachable. If the node's keys are available, it also asks the peers for their versions and
+//! clocks.
 
 mod bundle;
 mod checks;
@@ -18,17 +19,17 @@ use tamga_words::Language;
 use crate::{FAILED, Failure, MISUSED, failure};
 use process::Running;
 
-/// How one thing is.
+/// The outcome of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum State {
     Well,
     ToDo,
-    /// It could not be looked at.
+    /// The check could not be performed.
     Unseen,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Serialize)]
 struct Check {
     /// A short name that stays the same between versions.
@@ -55,12 +56,12 @@ impl Check {
     }
 }
 
-/// Everything that was looked at.
+/// The results of all checks.
 #[derive(Debug, Serialize)]
 struct Report {
     node: u32,
     running: bool,
-    /// The worst state of all: one thing to do is enough.
+    /// The worst outcome among the checks.
     outcome: State,
     checks: Vec<Check>,
 }
@@ -76,7 +77,7 @@ impl Report {
         Self { node, running, outcome, checks }
     }
 
-    /// A line for each check, and one for what has to be done.
+    /// Formats the report with one line per check, plus one for each required action.
     fn text(&self, language: Language) -> String {
         let mut text = String::new();
         for Check { check, state, found, todo } in &self.checks {

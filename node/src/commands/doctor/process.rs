@@ -1,4 +1,4 @@
-//! The node's process: what it says on its admin listener, and where its log goes.
+//! Inspects a running node: queries its admin listener and finds its log file.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -9,12 +9,12 @@ use serde_json::Value;
 use tamga_node::config::Config;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 
-/// How long the node may take for an answer. It answers in milliseconds, also while it replays its ledger.
+/// Timeout for a response. A node normally responds in milliseconds, even while replaying its ledger.
 const WITHIN: Duration = Duration::from_secs(10);
-/// Longest answer that is read: metrics of many routes stay far below.
+/// Maximum response size. Even metrics with many routes are far smaller.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
-/// A node that answers.
+/// The admin listener's responses from a running node.
 pub(super) struct Running {
     admin: SocketAddr,
     /// `/status`; `{"starting": true}` while the ledger is replayed.
@@ -25,15 +25,15 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// The node of this configuration, if it runs.
+    /// Queries the node that `config` describes. Returns `None` if it is not running.
     pub(super) fn find(config: &Config) -> Option<Self> {
         let file = std::fs::read(config.data_dir.join(ADDRESSES_FILE)).ok();
         let stated = file.and_then(|bytes| serde_json::from_slice::<Addresses>(&bytes).ok());
-        // Before the file is written the node answers already, at the address that is configured.
+        // The node already responds at its configured address before it writes the addresses file.
         let admin = stated.map_or(config.listen.admin, |addresses| addresses.admin);
         let status = get(admin, "/status").ok()?;
         let status: Value = serde_json::from_str(&status).ok()?;
-        // Another node of this machine may have the port.
+        // Another node on this machine may be using the port.
         if status["node"].as_u64().is_some_and(|node| node != u64::from(config.node)) {
             return None;
         }
@@ -46,18 +46,19 @@ impl Running {
         self.status["starting"].as_bool() == Some(true)
     }
 
-    /// What the node says about outside witnesses.
+    /// Fetches the node's report on external witnesses.
     pub(super) fn witnesses(&self) -> String {
         get(self.admin, "/witnesses").unwrap_or_default()
     }
 
-    /// A metric without labels.
+    /// Returns the value of an unlabelled metric.
     pub(super) fn metric(&self, name: &str) -> Option<f64> {
         self.metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
     }
 }
 
-/// The body of one GET, whatever its status: 503 has its reason in it. HTTP/1.0, so that it ends with the connection.
+/// Sends a GET and returns the body whatever the status, since a 503 body gives the reason. Uses HTTP/1.0 so that the
+/// body ends when the connection closes.
 fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, WITHIN)?;
     stream.set_read_timeout(Some(WITHIN))?;
@@ -72,7 +73,7 @@ fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     }
 }
 
-/// The process that has files of this data folder open. Only its own user and root see that.
+/// Finds the process that has files open in the data folder. Only the same user and root can see this.
 pub(super) fn process_of(data_dir: &Path) -> Option<PathBuf> {
     let data_dir = data_dir.canonicalize().ok()?;
     let processes = std::fs::read_dir("/proc").ok()?.filter_map(Result::ok).map(|entry| entry.path());
@@ -85,7 +86,7 @@ pub(super) fn process_of(data_dir: &Path) -> Option<PathBuf> {
         .find(holds)
 }
 
-/// Where a process's standard error goes, if that is a file.
+/// Returns the file that a process's standard error is redirected to, if any.
 pub(super) fn log_of(process: &Path) -> Option<PathBuf> {
     process.join("fd/2").read_link().ok().filter(|target| target.is_file())
 }

@@ -1,35 +1,37 @@
-//! Which checkpoints lack a record that this node has promised to have there by now.
+//! Detects checkpoints that omit a record whose promised deadline has passed.
 //!
-//! A promise says that a published checkpoint covers the record by its deadline, and a checkpoint that this node cosigns
-//! later without the record convicts it (`tamga_ledger::evidence`). After an outage that was longer than that, the records
-//! come first. Without this, honest nodes would be convicted by the first checkpoint after it.
+//! A promise states that a published checkpoint will cover the record by its deadline. If this node later cosigns a
+//! checkpoint without the record, that is evidence against it (`tamga_ledger::evidence`). After an outage longer than
+//! the deadline, cosigning therefore waits for the overdue records. Otherwise the first checkpoint would convict honest
+//! nodes.
 
-/// Between the look here and the cosignature no more time passes than this.
+/// An upper bound on the time between this check and the cosignature.
 const SIGNING_MS: u64 = 5_000;
-/// A record for which checkpoints have waited so long is held back by a fault, and publication goes on.
+/// If checkpoints have waited this long for one record, a fault is assumed to be blocking it, and publication
+/// continues.
 const HELD_BACK_MS_MAX: u64 = 600_000;
-/// No more than this counts between two looks: during an outage no record could come into the ledger.
+/// At most this much time is counted between two checks, because no record can enter the ledger during an outage.
 const BETWEEN_LOOKS_MS_MAX: u64 = 100_000;
 
-/// What is remembered of promises whose deadline has passed.
+/// Tracks promises whose deadline has passed.
 #[derive(Debug)]
 pub(super) struct Overdue {
-    /// How long after a record came its deadline is.
+    /// The time from accepting a record to its deadline.
     patience_ms: u64,
-    /// A record came into the ledger late, since the last look.
+    /// Whether a record entered the ledger late since the last check.
     came_late: bool,
-    /// Smaller checkpoints may lack such a record.
+    /// Checkpoints smaller than this may omit a late record.
     from: u64,
     waiting: Option<Waiting>,
 }
 
-/// The record for which checkpoints wait.
+/// The overdue record that checkpoints are waiting for.
 #[derive(Debug, Clone, Copy)]
 struct Waiting {
-    /// When it came.
+    /// When the record was accepted.
     since_ms: u64,
     looked_ms: u64,
-    /// For how long they have waited.
+    /// How long checkpoints have waited for it.
     waited_ms: u64,
 }
 
@@ -42,13 +44,13 @@ impl Overdue {
         accepted_ms.saturating_add(self.patience_ms) <= now_ms.saturating_add(SIGNING_MS)
     }
 
-    /// A record that came at `accepted_ms` is in the ledger now.
+    /// Notes that a record accepted at `accepted_ms` is now in the ledger.
     pub(super) const fn applied(&mut self, accepted_ms: u64, now_ms: u64) {
         self.came_late |= self.is_late(accepted_ms, now_ms);
     }
 
-    /// Whether a checkpoint of that size lacks a record that was due. `applied`: the ledger's size; `oldest_ms`: when the
-    /// oldest record came that is not in it.
+    /// Returns whether a checkpoint of `size` omits an overdue record. `applied` is the ledger's size, and `oldest_ms`
+    /// is when the oldest record not yet in the ledger was accepted.
     pub(super) fn is_lacking(&mut self, size: u64, applied: u64, oldest_ms: Option<u64>, now_ms: u64) -> bool {
         if std::mem::take(&mut self.came_late) {
             self.from = applied;
@@ -70,13 +72,13 @@ mod tests {
     #[test]
     fn after_an_outage_checkpoints_wait_for_what_was_promised_before_it() {
         let mut overdue = Overdue::new(60_000);
-        // In time: nothing waits.
+        // Before the deadline, checkpoints do not wait.
         assert!(!overdue.is_lacking(10, 10, Some(1_000), 30_000));
         overdue.applied(1_000, 30_000);
         assert!(!overdue.is_lacking(9, 11, None, 31_000));
-        // Due, and not in the ledger.
+        // The record is overdue and not in the ledger.
         assert!(overdue.is_lacking(11, 11, Some(1_000), 61_000));
-        // It came late, at leaf 11 or so: a checkpoint from before it is not signed any more, the next one is.
+        // It arrived late, around leaf 11. Earlier checkpoints are no longer signed, but the next one is.
         overdue.applied(1_000, 62_000);
         assert!(overdue.is_lacking(11, 13, None, 62_000));
         assert!(!overdue.is_lacking(13, 13, None, 62_000));

@@ -1,8 +1,8 @@
-//! The records behind the published size: they go into the outbox, from which they are submitted again.
+//! Moves the records beyond the published size into the outbox, so that they are resubmitted after a recovery.
 //!
-//! A promise that was given for one of them is kept by that, at another leaf; if it comes too late, it is broken, and says so.
-//! A record may be judged otherwise the second time: an identification whose attestation has expired meanwhile is refused,
-//! and the voter's line stays free. Nothing is dropped silently.
+//! Resubmitting a record keeps its promise, at a different leaf. If it arrives too late, the promise is visibly broken.
+//! A record may get a different verdict the second time: an identification whose attestation has since expired is
+//! refused, and the voter's roll entry stays unmarked. Nothing is dropped silently.
 
 use tamga_consensus::{LogPlace, NodeId, payloads_behind};
 use tamga_ledger::batch::SignedBatch;
@@ -41,7 +41,7 @@ pub(super) fn resubmit(recovery: &Recovery, old: &Store) -> Result<Behind, Recov
     Ok(behind)
 }
 
-/// An entry's record as it was submitted; none if the entry holds a stub, or a body that is not here any more.
+/// Reconstructs an entry's original submission. Returns `None` for a stub or if the confidential body was erased.
 fn submission(old: &Store, leaf: LeafIndex) -> Result<Option<Submission>, RecoverError> {
     let Ok(Entry { payload: Payload::Full(signed), .. }) = Entry::from_bytes(&old.entry(leaf)?) else {
         return Ok(None);
@@ -53,7 +53,8 @@ fn submission(old: &Store, leaf: LeafIndex) -> Result<Option<Submission>, Recove
     })
 }
 
-/// The items of batches that are in the log and were never applied. This node cannot know whether they were committed.
+/// Returns the items of batches that are in the log but were never applied. This node cannot know whether they were
+/// committed.
 fn from_log(recovery: &Recovery, old: &Store) -> Result<Vec<Vec<u8>>, RecoverError> {
     let number = recovery.epoch.number.saturating_sub(1);
     let place = LogPlace {
@@ -70,7 +71,7 @@ fn from_log(recovery: &Recovery, old: &Store) -> Result<Vec<Vec<u8>>, RecoverErr
     let payloads = payloads.map_err(|error| RecoverError::Log(error.to_string()))?;
     let nodes = registry_at(old, old.size(), &recovery.genesis)?;
     let election = recovery.genesis.election_id();
-    // A record is checked by its own signatures when it is sequenced again; here only what is a batch counts.
+    // Each record's own signatures are checked when it is resequenced, so only the batch is verified here.
     let batches = payloads.iter().filter_map(|payload| {
         SignedBatch::verify(payload, election, |id| nodes.batch_key(id)).ok().map(SignedBatch::into_batch)
     });

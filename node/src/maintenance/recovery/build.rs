@@ -1,4 +1,5 @@
-//! The ledger up to the published size, and the log behind the epoch's position, beside the old ones.
+//! Builds the new epoch's ledger and Raft log next to the old ones. The ledger ends at the published size, and the log
+//! starts after the epoch's position.
 
 use std::sync::Arc;
 
@@ -12,15 +13,15 @@ use super::places::Places;
 use super::{ROUND_BYTES, ROUND_ENTRIES, RecoverError, Recovery, beginning, io};
 use crate::roster::epoch::cluster_id;
 
-/// Copied entries are made durable this often.
+/// The copy is synced after this many entries.
 const SYNC_ENTRIES: u64 = 1 << 18;
-/// Entries before the last stand at no place of the new log.
+/// The placeholder log position for copied entries, which are not in the new log.
 const NOWHERE: LogPosition = LogPosition { term: 0, leader: 0, index: 0 };
 
 pub(super) fn build(recovery: &Recovery, old: &Store, places: &Places) -> Result<(), RecoverError> {
     let disk = &recovery.seams.disk;
     let building = places.building();
-    // A recovery that was interrupted before it was complete begins again.
+    // Discard the leftovers of an earlier build that was interrupted.
     remove_all(disk.as_ref(), &building)?;
     disk.create_dir_all(&building).map_err(io("create", &building))?;
     copy_ledger(recovery, old, places)?;
@@ -28,7 +29,7 @@ pub(super) fn build(recovery: &Recovery, old: &Store, places: &Places) -> Result
     for folder in [&building, &recovery.config.data_dir] {
         disk.sync_dir(folder).map_err(io("sync", folder))?;
     }
-    // Crash before this: nothing has happened. After it: the recovery is only finished.
+    // The commit point. A crash before it leaves the node unrecovered; after it, the recovery can only be completed.
     places.mark(disk.as_ref(), &recovery.epoch)
 }
 
@@ -36,7 +37,7 @@ fn remove_all(disk: &dyn Disk, folder: &std::path::Path) -> Result<(), RecoverEr
     let names = match disk.list(folder) {
         Ok(names) => names,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        // A file.
+        // Listing fails if the path is a file.
         Err(_) => return disk.remove(folder).map_err(io("remove", folder)),
     };
     names.iter().try_for_each(|name| remove_all(disk, &folder.join(name)))
@@ -86,7 +87,7 @@ fn leaf(index: u64) -> Result<LeafIndex, RecoverError> {
     LeafIndex::new(index).map_err(|error| RecoverError::Refused(error.to_string()))
 }
 
-/// A body whose class was erased stays erased.
+/// Pairs an entry with its confidential body. An erased body stays erased.
 fn with_body<'a>(entry: &'a [u8], body: &'a Confidential) -> NewEntry<'a> {
     match body {
         Confidential::Kept { class, body } => NewEntry { entry, confidential: body, class: *class },

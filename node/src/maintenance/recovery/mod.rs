@@ -1,21 +1,25 @@
-//! `tamga-node recover`: a node begins a new cluster epoch, by the organisations' decision (see `core::epoch`); offline.
+//! `tamga-node recover` moves a stopped node to a new cluster epoch that the organisations have decided on (see
+//! `roster::epoch`).
 //!
-//! ```text
-//! folder locked ─► decision: signed, the next epoch, this node named ─► size is the last published, roots are those here
-//!   ─► records behind the size, applied or only in the log: into the outbox ─► `recovering/`: ledger up to the size, log
-//!   begun behind the epoch's position, decision (written last: from here on it is complete) ─► places changed
-//! ```
+//! 1. Lock the data folder.
+//! 2. Check that the decision is signed, is for the next epoch and names this node.
+//! 3. Check that its size is the last published size and that its roots match this node's.
+//! 4. Copy the records beyond that size to the outbox, whether they were applied or only in the log.
+//! 5. In `recovering/`, build the ledger up to that size and a log that starts after the epoch's position. Write the
+//!    decision last: this is the commit point.
+//! 6. Swap the old and new folders.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `standing` | what this node has: for the people who decide |
-//! | `build` | the new ledger and the new log, beside the old ones |
-//! | `behind` | the records that are submitted again |
-//! | `places` | old and new change places; what a crash leaves |
+//! | `standing` | reports this node's state to the people who make the decision |
+//! | `build` | builds the new ledger and log next to the old ones |
+//! | `behind` | collects the records to resubmit |
+//! | `places` | swaps the old and new folders, safely across crashes |
 //!
-//! Nothing is deleted: ledger and log of before stay in `before-epoch-N/`, as evidence and for whatever is missed later. The
-//! cosigning memory stays in force: a key that has cosigned beyond the size contradicts itself by going on, and is silent
-//! ([`RecoveryReport::silenced`]); its organisation goes on with another (docs/OPERATIONS.md).
+//! Nothing is deleted. The old ledger and log stay in `before-epoch-N/`, as evidence and in case something turns out to
+//! be missing. The last-signed state still applies: a key that has cosigned beyond the size would contradict itself, so
+//! it signs nothing more ([`RecoveryReport::silenced`]), and its organisation continues with another key
+//! (docs/OPERATIONS.md).
 
 mod behind;
 mod build;
@@ -47,15 +51,15 @@ pub(crate) use places::is_unfinished;
 pub use standing::StoppedNode as Standing;
 pub use standing::{CosignedSize, StoppedNode, standing};
 
-/// Entries read at a time, and their bytes at most.
+/// Maximum number of entries and (below) bytes per read.
 const ROUND_ENTRIES: u64 = 4_096;
 const ROUND_BYTES: usize = 8 << 20;
 
-/// Why a node was not recovered. Unless it says otherwise nothing has changed.
+/// The reason a recovery failed. Nothing has changed unless the error says otherwise.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecoverError {
-    /// Genesis, keys, configuration.
+    /// The genesis record, keys or configuration are invalid or unreadable.
     #[error(transparent)]
     Setup(#[from] RunError),
     /// Another process uses the folder.
@@ -64,26 +68,26 @@ pub enum RecoverError {
     /// A file could not be read or written.
     #[error("cannot {action} {path}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         action: &'static str,
-        /// On what.
+        /// The affected path.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// The ledger's files.
+    /// The ledger's files could not be read or written.
     #[error("the ledger: {0}")]
     Store(#[from] StoreError),
-    /// Files that the running node would refuse as well.
+    /// A file is invalid in a way that would also stop the node from starting.
     #[error(transparent)]
     Core(#[from] CoreError),
-    /// The registry that the ledger gives.
+    /// The ledger's node registry does not yield a valid trust policy.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// The log.
+    /// The Raft log could not be read or created.
     #[error("the log: {0}")]
     Log(String),
-    /// Not this decision, not this node.
+    /// The decision is invalid or does not apply to this node.
     #[error("{0}")]
     Refused(String),
 }
@@ -94,37 +98,38 @@ impl From<NotAnEpoch> for RecoverError {
     }
 }
 
-/// What was done.
+/// The outcome of a recovery.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct RecoveryReport {
-    /// This node.
+    /// This node's id.
     pub node: u32,
-    /// The epoch that it is in now.
+    /// The node's new cluster epoch.
     pub cluster_epoch: u32,
-    /// The size from which it goes on.
+    /// The ledger size from which the new epoch continues.
     pub size: u64,
-    /// Entries behind that size which this node's ledger had.
+    /// The number of entries beyond that size that were dropped from this node's ledger.
     pub entries_given_up: u64,
-    /// Records that will be submitted again: of those entries, and of batches that were only in the log.
+    /// The number of records to be resubmitted, from dropped entries and from batches that were only in the log.
     pub resubmitted: u64,
-    /// Entries that hold no record to submit again (stubs of what came before its time).
+    /// The number of dropped entries with no record to resubmit, such as stubs of records submitted too early.
     pub not_resubmitted: u64,
-    /// Cosigner keys of this node that have cosigned beyond the size: they will sign nothing, and need a successor.
+    /// This node's cosigner keys that have cosigned beyond the size. They will not sign again and must be replaced.
     pub silenced: Vec<CosignedSize>,
-    /// Where ledger and log of before are.
+    /// The folder that holds the old ledger and log.
     pub kept_in: PathBuf,
 }
 
-/// Recovers the node of a configuration, which must not be running. Run again after an interruption, it goes on.
+/// Recovers a stopped node. After an interruption, calling this again resumes the recovery.
 ///
 /// # Errors
-/// [`RecoverError`].
+/// Returns a [`RecoverError`] if the node is running, the decision does not apply to it, or its files cannot be read or
+/// written.
 pub async fn recover(config: Config, seams: Seams, decision: Vec<u8>) -> Result<RecoveryReport, RecoverError> {
     let blocking = Arc::clone(&seams.blocking);
     blocking.run(move || Recovery::begin(config, seams, &decision)?.run()).await
 }
 
-/// Everything that recovering takes.
+/// The inputs of a recovery, and the lock on the data folder.
 struct Recovery {
     config: Config,
     seams: Seams,
@@ -186,7 +191,8 @@ impl Recovery {
         let (old, _) = Store::open(Arc::clone(&self.seams.disk), &data.join("ledger"), Options::default())?;
         self.check(&old)?;
         let size = self.size()?;
-        // Crash anywhere before the places change: the old node, whose outbox holds records that its ledger has too.
+        // A crash before the swap leaves the old node intact, except that its outbox repeats some records in its
+        // ledger.
         let behind = behind::resubmit(self, &old)?;
         build::build(self, &old, &places)?;
         let given_up = old.size().get() - size.get();
@@ -199,7 +205,7 @@ impl Recovery {
         TreeSize::new(self.epoch.size).map_err(|error| RecoverError::Refused(error.to_string()))
     }
 
-    /// The decision fits this node's ledger, and its organisations may make it.
+    /// Checks that the decision matches this node's ledger and is signed by a quorum of organisations.
     fn check(&self, old: &Store) -> Result<(), RecoverError> {
         let refuse = |what: String| Err(RecoverError::Refused(what));
         let (epoch, size) = (&self.epoch, self.size()?);
@@ -264,7 +270,7 @@ impl Recovery {
     }
 }
 
-/// Who the nodes are at a size of this node's own ledger. Every entry is read.
+/// Rebuilds the node registry as of `size` by reading every entry up to there.
 fn registry_at(store: &Store, size: TreeSize, genesis: &Trust) -> Result<Nodes, RecoverError> {
     let refused = |error: &dyn std::fmt::Display| RecoverError::Refused(error.to_string());
     let mut nodes = Nodes::of_genesis(genesis.election());
@@ -283,7 +289,7 @@ fn registry_at(store: &Store, size: TreeSize, genesis: &Trust) -> Result<Nodes, 
     Ok(nodes)
 }
 
-/// Where the next epoch's log begins, as the ledger's store names positions.
+/// Returns the position after which the new epoch's log starts, in the store's position type.
 fn beginning(epoch: &NewEpoch) -> tamga_ledger::store::LogPosition {
     begins_behind(epoch.number)
 }

@@ -1,9 +1,9 @@
-//! Old and new change places.
+//! Swaps the old ledger and log for the new ones, safely across crashes.
 //!
-//! `recovering/cluster-epoch` is the mark: it is written when everything else in `recovering/` is durable. As long as it is not
-//! there, a recovery has not happened, and what else stands in the folder is overwritten. Once it is there the recovery is
-//! only finished, never begun again: each name is moved aside if its successor still waits, then the successor takes its
-//! place; the mark moves last. A node does not start while the mark stands.
+//! `recovering/cluster-epoch` is the commit marker, written once everything else in `recovering/` is durable. Without
+//! it, the recovery has not happened, and the folder's contents are overwritten. With it, the recovery can only be
+//! completed, never restarted. For each folder whose replacement is still in `recovering/`, the old one is moved aside
+//! and the replacement moved in. The marker moves last, and a node refuses to start until it has.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,9 +13,9 @@ use tamga_platform::disk::{Disk, Open};
 use super::{RecoverError, io};
 use crate::roster::epoch::{EPOCH_FILE, NewEpoch};
 
-/// Being built.
+/// The folder in which the new ledger and log are built.
 const BUILDING: &str = "recovering";
-/// What is made anew; everything else of a node's folder stays.
+/// The folders that a recovery replaces. Everything else in the data folder stays.
 const RENEWED: [&str; 2] = ["ledger", "raft"];
 
 /// The folders of one recovery.
@@ -25,7 +25,7 @@ pub(super) struct Places {
     number: u32,
 }
 
-/// Whether a recovery was interrupted after the point from which it only goes forward.
+/// Returns whether a recovery was interrupted after its commit point.
 pub(crate) fn is_unfinished(disk: &dyn Disk, data: &Path) -> io::Result<bool> {
     exists(disk, &data.join(BUILDING).join(EPOCH_FILE))
 }
@@ -47,18 +47,19 @@ impl Places {
         self.data.join(BUILDING)
     }
 
-    /// Where what was there before is kept.
+    /// Returns the folder that keeps the old ledger and log.
     pub(super) fn before(&self) -> PathBuf {
         self.data.join(format!("before-epoch-{}", self.number))
     }
 
-    /// Everything in `recovering/` is durable.
+    /// Writes the commit marker. Everything in `recovering/` must already be durable.
     pub(super) fn mark(&self, disk: &dyn Disk, epoch: &NewEpoch) -> Result<(), RecoverError> {
         let path = self.building().join(EPOCH_FILE);
         disk.replace(&path, &epoch.bytes).map_err(io("write", &path))
     }
 
-    /// Finishes what a crash interrupted, if it was this decision's; none if there is nothing to finish.
+    /// Completes an interrupted recovery, which must be for the same decision. Returns `None` if there is nothing to
+    /// complete.
     pub(super) fn finish(&self, disk: &dyn Disk, epoch: &NewEpoch) -> Result<Option<PathBuf>, RecoverError> {
         let path = self.building().join(EPOCH_FILE);
         if !is_unfinished(disk, &self.data).map_err(io("look for", &path))? {
@@ -73,7 +74,8 @@ impl Places {
         Ok(Some(self.before()))
     }
 
-    /// Moves the old aside and the new in. Crash in here: the mark stands, [`Places::finish`] goes on.
+    /// Moves the old folders aside and the new ones in. After a crash here the marker remains, and [`Places::finish`]
+    /// resumes.
     pub(super) fn change(&self, disk: &dyn Disk) -> Result<(), RecoverError> {
         let (building, before) = (self.building(), self.before());
         disk.create_dir_all(&before).map_err(io("create", &before))?;
@@ -86,7 +88,7 @@ impl Places {
                 disk.sync_dir(&before).map_err(io("sync", &before))?;
                 disk.sync_dir(&self.data).map_err(io("sync", &self.data))?;
             }
-            // Crash here: the name is free, its successor still waits.
+            // After a crash here, the folder is missing and its replacement is still in `recovering/`.
             disk.rename(&building.join(name), &place).map_err(io("move into", &place))?;
             disk.sync_dir(&self.data).map_err(io("sync", &self.data))?;
             disk.sync_dir(&building).map_err(io("sync", &building))?;
@@ -106,7 +108,7 @@ mod tests {
     use tamga_ledger::tree::{Hash, Roots};
     use tamga_platform::disk::{DiskFile, OsDisk};
 
-    /// The process dies at the n-th change.
+    /// A disk that simulates a crash at the nth modification.
     #[derive(Debug)]
     struct Dying(AtomicU32);
 
@@ -152,7 +154,7 @@ mod tests {
         NewEpoch { number: 2, size: 7, roots, voters, learners, id: RecordId([byte; 32]), bytes: vec![byte; 9].into() }
     }
 
-    /// Old and new ledger and log, the new ones complete.
+    /// Creates old and new ledger and log folders, with the new ones committed.
     fn laid_out(data: &Path, epoch: &NewEpoch) -> Places {
         let places = Places::new(data, epoch.number);
         for (folder, what) in [(data.to_owned(), "old"), (places.building(), "new")] {
@@ -175,7 +177,7 @@ mod tests {
             assert!(is_unfinished(&OsDisk, folder.path()).unwrap());
             let first = places.change(&Dying(AtomicU32::new(steps)));
             died += u32::from(first.is_err());
-            // Another decision is not finished by this one's files.
+            // These files must not be used to complete a different decision.
             if is_unfinished(&OsDisk, folder.path()).unwrap() {
                 assert!(places.finish(&OsDisk, &decision(2)).is_err());
             }

@@ -1,4 +1,5 @@
-//! What a stopped node has: for the people who decide from which size the cluster goes on, and with whom.
+//! Reports a stopped node's state to the people who decide from which size, and with which nodes, the cluster
+//! continues.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -20,39 +21,39 @@ use crate::run::{RunError, Seams};
 pub struct CosignedSize {
     /// The cosigner key.
     pub key: PublicKey,
-    /// The size; 0 for none.
+    /// The cosigned size, or 0 if the key has signed nothing.
     pub size: u64,
 }
 
-/// How far a stopped node is: what a decision about a recovery rests on.
+/// A summary of a stopped node's state, on which a recovery decision is based.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct StoppedNode {
-    /// This node.
+    /// The node's id.
     pub node: u32,
     /// The cluster epoch in force at the end of its ledger.
     pub cluster_epoch: u32,
-    /// Entries that its ledger has.
+    /// The number of entries in its ledger.
     pub size: u64,
-    /// The last published size that it knows; 0 for none.
+    /// The last published size that it knows of, or 0 if there is none.
     pub published_size: u64,
-    /// Roots of that size, hexadecimal: SHA-256, BLAKE3.
+    /// The SHA-256 and BLAKE3 roots at that size, in hexadecimal.
     pub published_roots: [String; 2],
-    /// What its keys have cosigned.
+    /// The highest size cosigned by each of its keys.
     pub cosigned: Vec<CosignedSize>,
-    /// Records that it has promised and not applied.
+    /// The number of records that it has promised but not applied.
     pub outbox_records: u64,
-    /// Members that are in force at the end of its ledger.
+    /// The ids of the active nodes as of the end of its ledger.
     pub members: Vec<u32>,
-    /// A recovery was begun and has to be finished first.
+    /// Whether an interrupted recovery must be completed first.
     pub unfinished: bool,
     /// Its data folder.
     pub data_dir: PathBuf,
 }
 
-/// Reads a stopped node's files. Changes nothing but what opening a ledger after a crash changes.
+/// Reads a stopped node's state. Changes nothing, apart from the normal crash recovery when the ledger is opened.
 ///
 /// # Errors
-/// [`RecoverError`].
+/// Returns a [`RecoverError`] if the node is running or its files cannot be read.
 pub async fn standing(config: Config, seams: Seams) -> Result<StoppedNode, RecoverError> {
     let blocking = Arc::clone(&seams.blocking);
     blocking.run(move || read(&config, &seams)).await

@@ -1,4 +1,4 @@
-//! How the other nodes are, asked by one that does not run: for `tamga-node doctor`.
+//! Queries the peers of a stopped node, for `tamga-node doctor`.
 
 use std::sync::Arc;
 
@@ -19,22 +19,22 @@ use crate::roster::peers::ANNOUNCE_BYTES_MAX;
 use crate::run::{RunError, Seams};
 use crate::server::tls::{LivePins, Shown, TlsDialer};
 
-/// What another node says of itself.
+/// The status that a peer reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerAnswer {
-    /// What it runs.
+    /// The peer's software version.
     pub software: String,
-    /// By how much its clock is ahead of this one, ms; nothing from older versions.
+    /// How far its clock is ahead of ours, in milliseconds. `None` if an older version does not report its clock.
     pub ahead_ms: Option<i64>,
 }
 
-/// A node that was asked: its id, where, and its answer or why there is none.
+/// A peer's id and address, with its answer or an error message.
 pub type AskedPeer = (u32, String, Result<PeerAnswer, String>);
 
-/// Asks every other node that is known. This one says nothing of itself: it does not run.
+/// Queries every known peer. This node is not running, so it sends no status of its own.
 ///
 /// # Errors
-/// [`RunError`], if genesis record or keys cannot be read.
+/// Returns a [`RunError`] if the genesis record or the keys cannot be read.
 pub async fn ask_peers(config: &Config, seams: &Seams) -> Result<Vec<AskedPeer>, RunError> {
     let disk = seams.disk.as_ref();
     let trust = Trust::from_submission(read_genesis(disk, &config.genesis)?, None)

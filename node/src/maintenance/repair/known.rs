@@ -1,12 +1,13 @@
-//! Who the nodes are, for a repair: those of the genesis record, and those that the organisations added later.
+//! Discovers the cluster's nodes during a repair, including those added after genesis.
 //!
-//! ```text
-//! genesis record ─► + this node's saved state (checksummed, private) ─► + decisions that peers show, each with the
-//!                                                                          organisations' signatures ─► pins, addresses
-//! ```
-//! The ledger that would tell is what is damaged. So the nodes that are known already are asked for the signed decisions, and, since
-//! one node may be all that the configuration names, for the addresses of the others. A saved state that is damaged too costs
-//! nothing as long as a node of the genesis record, or one that has an address and is known by now, answers.
+//! The ledger that would list them is damaged, so TLS pins and addresses come from three other sources:
+//! 1. the genesis record;
+//! 2. this node's saved state, which is private and checksummed;
+//! 3. governance decisions that peers supply, each with the organisations' signatures.
+//!
+//! Known nodes are also asked for the others' addresses, since the configuration may list only one peer. If the saved
+//! state is damaged too, discovery still works as long as a genesis node, or another known node with an address,
+//! responds.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,20 +24,20 @@ use crate::proto::AnnounceReply;
 use crate::roster::{Governed, Roster};
 use crate::run::RunError;
 
-/// Most addresses of nodes that peers may add to those of the configuration.
+/// Maximum number of addresses taken from a peer's reply.
 const ADDRESSES_MAX: usize = 128;
 
 /// The nodes and addresses that are known without the damaged ledger.
 #[derive(Debug)]
 pub(super) struct Known {
     pub(super) roster: Roster,
-    /// Where the other nodes are.
+    /// The addresses of the other nodes.
     pub(super) addresses: BTreeMap<u32, String>,
     own: u32,
 }
 
 impl Known {
-    /// What this node's own files say. Blocks.
+    /// Loads what this node's own files contain. Blocks.
     pub(super) fn here(config: &Config, trust: &Trust, disk: &dyn Disk) -> Self {
         let mut roster = Roster::of_genesis(trust);
         let (folder, election): (&Path, &ElectionId) = (&config.data_dir.join("state"), trust.election_id());
@@ -48,7 +49,8 @@ impl Known {
         Self { roster, addresses, own: config.node }
     }
 
-    /// Whether other nodes may know more: this node itself, or an address of another one, is missing.
+    /// Returns whether it is worth asking peers: this node or an addressed one is not in the roster, or an address is
+    /// missing.
     pub(super) fn is_incomplete(&self) -> bool {
         let missing = |id: u32| id != self.own && !self.addresses.contains_key(&id);
         self.roster.get(self.own).is_none()
@@ -56,8 +58,8 @@ impl Known {
             || self.roster.in_force().any(|(id, _)| missing(id))
     }
 
-    /// Takes over what a peer has told: decisions as far as the organisations have signed them, addresses of nodes in force.
-    /// Whether anything was new.
+    /// Merges a peer's reply, keeping only properly signed decisions and the addresses of active nodes. Returns whether
+    /// anything was new.
     pub(super) fn hear(&mut self, reply: &AnnounceReply, trust: &Trust) -> bool {
         let before = (self.roster.clone(), self.addresses.len());
         Governed::walk(&reply.decisions, trust).iter().for_each(|decision| self.roster.foresee(decision));
@@ -69,7 +71,7 @@ impl Known {
         before != (self.roster.clone(), self.addresses.len())
     }
 
-    /// This node as the organisations registered it, with its own keys in hand.
+    /// Checks that this node is registered and that its keys match the registration.
     pub(super) fn check_own(&self, config: &Config, identity: &LoadedIdentity) -> Result<(), RunError> {
         let refuse = |what: String| Err(RunError::Config { field: "node", what });
         let node = self.own;

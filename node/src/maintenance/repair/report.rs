@@ -1,4 +1,4 @@
-//! What a repair tells: plain words for people, the same as JSON for programs.
+//! The report of a repair, as plain text for operators and as JSON for programs.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -12,34 +12,34 @@ use tamga_ledger::tree::TreeHead;
 use super::Failed;
 use crate::intake::outbox;
 
-/// How it ended. The command's exit code follows from it.
+/// The outcome of a repair, which determines the command's exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// Nothing is damaged.
     Sound,
-    /// Looked only: something is damaged and can be repaired, as far as can be told beforehand.
+    /// A dry run found damage that appears to be repairable.
     Damaged,
     /// Everything that was damaged is repaired; the node can be started.
     Repaired,
     /// Not everything could be repaired.
     Failed,
-    /// This node must not come back under its id.
+    /// This node must not rejoin under its current id.
     NewIdNeeded,
 }
 
 /// Everything that was found and done.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// Whose files.
+    /// The id of the node whose files were checked.
     pub node: u32,
-    /// Looked only.
+    /// Whether this was a dry run.
     pub dry_run: bool,
-    /// How it ended.
+    /// The overall outcome.
     pub outcome: Outcome,
     /// Why it failed, if it did.
     pub error: Option<String>,
-    /// Who could be asked.
+    /// The peers that were available to ask.
     pub peers: Vec<String>,
     /// The ledger.
     pub ledger: LedgerView,
@@ -47,74 +47,74 @@ pub struct Report {
     pub log: LogView,
     /// Records that this node has promised and that are not in its ledger yet.
     pub outbox: OutboxView,
-    /// Where damaged originals are.
+    /// The folder that holds the damaged originals.
     pub quarantine: Option<PathBuf>,
 }
 
-/// One fault.
+/// A damaged location in a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct FaultView {
-    /// Which file.
+    /// The damaged file.
     pub path: PathBuf,
-    /// Where in it, in bytes.
+    /// The byte offset of the damage.
     pub offset: u64,
-    /// The first leaf concerned, if known.
+    /// The first affected leaf, if known.
     pub leaf: Option<u64>,
-    /// What is wrong.
+    /// A description of the damage.
     pub what: String,
 }
 
-/// One file that was made again.
+/// A file that was rebuilt.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct FileView {
-    /// Which file.
+    /// The file's path.
     pub path: PathBuf,
-    /// What was done.
+    /// A description of the repair.
     pub done: String,
 }
 
-/// The ledger's part.
+/// The ledger section of the report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct LedgerView {
-    /// Faults found at the start, as many as are listed.
+    /// The faults found before the repair. The list may be truncated.
     pub faults: Vec<FaultView>,
-    /// All of them.
+    /// The total number of faults, including unlisted ones.
     pub faults_total: u64,
     /// Size of the published checkpoint that everything is proven against.
     pub proven_by_size: Option<u64>,
     /// Its SHA-256 root, base64.
     pub proven_by_sha256: Option<String>,
-    /// Files made again.
+    /// The files that were rebuilt.
     pub files: Vec<FileView>,
-    /// Entries taken from peers, each proven.
+    /// The number of entries fetched from peers and verified.
     pub leaves_fetched: u64,
-    /// Confidential bodies taken from peers, each proven.
+    /// The number of confidential bodies fetched from peers and verified.
     pub bodies_fetched: u64,
-    /// Tiles computed again.
+    /// The number of tiles recomputed.
     pub tiles: u64,
-    /// The ledger was cut to this size; the log applies the rest again.
+    /// The size to which the ledger was truncated, if it was. The rest is reapplied from the log.
     pub cut_to: Option<u64>,
-    /// Answers of peers that were not used, and why.
+    /// The peer responses that were rejected, with reasons.
     pub refusals: Vec<String>,
-    /// Entries after the repair.
+    /// The number of entries after the repair.
     pub size: Option<u64>,
 }
 
-/// The Raft log's part.
+/// The Raft log section of the report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct LogView {
-    /// What is damaged.
+    /// The damage found in the log.
     pub faults: Vec<FaultView>,
-    /// What is, or was, done about it.
+    /// The repair that was made, or would be made in a dry run.
     pub remedy: Option<String>,
 }
 
-/// The outbox' part.
+/// The outbox section of the report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct OutboxView {
-    /// Places that held promised records and cannot be read.
+    /// Unreadable regions that held promised records.
     pub faults: Vec<FaultView>,
-    /// Files made again from the records that can.
+    /// The files rebuilt from the records that were still readable.
     pub files: Vec<FileView>,
 }
 
@@ -226,7 +226,7 @@ impl fmt::Display for FaultView {
     }
 }
 
-/// Lines for people.
+/// Formats the report for an operator.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { ledger, log, outbox, .. } = self;

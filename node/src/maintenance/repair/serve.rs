@@ -1,5 +1,5 @@
-//! Answering a node whose disk is damaged. Everything comes from the store, which gives out nothing that does not check:
-//! a node with a rotten disk of its own is no source.
+//! Serves repair data to a node with a damaged disk. Everything is read through the store, which checks what it
+//! returns, so a node with a bad disk of its own does not spread corruption.
 
 use std::sync::Arc;
 
@@ -18,16 +18,16 @@ use crate::proto::{
     RepairTileRequest,
 };
 
-/// What one reply gathers, in bytes, give or take one entry with its body.
+/// Target size of a reply. It may be exceeded by one entry and its body.
 pub(super) const REPLY_BYTES: usize = 3 << 20;
-/// Entries of one reply.
+/// Maximum number of entries per reply.
 const ENTRIES_MAX: u64 = 2_048;
-/// Checkpoints of one reply.
+/// Maximum number of checkpoints per reply.
 pub(super) const CHECKPOINTS_MAX: usize = 256;
-/// Questions answered at once: repairing must not hinder what the node is for.
+/// Maximum number of concurrent requests, so that repairs do not slow down the node's normal work.
 const AT_ONCE: usize = 2;
 
-/// The service of a running node, to be mounted on the listener for nodes.
+/// Creates the repair service, to be mounted on the peer listener.
 pub(crate) fn service(core: &Arc<Core>) -> RepairServer<Service> {
     let service = Service { core: Arc::clone(core), room: Semaphore::new(AT_ONCE) };
     RepairServer::new(service).max_encoding_message_size(REPLY_BYTES + (1 << 20))
@@ -41,7 +41,7 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Runs a read where it may block, for a caller that its certificate names.
+    /// Runs a read on a blocking thread, provided that the caller's certificate identifies it as a node.
     async fn read<T: Send + 'static>(
         &self,
         caller: Option<PeerIdentity>,

@@ -1,5 +1,5 @@
-//! Asking the other nodes for what this one has lost. Mutual TLS says who answers; nothing that they answer is believed, and
-//! no answer is larger than stated here.
+//! Fetches lost data from the other nodes. Mutual TLS authenticates the peer, but its replies are still untrusted and
+//! limited in size.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -34,19 +34,19 @@ use crate::roster::peers::ANNOUNCE_BYTES_MAX;
 use crate::run::{RunError, Seams};
 use crate::server::tls::{LivePins, Shown, TlsDialer};
 
-/// How long one question may take, connecting included.
+/// Timeout for one request, including connecting.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
-/// Longest reply: what the other side gathers, one more entry with its body, and framing.
+/// Maximum reply size: the server's target size, plus one more entry with its body, plus framing.
 const REPLY_BYTES_MAX: usize = REPLY_BYTES + (1 << 20);
 
-/// The other nodes of the configuration.
+/// Repair clients for the other nodes.
 #[derive(Debug)]
 pub(super) struct GrpcPeers {
     runtime: Handle,
     peers: Vec<(String, RepairClient<Channel>)>,
 }
 
-/// Reads genesis record and keys, finds out who the nodes are, and prepares connections to the others.
+/// Loads the genesis record and keys, discovers the other nodes and prepares connections to them.
 pub(super) async fn connect(config: &Config, seams: &Seams, runtime: Handle) -> Result<(Trust, GrpcPeers), RunError> {
     let disk = seams.disk.as_ref();
     let genesis = read_genesis(disk, &config.genesis)?;
@@ -60,7 +60,7 @@ pub(super) async fn connect(config: &Config, seams: &Seams, runtime: Handle) -> 
     ask_around(&mut known, &trust, &pins, &dialer).await;
     known.check_own(config, &identity)?;
     let (mut peers, mut told) = (Vec::new(), Vec::new());
-    // A removed node accepts no connections any more, and would only be named as not helping.
+    // Skip removed nodes. They no longer accept connections and would only be reported as failures.
     for (id, address) in known.addresses.iter().filter(|(id, _)| known.roster.get(**id).is_some()) {
         let channel = channel(NodeId(u64::from(*id)), address.clone(), Arc::clone(&dialer));
         told.push(PeerClient::new(channel.clone()).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024));
@@ -70,7 +70,7 @@ pub(super) async fn connect(config: &Config, seams: &Seams, runtime: Handle) -> 
     Ok((learn(trust, told).await, GrpcPeers { runtime, peers }))
 }
 
-/// Asks the known nodes for the organisations' decisions and for addresses of further nodes, until none knows more.
+/// Asks known nodes for governance decisions and further addresses, until nothing is missing or all have been asked.
 async fn ask_around(known: &mut Known, trust: &Trust, pins: &LivePins, dialer: &Arc<dyn Dialer>) {
     let mut asked = BTreeSet::new();
     while known.is_incomplete() {
@@ -92,7 +92,7 @@ async fn ask_around(known: &mut Known, trust: &Trust, pins: &LivePins, dialer: &
     }
 }
 
-/// What a node tells of the others. This one says nothing of itself: it does not run.
+/// Asks a node what it knows about the others. This node is not running, so it sends no status of its own.
 async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<AnnounceReply> {
     let channel = channel(NodeId(u64::from(id)), address, dialer);
     let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
@@ -107,7 +107,7 @@ async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<A
     }
 }
 
-/// Who must cosign today, as far as peers prove it from the genesis record: archived checkpoints are judged by that.
+/// Returns the newest trust policy that any peer can prove from genesis. Archived checkpoints are verified against it.
 async fn learn(genesis: Trust, peers: Vec<PeerClient<Channel>>) -> Trust {
     let mut trust = genesis.clone();
     for mut peer in peers {
@@ -125,7 +125,7 @@ async fn learn(genesis: Trust, peers: Vec<PeerClient<Channel>>) -> Trust {
 }
 
 pub(super) fn channel(node: NodeId, address: String, dialer: Arc<dyn Dialer>) -> Channel {
-    // The address is the dialer's business; HTTP only needs some name.
+    // The dialer handles the real address; HTTP just needs a host name.
     let endpoint = Endpoint::from_static("http://peer").connect_timeout(TIMEOUT).tcp_nodelay(true);
     endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
         let (dialer, address) = (Arc::clone(&dialer), address.clone());
@@ -134,7 +134,7 @@ pub(super) fn channel(node: NodeId, address: String, dialer: Arc<dyn Dialer>) ->
 }
 
 impl GrpcPeers {
-    /// One question, bounded in time. Called where blocking is allowed.
+    /// Makes one request with a timeout. Blocks.
     fn ask<T>(
         &self,
         peer: usize,
@@ -151,7 +151,7 @@ impl GrpcPeers {
     }
 }
 
-/// What a status says, and what is behind it (a refused connection, for example), in a bounded length.
+/// Formats a status and its causes (such as a refused connection), truncated to a fixed length.
 pub(super) fn in_words(status: &tonic::Status) -> String {
     let mut words = status.message().to_owned();
     let mut source = std::error::Error::source(status);

@@ -1,5 +1,5 @@
-//! One POST to a witness: HTTP/1.1 over the node's own dialer, TLS 1.3 or 1.2 with public certificate authorities. Everything is
-//! bounded: one timeout over all of it, the answer's size, one connection a request.
+//! Sends POST requests to witnesses: HTTP/1.1 over the node's dialer, with TLS 1.3 or 1.2 and public certificate
+//! authorities. Each request uses one connection and has an overall timeout and a response size limit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 
 use super::protocol::ANSWER_BYTES_MAX;
 
-/// Where a witness takes submissions: its submission prefix.
+/// A witness's submission endpoint, parsed from its submission prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SubmissionPrefix {
     tls: bool,
@@ -26,7 +26,7 @@ pub(super) struct SubmissionPrefix {
 }
 
 impl SubmissionPrefix {
-    /// Of a URL with scheme http or https.
+    /// Parses an http or https URL.
     pub(super) fn new(url: &str) -> Result<Self, String> {
         let fault = |what: &str| format!("{url:?} is not the URL of a witness: {what}");
         let uri: http::Uri = url.parse().map_err(|_| fault("it cannot be read"))?;
@@ -42,10 +42,10 @@ impl SubmissionPrefix {
     }
 }
 
-/// Status, content type and body of an answer.
+/// A response's status, content type and body.
 pub(super) type Exchange = (u16, String, Bytes);
 
-/// Speaks to witnesses.
+/// An HTTP client for witnesses.
 pub(super) struct Caller {
     dialer: Arc<dyn Dialer>,
     tls: TlsConnector,
@@ -53,10 +53,10 @@ pub(super) struct Caller {
 }
 
 impl Caller {
-    /// `authorities` is a PEM file's text; without any, https is not possible.
+    /// Creates a client that trusts the PEM bundle `authorities`. If the bundle is empty, https requests fail.
     pub(super) fn new(dialer: Arc<dyn Dialer>, authorities: &[u8], timeout: Duration) -> Result<Self, String> {
         let mut roots = RootCertStore::empty();
-        // What cannot be read in a bundle of authorities is left out, as everybody does.
+        // Skip unparsable certificates in the bundle, as is common practice.
         let (_added, _ignored) = roots.add_parsable_certificates(CertificateDer::pem_slice_iter(authorities).flatten());
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = ClientConfig::builder_with_provider(provider)
@@ -75,7 +75,7 @@ impl Caller {
     async fn post_unbounded(&self, place: &SubmissionPrefix, body: String) -> Result<Exchange, String> {
         let words = |error: &dyn std::fmt::Display| error.to_string();
         let address = format!("{}:{}", place.host, place.port);
-        // No node is meant: this dialer only opens connections.
+        // The node id is a dummy: this dialer only opens connections.
         let stream = self.dialer.dial(NodeId(0), &address).await.map_err(|error| words(&error))?;
         let stream: Box<dyn Stream> = if place.tls {
             let host = place.host.trim_matches(['[', ']']).to_owned();
@@ -103,7 +103,7 @@ impl Caller {
             let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await;
             Ok((status, content_type, body.map_err(|error| words(&error))?.to_bytes()))
         };
-        // The connection moves bytes only while it is polled, and may end in order before the answer is taken from it.
+        // The connection only makes progress while polled, and it may close cleanly before the response is consumed.
         tokio::pin!(answer);
         tokio::select! {
             answer = &mut answer => answer,

@@ -1,18 +1,19 @@
-//! What is said to a witness and what it answers (C2SP tlog-witness, `add-checkpoint`). Pure: no sockets, no time.
+//! Encodes requests and decodes responses for the C2SP tlog-witness `add-checkpoint` call. Performs no I/O and reads no
+//! clock.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::tree::TreeSize;
 
-/// Most lines of a consistency proof: the specification's limit.
+/// The specification's limit on the number of lines in a consistency proof.
 const PROOF_LINES_MAX: usize = 63;
-/// Longest answer that is read, bytes. A cosignature takes some 150.
+/// Maximum response size. A cosignature takes about 150 bytes.
 pub(super) const ANSWER_BYTES_MAX: usize = 16 * 1024;
-/// Most signature lines that are read of an answer.
+/// Maximum number of signature lines in a response.
 const ANSWER_LINES_MAX: usize = 16;
 
-/// The body of `POST <prefix>/add-checkpoint`; none for a proof beyond the limit, which no tree has.
+/// Builds the body of `POST <prefix>/add-checkpoint`. Returns `None` for a proof that no real tree could have.
 pub(super) fn request(old: TreeSize, proof: &[[u8; 32]], note: &str) -> Option<String> {
     if proof.len() > PROOF_LINES_MAX || (old.is_empty() && !proof.is_empty()) {
         return None;
@@ -27,18 +28,18 @@ pub(super) fn request(old: TreeSize, proof: &[[u8; 32]], note: &str) -> Option<S
     Some(body)
 }
 
-/// What a witness's answer means.
+/// A decoded response from a witness.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Answer {
-    /// 200: it has cosigned, verified with its own key.
+    /// 200: the witness cosigned, and the signatures verify under its key.
     Cosigned(Vec<NoteSignature>),
-    /// 409 with the size it cosigned last: ask again from there.
+    /// 409 with the size that the witness last cosigned. Retry with a proof from that size.
     Knows(TreeSize),
-    /// Nothing that asking again at once would change.
+    /// A failure that an immediate retry would not fix.
     Refused(Refusal),
 }
 
-/// Why there is no cosignature.
+/// The reason a witness did not cosign.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refusal {
     #[error("the witness says that the request is malformed (400); please report this")]
@@ -66,13 +67,13 @@ pub(super) enum Refusal {
 }
 
 impl Refusal {
-    /// Whether it says that there are two histories.
+    /// Returns whether the refusal indicates two conflicting histories.
     pub(super) const fn is_contradiction(&self) -> bool {
         matches!(self, Self::OtherRoot | Self::NotConsistent)
     }
 }
 
-/// Reads an answer. `size` is the checkpoint's, `old` the size that was stated.
+/// Decodes a response. `size` is the checkpoint's size and `old` the previous size stated in the request.
 pub(super) fn read(
     status: u16,
     content_type: &str,
@@ -92,7 +93,7 @@ pub(super) fn read(
     }
 }
 
-/// Lines by keys that are not the witness's are ignored, as the specification demands.
+/// Extracts the witness's cosignatures. Lines from other keys are ignored, as the specification requires.
 fn cosigned(body: &[u8], note: &SignedNote, keys: &[VerifierKey]) -> Answer {
     let malformed = |what| Answer::Refused(Refusal::Malformed(what));
     let Ok(text) = std::str::from_utf8(body) else { return malformed("it is not text") };
@@ -157,7 +158,7 @@ mod tests {
 
     #[test]
     fn requests_are_those_of_the_specification() {
-        // The example of the specification, its proof and checkpoint.
+        // The proof and checkpoint from the specification's example.
         let proof = [
             "PlRNCrwHpqhGrupue0L7gxbjbMiKA9temvuZZDDpkaw=",
             "jrJZDmY8Y7SyJE0MWLpLozkIVMSMZcD5kvuKxPC3swk=",

@@ -1,49 +1,53 @@
-//! How many nodes must confirm an incarnation.
+//! Decides when enough nodes have confirmed an incarnation.
 //!
-//! Let there be m other voters. A node is confirmed once
+//! With m other voters, a node is confirmed once either condition holds:
 //!
-//! 1. more than m/2 of them have said yes that take part themselves. A node that takes part has not been wiped, so it has
-//!    forgotten nothing. Any two such sets share a node, which knows the first incarnation when it is asked again; or
-//! 2. it is a voter itself, and ⌈(m + f)/2⌉ have said yes, taking part or not, where f = ⌊m/2⌋ is the largest minority of
-//!    all m + 1. Two such sets, or one and a set of the first kind, share at least f nodes, of which at most f − 1 can have
-//!    been wiped together with this one. So a cluster begins, while no node takes part, with 3 of 3, 3 of 4, 4 of 5 or 6 of 7.
+//! 1. More than m/2 of them have confirmed it and are participating themselves. A participating node has not been
+//!    wiped, so it has forgotten nothing. Any two such sets share a node, which remembers the first incarnation when
+//!    asked again.
+//! 2. It is a voter itself, and ⌈(m + f)/2⌉ of them have confirmed it, participating or not. Here f = ⌊m/2⌋ is the
+//!    largest minority of all m + 1 voters. Such a set shares at least f nodes with any set of either kind, and at most
+//!    f − 1 of those can have been wiped along with this node. A new cluster, in which no node participates yet, can
+//!    therefore start with 3 of 3, 3 of 4, 4 of 5 or 6 of 7 nodes.
 //!
-//! **Its own yes is not counted**, unlike in a vote. Otherwise two of three nodes could confirm each other while the third
-//! is away. After a wipe, one of them and the third could do so again, and what the first two had agreed on would be lost.
+//! Unlike in a Raft vote, **a node's own confirmation does not count**. Otherwise two of three nodes could confirm each
+//! other while the third is away. After a wipe, one of them could do the same with the third, and whatever the first
+//! two had agreed on would be lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// What the others have said so far.
+/// The confirmations received so far.
 #[derive(Debug, Clone)]
 pub(super) struct Answers {
     own: u32,
     voters: BTreeSet<u32>,
-    /// How many decisions `voters` follow.
+    /// The number of governance decisions that `voters` reflects.
     decisions: usize,
-    /// Who said yes, and whether it takes part itself.
+    /// The nodes that confirmed, and whether each is participating itself.
     yes: BTreeMap<u32, bool>,
 }
 
 impl Answers {
-    /// Nothing yet, with these voters as far as is known.
+    /// Starts with no confirmations and the currently known voters.
     pub(super) const fn nothing(own: u32, voters: BTreeSet<u32>) -> Self {
         Self { own, voters, decisions: 0, yes: BTreeMap::new() }
     }
 
-    /// A node said yes.
+    /// Records a node's confirmation.
     pub(super) fn yes(&mut self, from: u32, takes_part: bool) {
         self.yes.insert(from, takes_part);
     }
 
-    /// A node showed who the voters are after so many decisions. The longest list is the newest: decisions are ordered.
+    /// Records the voter set after the given number of decisions. Decisions are ordered, so the highest count is the
+    /// newest.
     pub(super) fn voters(&mut self, decisions: usize, voters: BTreeSet<u32>) {
         if decisions >= self.decisions {
             (self.decisions, self.voters) = (decisions, voters);
         }
     }
 
-    /// See the module.
+    /// Returns whether either condition in the module documentation holds.
     pub(super) fn is_enough(&self) -> bool {
         let (others, voter) = (self.others().count(), self.voters.contains(&self.own));
         let taking_part = self.others().filter(|id| self.yes.get(*id) == Some(&true)).count();
@@ -59,7 +63,7 @@ impl Answers {
     }
 }
 
-/// How many must say yes, taking part or not, of so many other voters.
+/// Returns how many of the other voters must confirm under the second condition, participating or not.
 const fn at_the_beginning(others: usize) -> usize {
     let minority_max = others / 2;
     (others + minority_max).div_ceil(2)
@@ -87,7 +91,7 @@ mod tests {
         heard
     }
 
-    /// All sets of the nodes 2 to n.
+    /// Returns every subset of the nodes 2 to n.
     fn sets(n: u32) -> impl Iterator<Item = BTreeSet<u32>> {
         (0_u32..1 << (n - 1)).map(move |bits| (2..=n).filter(|id| bits >> (id - 2) & 1 == 1).collect())
     }
@@ -95,7 +99,7 @@ mod tests {
     #[test]
     fn a_minority_that_is_wiped_at_once_is_never_confirmed_again() {
         for n in 2..=7 {
-            // Node 1 was witnessed by `first`. Then it was wiped, together with `wiped`, at most a minority in all.
+            // Node 1 was confirmed by `first`. Then it and `wiped` were wiped, which together are at most a minority.
             for first in sets(n).filter(|first| heard(1, n, first.iter().map(|id| (*id, false))).is_enough()) {
                 for wiped in sets(n).filter(|wiped| 2 * (wiped.len() as u32 + 1) < n) {
                     let forgot = |id: &u32| !first.contains(id) || wiped.contains(id);
@@ -114,7 +118,7 @@ mod tests {
             for bits in 0_u32..1 << n {
                 let (first, others): (Vec<u32>, Vec<u32>) = voters().iter().partition(|id| bits >> (*id - 1) & 1 == 1);
                 let confirmed = heard(newcomer, n, first.iter().map(|id| (*id, true))).is_enough();
-                // Those that knew have been wiped and take part no more; the others never knew.
+                // The nodes that knew it were wiped and no longer participate; the others never knew it.
                 let again = first.into_iter().map(|id| (id, false)).chain(others.into_iter().map(|id| (id, true)));
                 assert!(!confirmed || !heard(newcomer, n, again).is_enough(), "{n}: {bits:b}");
             }

@@ -16,9 +16,9 @@ use crate::keys::spki_pin;
 #[derive(Clone)]
 pub struct TlsIdentity {
     certificate: CertificateDer<'static>,
-    /// What leads from it to an authority, if there is one.
+    /// The intermediate certificates that chain it to an authority, if any.
     intermediates: Vec<CertificateDer<'static>>,
-    /// When the certificate begins and ceases to hold, Unix seconds.
+    /// The start and end of the validity period, in Unix seconds.
     valid_s: (i64, i64),
     certificate_pem: String,
     key_pem: Zeroizing<String>,
@@ -32,11 +32,11 @@ impl fmt::Debug for TlsIdentity {
 }
 
 impl TlsIdentity {
-    /// A new P-256 key with a self-signed certificate for `names` (DNS names or addresses; browsers look at them, nodes do
-    /// not). The key comes from the TLS library's own generator.
+    /// Generates a P-256 key and a self-signed certificate for `names`, which are DNS names or addresses. Browsers
+    /// check the names; nodes do not. The key comes from the TLS library's own generator.
     ///
     /// # Errors
-    /// [`TlsError::Generate`] for names that cannot stand in a certificate.
+    /// [`TlsError::Generate`] if a name is not valid in a certificate.
     pub fn generate(common_name: &str, names: &[String]) -> Result<Self, TlsError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(names)?;
@@ -45,10 +45,10 @@ impl TlsIdentity {
         Self::from_pem(&certificate.pem(), &key.serialize_pem())
     }
 
-    /// Of what stands in `tls.crt` (the certificate, then intermediate ones if there are any) and `tls.key`.
+    /// Parses the contents of `tls.crt` (the certificate, followed by any intermediates) and `tls.key`.
     ///
     /// # Errors
-    /// [`TlsError`] when they cannot be read or do not belong together.
+    /// [`TlsError`] if they cannot be parsed or do not match.
     pub fn from_pem(certificate: &str, key: &str) -> Result<Self, TlsError> {
         let unreadable = |what: &str| TlsError::Unreadable(what.to_owned());
         let mut chain = CertificateDer::pem_slice_iter(certificate.as_bytes());
@@ -65,7 +65,7 @@ impl TlsIdentity {
             key_pem: Zeroizing::new(key.to_owned()),
             pin,
         };
-        // Fails for a key that is not the certificate's: better at start-up than at the first handshake.
+        // Detect a mismatched key at startup rather than at the first handshake.
         identity.certified()?;
         Ok(identity)
     }
@@ -76,13 +76,13 @@ impl TlsIdentity {
         &self.certificate
     }
 
-    /// When the certificate begins and ceases to hold, Unix seconds. Nodes do not look at it; browsers do.
+    /// Returns the start and end of the validity period, in Unix seconds. Browsers check it; nodes do not.
     #[must_use]
     pub const fn valid_s(&self) -> (i64, i64) {
         self.valid_s
     }
 
-    /// Certificate and key as rustls shows them.
+    /// Returns the certificate chain and key in the form that rustls uses.
     pub(super) fn certified(&self) -> Result<CertifiedKey, TlsError> {
         let chain = std::iter::once(&self.certificate).chain(&self.intermediates).cloned().collect();
         Ok(CertifiedKey::from_der(chain, self.key()?, &provider())?)
@@ -104,18 +104,18 @@ impl TlsIdentity {
         self.pin
     }
 
-    /// Its SubjectPublicKeyInfo, DER.
+    /// Returns the DER-encoded SubjectPublicKeyInfo.
     ///
     /// # Errors
-    /// [`TlsError::Unreadable`], which a certificate that was read before never gives.
+    /// [`TlsError::Unreadable`] if the certificate cannot be parsed, which construction has already ruled out.
     pub fn spki(&self) -> Result<Vec<u8>, TlsError> {
         spki_of(&self.certificate).ok_or_else(|| TlsError::Unreadable("the certificate is not X.509".to_owned()))
     }
 
-    /// Signs with its key: proof on a key card that the key is at hand.
+    /// Signs a message with the TLS key. Key cards use this as proof of possession.
     ///
     /// # Errors
-    /// [`TlsError`], for a key that is none.
+    /// [`TlsError`] if the key cannot be parsed or used for signing.
     pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, TlsError> {
         Ok(SigningKey::sign(&KeyPair::from_pem(&self.key_pem)?, message)?)
     }
@@ -135,10 +135,10 @@ fn spki_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     Some(parsed.tbs_certificate.subject_pki.raw.to_vec())
 }
 
-/// When the first certificate of a PEM text ceases to hold, Unix seconds. The key is not needed.
+/// Returns the expiry time of the first certificate in a PEM text, in Unix seconds. The key is not needed.
 ///
 /// # Errors
-/// [`TlsError::Unreadable`].
+/// [`TlsError::Unreadable`] if the text contains no valid X.509 certificate.
 pub fn not_after_s(certificate: &str) -> Result<i64, TlsError> {
     let der = CertificateDer::pem_slice_iter(certificate.as_bytes()).next().and_then(Result::ok);
     let valid_s = der.as_ref().and_then(validity_of);

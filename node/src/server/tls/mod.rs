@@ -1,18 +1,18 @@
-//! TLS: version 1.3 only, identities pinned by the genesis record and the organisations' later decisions, no certificate
-//! authorities.
+//! TLS 1.3 with pinned keys instead of certificate authorities. The pins come from the genesis record and later
+//! governance decisions.
 //!
-//! Between nodes both sides show a certificate, and each is accepted if and only if SHA-256 of its SubjectPublicKeyInfo
-//! is the `tls_spki_sha256` of the node in question; names, dates and issuers in certificates mean nothing. Who connects
-//! is thereby known as a node id, which [`PeerIdentity`](tamga_consensus::PeerIdentity) carries into each request; who is
-//! dialled must be exactly the node that was wanted.
+//! Between nodes, both sides present a certificate. It is accepted if and only if the SHA-256 of its
+//! SubjectPublicKeyInfo equals that node's `tls_spki_sha256`; names, dates and issuers are ignored. This identifies
+//! each caller by node id, which [`PeerIdentity`](tamga_consensus::PeerIdentity) attaches to every request. When
+//! dialling, the peer must be exactly the intended node.
 //!
-//! Whose pin is whose changes while a node runs ([`LivePins`]): each handshake looks at the pins of that moment, and a
-//! connection is cut when its node's pin is withdrawn. What this node shows may change too ([`Shown`]).
+//! Pins can change while a node runs ([`LivePins`]). Each handshake uses the current pins, and a connection is closed
+//! when its pin is withdrawn. This node's own certificate can change too ([`Shown`]).
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
 //! | `identity` | [`TlsIdentity`]: a certificate with its key |
-//! | `shown` | [`Shown`]: what a listener or dialer shows now; on the public port by the name that is asked for |
+//! | `shown` | [`Shown`]: the certificate currently presented; the public port selects it by server name |
 
 mod identity;
 mod shown;
@@ -49,10 +49,10 @@ pub enum TlsError {
     /// A certificate or key that cannot be read.
     #[error("{0}")]
     Unreadable(String),
-    /// rustls refused.
+    /// rustls rejected the configuration or key.
     #[error("TLS: {0}")]
     Rustls(#[from] rustls::Error),
-    /// No certificate could be made.
+    /// Generating a certificate failed.
     #[error("cannot make a certificate: {0}")]
     Generate(#[from] rcgen::Error),
 }
@@ -68,7 +68,7 @@ impl Pins {
         Self(trust.nodes().iter().map(|node| (node.keys.tls_spki_sha256, NodeId(u64::from(node.keys.id)))).collect())
     }
 
-    /// The node whose certificate this is.
+    /// Returns the node that a certificate belongs to.
     #[must_use]
     pub fn node(&self, certificate: &CertificateDer<'_>) -> Option<NodeId> {
         self.0.get(&pin_of(certificate)?).copied()
@@ -81,18 +81,18 @@ impl FromIterator<(Digest, NodeId)> for Pins {
     }
 }
 
-/// The pins as they change; clones are the same. Handshakes take those of the moment.
+/// A shared, updatable set of pins. Each handshake uses the current set.
 #[derive(Debug, Clone)]
 pub struct LivePins(Arc<watch::Sender<Pins>>);
 
 impl LivePins {
-    /// These, until they are [`set`](Self::set) anew.
+    /// Creates the set with initial pins, which [`set`](Self::set) can replace.
     #[must_use]
     pub fn new(pins: Pins) -> Self {
         Self(Arc::new(watch::Sender::new(pins)))
     }
 
-    /// From now on these. Connections of nodes that are no longer among them are cut.
+    /// Replaces the pins. Connections whose pin is no longer included are closed.
     pub fn set(&self, pins: Pins) {
         self.0.send_if_modified(|now| {
             let changed = *now != pins;
@@ -101,7 +101,7 @@ impl LivePins {
         });
     }
 
-    /// The node whose certificate this is, now.
+    /// Returns the node that a certificate currently belongs to.
     #[must_use]
     pub fn node(&self, certificate: &CertificateDer<'_>) -> Option<NodeId> {
         self.0.borrow().node(certificate)
@@ -111,15 +111,15 @@ impl LivePins {
         self.0.borrow().0.values().any(|held| *held == node)
     }
 
-    /// As [`node`](Self::node), with the pin that it was known by.
+    /// Like [`node`](Self::node), but also returns the matching pin.
     pub(crate) fn node_and_pin(&self, certificate: &CertificateDer<'_>) -> Option<(NodeId, Digest)> {
         let pin = pin_of(certificate)?;
         self.0.borrow().0.get(&pin).map(|node| (*node, pin))
     }
 
-    /// Resolves once this is no node's pin any more: the node was removed, or this key of it was taken back.
+    /// Resolves once `pin` is withdrawn, because its node was removed or the key was revoked.
     pub(crate) async fn withdrawn(&self, pin: Digest) {
-        // The sender lives in self.
+        // This cannot fail, because `self` owns the sender.
         let _ = self.0.subscribe().wait_for(|pins| !pins.0.contains_key(&pin)).await;
     }
 }
@@ -134,10 +134,10 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Accepts connections of nodes.
+/// Creates the acceptor for the peer listener, which only admits pinned nodes.
 ///
 /// # Errors
-/// [`TlsError`].
+/// [`TlsError`] if rustls rejects the configuration.
 pub fn peer_server(shown: &Shown, pins: &LivePins) -> Result<TlsAcceptor, TlsError> {
     let verifier = Arc::new(Pinned { allowed: pins.clone(), wanted: None, provider: provider() });
     let mut config = ServerConfig::builder_with_provider(provider())
@@ -145,25 +145,25 @@ pub fn peer_server(shown: &Shown, pins: &LivePins) -> Result<TlsAcceptor, TlsErr
         .with_client_cert_verifier(verifier)
         .with_cert_resolver(Arc::new(shown.clone()));
     config.alpn_protocols = vec![b"h2".to_vec()];
-    // No tickets: every connection shows its certificate again.
+    // Disable resumption, so that every connection presents its certificate.
     config.send_tls13_tickets = 0;
     config.session_storage = Arc::new(NoServerSessionStorage {});
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 
-/// The public listener: anybody may connect, HTTP/2 and HTTP/1.1.
+/// Creates the acceptor for the public listener, which admits anyone and offers HTTP/2 and HTTP/1.1.
 ///
 /// # Errors
-/// [`TlsError`].
+/// [`TlsError`] if rustls rejects the configuration.
 pub fn public_server(shown: &Shown) -> Result<TlsAcceptor, TlsError> {
     public_server_by_name(shown, shown)
 }
 
-/// As [`public_server`], where readers are shown another certificate than devices, which ask for [`NODE_NAME`] and know the
-/// node by its registered key.
+/// Like [`public_server`], but with separate certificates for readers and devices. Devices request [`NODE_NAME`] and
+/// recognise the node by its registered key.
 ///
 /// # Errors
-/// [`TlsError`].
+/// [`TlsError`] if rustls rejects the configuration.
 pub fn public_server_by_name(readers: &Shown, registered: &Shown) -> Result<TlsAcceptor, TlsError> {
     let by_name = shown::ByName { readers: readers.clone(), registered: registered.clone() };
     let mut config = ServerConfig::builder_with_provider(provider())
@@ -174,7 +174,7 @@ pub fn public_server_by_name(readers: &Shown, registered: &Shown) -> Result<TlsA
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 
-/// Opens connections to nodes over another dialer, and proves that the node at the other end is the one wanted.
+/// Wraps another dialer with TLS, and verifies that the remote end is the intended node.
 pub struct TlsDialer {
     transport: Arc<dyn Dialer>,
     shown: Shown,
@@ -189,10 +189,10 @@ impl fmt::Debug for TlsDialer {
 }
 
 impl TlsDialer {
-    /// `timeout` bounds connecting and the handshake together.
+    /// Creates a dialer. `timeout` covers both connecting and the handshake.
     ///
     /// # Errors
-    /// [`TlsError`].
+    /// [`TlsError`] if rustls rejects the configuration.
     pub fn new(
         shown: &Shown,
         pins: &LivePins,
@@ -200,12 +200,12 @@ impl TlsDialer {
         timeout: Duration,
     ) -> Result<Self, TlsError> {
         let dialer = Self { transport, shown: shown.clone(), pins: pins.clone(), timeout };
-        // What cannot work fails here, at start-up.
+        // Build a connector once, so that a bad configuration fails at startup.
         dialer.connector(NodeId(0))?;
         Ok(dialer)
     }
 
-    /// Made for each connection: there are few, and whom they may go to changes.
+    /// Builds a connector for one connection. Connections are few, and the allowed peers can change.
     fn connector(&self, wanted: NodeId) -> Result<TlsConnector, TlsError> {
         let verifier = Pinned { allowed: self.pins.clone(), wanted: Some(wanted), provider: provider() };
         let mut config = ClientConfig::builder_with_provider(provider())
@@ -227,7 +227,7 @@ impl Dialer for TlsDialer {
             return Err(io::Error::new(io::ErrorKind::NotFound, format!("{node} is not a node of this election")));
         }
         let connector = self.connector(node).map_err(io::Error::other)?;
-        // The verifier does not look at the name; something has to stand here.
+        // rustls requires a name, but the verifier ignores it.
         let name = ServerName::try_from("node.tamga.invalid").map_err(io::Error::other)?;
         let connect = async {
             let stream = self.transport.dial(node, address).await?;
@@ -251,7 +251,7 @@ impl Dialer for TlsDialer {
 /// Accepts a certificate by its public key alone; the handshake's signature is still verified with it.
 struct Pinned {
     allowed: LivePins,
-    /// The one node that is wanted, or any.
+    /// The only node to accept, or `None` to accept any pinned node.
     wanted: Option<NodeId>,
     provider: Arc<CryptoProvider>,
 }
@@ -274,7 +274,8 @@ impl Pinned {
     }
 }
 
-/// How both sides verify the handshake's signature. rustls has a trait for each side, with the same three functions.
+/// Implements handshake signature verification. rustls has separate client and server traits with the same three
+/// methods.
 macro_rules! handshake {
     () => {
         fn verify_tls12_signature(

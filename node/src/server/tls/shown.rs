@@ -1,4 +1,4 @@
-//! What a listener or a dialer shows, as it may change while the node runs.
+//! The certificate that a listener or dialer presents, which can be replaced at run time.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use rustls::sign::CertifiedKey;
 
 use super::{TlsError, TlsIdentity};
 
-/// A certificate with its key that can be replaced: handshakes take the one of the moment, connections keep theirs. Clones are
-/// the same.
+/// A replaceable certificate and key. New handshakes use the current one, and existing connections are unaffected.
+/// Clones share the same certificate.
 #[derive(Clone)]
 pub struct Shown(Arc<RwLock<Arc<CertifiedKey>>>);
 
@@ -23,18 +23,18 @@ impl fmt::Debug for Shown {
 }
 
 impl Shown {
-    /// This one, until another is [`show`](Self::show)n.
+    /// Presents `identity` until [`show`](Self::show) replaces it.
     ///
     /// # Errors
-    /// [`TlsError`] when key and certificate do not belong together, which an identity that was read never gives.
+    /// [`TlsError`] if the key does not match the certificate, which loading an identity has already ruled out.
     pub fn new(identity: &TlsIdentity) -> Result<Self, TlsError> {
         Ok(Self(Arc::new(RwLock::new(Arc::new(identity.certified()?)))))
     }
 
-    /// From the next handshake on this one.
+    /// Presents `identity` from the next handshake on.
     ///
     /// # Errors
-    /// As [`new`](Self::new); the former one stays.
+    /// The same as for [`new`](Self::new). The previous certificate stays in use.
     pub fn show(&self, identity: &TlsIdentity) -> Result<(), TlsError> {
         let certified = Arc::new(identity.certified()?);
         *self.0.write() = certified;
@@ -62,16 +62,18 @@ impl ResolvesClientCert for Shown {
     }
 }
 
-/// The certificate of a public port, where two kinds of callers arrive. Devices and nodes ask for [`NODE_NAME`] and pin the
-/// key that the organisations registered; browsers and other readers ask for the address that they typed and want a
-/// certificate from an authority they know. Showing readers' certificate to a device would shut the device out.
+/// Selects the public port's certificate by server name.
+///
+/// Devices and nodes request [`NODE_NAME`] and pin the key that the organisations registered. Browsers and other
+/// readers request the host name and need a certificate from an authority that they trust. A device would reject the
+/// readers' certificate.
 #[derive(Debug)]
 pub(super) struct ByName {
     pub(super) readers: Shown,
     pub(super) registered: Shown,
 }
 
-/// The server name that devices send; it names no host.
+/// The server name that devices send. It is not a real host name.
 pub const NODE_NAME: &str = "tamga-node";
 
 impl ResolvesServerCert for ByName {
