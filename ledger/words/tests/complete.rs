@@ -56,6 +56,8 @@ fn every_sentence_is_translated_and_none_is_left_over() -> Result<(), Box<dyn st
 /// Files whose Kyrgyz and Russian letters are no text for readers, and why.
 const LETTERS: &[(&str, &str)] = &[
     ("client/src/bin/tamga/confirm.rs", "answers that a person types"),
+    ("client/src/counting/file/heading.rs", "column headings of input tables"),
+    ("client/src/election/checks.rs", "letters that reveal a wrong encoding"),
     ("client/src/election/file.rs", "titles by which a rehearsal is known"),
     ("client/src/election/import/candidates.rs", "headings of columns, in tables as they come"),
     ("client/src/election/import/mod.rs", "headings and letters, in tables as they come"),
@@ -68,9 +70,14 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/verify/src/mirror/pages.rs", "names of languages"),
     ("client/verify/src/report/sheet.rs", "names of languages"),
     ("ledger/tables/src/read/figure.rs", "months into which a spreadsheet turns figures"),
+    ("ledger/tables/src/read/labels.rs", "words that label rows and columns of input tables"),
     ("ledger/tables/src/read/names.rs", "names of rows that hold sums, in tables as they come"),
+    ("ledger/tables/src/read/screen.rs", "spreadsheet error values and labels in input tables"),
+    ("ledger/tables/src/read/table.rs", "labels in input tables"),
+    ("ledger/tables/src/read/transpose.rs", "a column heading of input tables"),
     ("node/site/src/hyphens.rs", "letters of syllables"),
     ("node/site/src/lang.rs", "names of languages"),
+    ("node/site/src/names.rs", "words by which a station's generic title is recognised"),
     ("node/site/src/words.rs", "the scanner's short name, in English too"),
 ];
 
