@@ -1,20 +1,20 @@
-//! Who was admitted, as files for readers who know a tag: after the Voting seal, in whole buckets, with proofs of presence and of
-//! absence. Nodes serve them, mirrors have them.
+//! Publishes the set of admitted voters after the Voting seal, as bucket files with proofs of presence and absence for
+//! readers who know a tag. Nodes and mirrors both serve these files.
 //!
-//! The Voting seal carries the root of the BLAKE3 tree over the roll leaves of all admitted voters, ascending. A reader who knows a
-//! tag computes its roll leaf, finds the one bucket of 256 where it belongs out of the index of first leaves, and two neighbours
-//! in the tree show that it is there, or that there is nothing in its place. The server sees a bucket being fetched that it gives
-//! to hundreds of others, and never a tag.
+//! The Voting seal carries the root of the BLAKE3 tree over the sorted roll leaves of all admitted voters. A reader
+//! computes the roll leaf from a tag, and uses the index of first leaves to find its bucket of 256. Two neighbouring
+//! leaves in the tree then prove that it is present or absent. The server never sees the tag, only a request for a
+//! bucket that hundreds of other voters share.
 //!
-//! | address | bytes |
+//! | path | contents |
 //! |---|---|
-//! | `/admitted/index` | first roll leaf of each bucket, 16 bytes each |
-//! | `/admitted/leaves/N[.p/W]` | bucket N: roll leaf (16 bytes) and leaf index of the admission (8 bytes, big-endian) each |
-//! | `/admitted/tile/L/N[.p/W]` | tiles of the tree, as C2SP tlog-tiles |
-//! | `/api/v1/admitted` | how many, the root, and the seal that carries it |
+//! | `/admitted/index` | the first roll leaf of each bucket, 16 bytes each |
+//! | `/admitted/leaves/N[.p/W]` | bucket N: rows of roll leaf (16 bytes) and admission leaf index (8 bytes, big-endian) |
+//! | `/admitted/tile/L/N[.p/W]` | the tree's tiles, in C2SP tlog-tiles format |
+//! | `/api/v1/admitted` | the count, the root, and the seal that carries the root |
 //!
-//! The root does not cover the leaf indexes: a reader looks the entry up. After the seal no voter is admitted, so the files never
-//! change.
+//! The root does not cover the leaf indexes, so a reader must look the entry up. No voter is admitted after the seal,
+//! so the files never change.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -30,10 +30,10 @@ use tamga_ledger::tree::{
 
 use crate::record_index::{Line, Lists};
 
-/// Roll leaves with the leaf index of the admission, ascending.
+/// Sorted roll leaves, each with the leaf index of its admission.
 #[derive(Debug)]
 enum Rows {
-    /// 24 bytes a voter.
+    /// Takes 24 bytes per voter.
     InMemory(Vec<(RollLeaf, u64)>),
     InFile(AdmittedList),
 }
@@ -56,26 +56,27 @@ impl Rows {
     }
 }
 
-/// The list and its tree: 48 bytes for each bucket, and the rows.
+/// The list of admitted voters and its tree. Needs 48 bytes per bucket in addition to the rows.
 #[derive(Debug)]
 pub struct Buckets {
     rows: Rows,
     /// The first roll leaf of each bucket.
     index: Vec<u8>,
-    /// Full tiles above the lowest level; those of the lowest are made of the rows when asked for.
+    /// The full tiles above level 0. Level 0 tiles are computed from the rows on demand.
     tiles: HashMap<TilePath, Vec<u8>>,
     edge: TileBuilder<Blake3Tree>,
     size: TreeSize,
 }
 
 impl Buckets {
-    /// Of roll leaves with the leaf index of the admission, ascending; none if they do not fit a tree.
+    /// Builds the buckets from sorted roll leaves with their admission leaf indexes. Returns `None` if there are too
+    /// many for a tree.
     #[must_use]
     pub fn of(rows: Vec<(RollLeaf, u64)>) -> Option<Self> {
         Self::over(Rows::InMemory(rows))
     }
 
-    /// The same of rows that stay in their file; none if they cannot be read.
+    /// Builds the buckets from rows that stay on disk. Returns `None` if they cannot be read.
     #[must_use]
     pub fn of_file(list: AdmittedList) -> Option<Self> {
         Self::over(Rows::InFile(list))
@@ -97,13 +98,13 @@ impl Buckets {
         Some(Self { rows, index, tiles, edge, size })
     }
 
-    /// How many were admitted.
+    /// Returns the number of admitted voters.
     #[must_use]
     pub const fn size(&self) -> TreeSize {
         self.size
     }
 
-    /// The rows of one bucket; nothing beyond the end.
+    /// Returns the rows of one bucket, or `None` if it is out of range.
     fn rows(&self, path: &TilePath) -> Option<Cow<'_, [(RollLeaf, u64)]>> {
         let first = path.index().checked_mul(TILE_WIDTH)?;
         self.rows.get(first..first.checked_add(path.width().count() as u64)?)
@@ -136,7 +137,7 @@ impl Buckets {
         self.index.clone()
     }
 
-    /// How many, the root, and the leaf of the Voting seal that carries it.
+    /// Returns the count, the root, and the leaf index of the Voting seal that carries the root.
     #[must_use]
     pub fn summary(&self, lists: &Lists) -> Value {
         let voting = |line: &&Line| line.detail == Stage::Voting as u8 && line.verdict < 2;
@@ -148,7 +149,7 @@ impl Buckets {
         })
     }
 
-    /// All files but the summary, by address; the bytes are made one after the other.
+    /// Yields the path and contents of every file except the summary. The contents are generated lazily.
     pub fn files(&self) -> impl Iterator<Item = (String, Vec<u8>)> {
         let index = ("admitted/index".to_owned(), self.index());
         let of_kind = move |kind| (0..).map_while(move |number| TilePath::in_tree(kind, number, self.size));
@@ -176,7 +177,7 @@ mod tests {
 
     use super::*;
 
-    /// Each file of the conformance vectors, to the byte (FORMAT.md §15).
+    /// Checks every file against the conformance vectors, byte for byte (FORMAT.md §15).
     #[test]
     fn files_are_those_of_the_vectors() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ledger/tests/vectors/json/copies.json");

@@ -1,11 +1,11 @@
-//! What a page or a file of the site is: a node sends it, a mirror writes it down.
+//! The response type for the site's pages and files. A node sends a response over HTTP; a mirror writes it to disk.
 
 use http::{HeaderName, HeaderValue, header};
 
-/// An answer with its headers; its body is whole.
+/// An HTTP response with a fully buffered body.
 pub type Response = http::Response<Vec<u8>>;
 
-/// An answer with these headers. A value that no header can have is left out.
+/// Builds a response with the given headers, skipping any invalid header value.
 pub(crate) fn respond<V: TryInto<HeaderValue>>(
     fields: impl IntoIterator<Item = (HeaderName, V)>,
     body: impl Into<Vec<u8>>,
@@ -19,7 +19,7 @@ pub(crate) fn respond<V: TryInto<HeaderValue>>(
     response
 }
 
-/// With its tag, and how long it may be kept. A node answers "not modified" to those who have this tag.
+/// Adds the `ETag` and `Cache-Control` headers. A node replies "not modified" to clients that send this ETag.
 pub(crate) fn tagged(mut response: Response, tag: String, cache: &'static str) -> Response {
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static(cache));
     if let Ok(tag) = HeaderValue::try_from(tag) {
@@ -28,7 +28,7 @@ pub(crate) fn tagged(mut response: Response, tag: String, cache: &'static str) -
     response
 }
 
-/// A weak tag for these bytes: the answer may travel compressed.
+/// Returns an ETag for `bytes`. It is weak because the response may be compressed in transit.
 pub fn tag_of(bytes: &[u8]) -> String {
     let digest = blake3::hash(bytes).to_hex();
     format!("W/\"{}\"", &digest[..24])

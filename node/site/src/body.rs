@@ -1,4 +1,4 @@
-//! Public bodies of records as JSON, for people and scripts; what counts are the bytes.
+//! Renders the public bodies of records as JSON, for people and scripts. Only the encoded bytes are authoritative.
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 
-/// The body of a record of this kind; null for a kind or a body that this software does not read.
+/// Renders a record body as JSON. Returns null if this version cannot decode the kind or the body.
 pub fn to_json(kind: u16, body: &[u8]) -> Value {
     let Some(kind) = Kind::from_number(kind) else { return Value::Null };
     match kind {
@@ -42,7 +42,7 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         Kind::LegalAct => read(body, legal_act),
         Kind::Case => read(body, case),
         Kind::Governance => read(body, governance),
-        // Version 2 of the body has another shape, so that one of the two reads it.
+        // Version 2 of the body has a different shape, so only one of the two decoders accepts it.
         Kind::Seal if VotingSeal::from_bytes(body).is_ok() => read(body, voting_seal),
         Kind::Seal => read(body, seal),
         Kind::RefusalSummary => read(body, refusals),
@@ -53,7 +53,7 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
     }
 }
 
-/// Where a record holds.
+/// Renders a record's scope as JSON.
 #[must_use]
 pub fn scope_json(scope: &Scope) -> Value {
     match scope {

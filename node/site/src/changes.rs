@@ -1,4 +1,4 @@
-//! What is new since a moment of the day, and what moved it.
+//! The page that shows what has changed since an earlier time of day, and why.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use super::{Response, Scene, decisions, find, lists, words};
 use crate::moments::Changes;
 use crate::view::About;
 
-/// Corrections that are named beside a constituency; the list above has all.
+/// Maximum number of corrections listed next to a constituency. The page's main list has all of them.
 const REASONS_MAX: usize = 5;
 
 /// `GET /{lang}/changes?since=`.
@@ -26,7 +26,7 @@ pub(super) fn page(scene: Scene) -> Response {
             div {
                 select #since name="since" {
                     @for moment in moments.iter().rev() {
-                        // By its name the choice is found again when the page is brought up to date.
+                        // The id lets the selection survive a live update of the page.
                         option id=(format!("since-{}", moment.size)) value=(moment.size) selected[size == Some(moment.size)] {
                             (scene.lang.time(moment.sequenced_ms))
                         }
@@ -64,7 +64,7 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
 }
 
-/// Addresses of the results at each moment: they stay as they are, and can be cited.
+/// Renders links to the results at each saved moment. Those pages never change, so they can be cited.
 fn as_they_were(scene: &Scene, moments: &[crate::Source]) -> Markup {
     html! {
         @if !moments.is_empty() && scene.at.is_none() {
@@ -84,7 +84,7 @@ fn as_they_were(scene: &Scene, moments: &[crate::Source]) -> Markup {
     }
 }
 
-/// How many protocols came.
+/// Renders the number of protocols received, before and after.
 fn protocols(scene: &Scene, then: &Arc<crate::Published>) -> Markup {
     let (before, after) = (&then.view.results, &scene.view().results);
     let lang = scene.lang;
@@ -102,7 +102,7 @@ fn protocols(scene: &Scene, then: &Arc<crate::Published>) -> Markup {
     }
 }
 
-/// What moved a constituency's figures: acts, corrected protocols, recounts, and protocols that came.
+/// Renders the reasons why a constituency's figures changed: acts, corrections, recounts and new protocols.
 fn reasons(
     scene: &Scene,
     changes: &Changes<'_>,
@@ -112,7 +112,7 @@ fn reasons(
     let number = after.constituency;
     let within = |station| scene.definition.station(station).is_some_and(|station| station.constituency == number);
     let here = |about: &About| about.constituency == Some(number) || about.station.is_some_and(within);
-    // An act that sets another one aside moves what that one was about.
+    // An act that cancels or suspends another affects the other act's subject.
     let other = |id: &String| scene.view().decisions.acts.iter().any(|act| act.id == *id && here(&act.about));
     let acts = changes.acts.iter().filter(|act| here(&act.about) || act.act.as_ref().is_some_and(other));
     let corrections = changes.corrections.iter().filter(|line| within(line.station));
@@ -144,7 +144,7 @@ fn reasons(
     }
 }
 
-/// Those who are named first now, each with the votes of then.
+/// Renders the current leading candidates, each with their earlier vote count.
 fn moved(
     scene: &Scene,
     changes: &Changes<'_>,
@@ -154,7 +154,7 @@ fn moved(
     let Some(constituency) = scene.definition.constituency(after.constituency) else { return html! {} };
     let now = race::of(scene, constituency, after);
     let then: Option<Race<'_>> = before.map(|row| race::of(scene, constituency, row));
-    // Before the first votes were counted nobody was ahead.
+    // There were no leaders before the first votes were counted.
     let then = then.filter(|then| !then.first.is_empty());
     let was_first =
         |position: u32| then.as_ref().is_none_or(|then| then.first.iter().any(|one| one.position == position));

@@ -1,4 +1,4 @@
-//! How to check this yourself: in words, and in the browser.
+//! The pages that explain how to verify the results, and that verify them in the browser.
 
 use std::collections::BTreeMap;
 
@@ -16,17 +16,17 @@ use super::frame::{Page, constant, organisation};
 use super::lang::Lang;
 use super::{OPENAPI, Scene, files, guarded, lists, words};
 
-/// Stands for a node's address where the page does not know one.
+/// The placeholder used when the page does not know a node's address.
 const NODE: &str = "https://NODE";
 const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::VERIFY_PAGE];
 
-/// The script's sentences, as data that browsers do not run.
+/// Embeds the script's translated messages as a non-executable JSON element.
 pub(super) fn words_for_script(lang: Lang) -> Markup {
     html! { script #said type="application/json" { (PreEscaped(said(lang).to_string())) } }
 }
 
-/// The sentences by their names, and under `kinds` what kinds of records are called, by number. All are this program's own
-/// words; a test sees to it that none ends the element.
+/// Returns the script's messages by name, and under `kinds` the names of the record kinds by number. All are built-in
+/// strings, and a test checks that none closes the script element.
 fn said(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
         .filter(|number| Kind::from_number(*number).is_some())
@@ -37,7 +37,7 @@ fn said(lang: Lang) -> Value {
     said
 }
 
-/// The address that the page was asked at, so that a command on it works as it is pasted.
+/// Returns the base address that the page was requested from, so that its commands work when pasted.
 pub(super) fn own_address(scene: &Scene) -> String {
     scene.own.clone()
 }
@@ -69,7 +69,7 @@ pub(super) fn how(scene: Scene) -> Response {
             }
         }
         p.note { (scene.say("What is not proven: that a mark on paper was read correctly, that a person voted freely, that nothing was put into a box besides. For that there are the paper, recounts and observers.")) }
-        // A mirror hears of none.
+        // A mirror has no information about nodes.
         @if !scene.site.core.nodes().is_empty() { (nodes(&scene)) }
     };
     Page::new("how", scene.t(words::HOW), main).answer(&scene)
@@ -133,12 +133,12 @@ pub(super) fn verify(scene: Scene) -> Response {
     Page::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
 }
 
-/// The forms of the verification page. They do nothing without the script, and say so.
+/// Renders the verification forms, with a notice that they need JavaScript.
 fn forms(lang: Lang, node: &str) -> Markup {
     let (t, say) = (|word| lang.of(word), |english: &'static str| lang.language().say(english));
     html! {
         p { (say("Verification happens in this browser. The server sees only the addresses of the files it needs.")) }
-        // The script hides it when it shows the form. `noscript` says nothing where a script does not load.
+        // The script hides this notice when it shows the form. `noscript` would not cover a script that fails to load.
         p.note.preliminary.without-script { (t(words::VERIFY_NOSCRIPT)) }
         form #verify-form .script-only data-kept hidden {
             p {
@@ -174,19 +174,19 @@ fn forms(lang: Lang, node: &str) -> Markup {
                 p { label for="nodes-list" { (t(words::VERIFY_NODE)) } textarea #nodes-list rows="3" spellcheck="false" {} }
                 p { button #compare type="button" { (say("Compare")) } }
             }
-            // It goes to the button that was pressed.
+            // The script moves this element next to the button that was pressed.
             div #verify-result role="status" aria-live="polite" tabindex="-1" {}
         }
     }
 }
 
-/// `GET /{lang}/verify.html`: the same in one file, for a computer without a network.
+/// `GET /{lang}/verify.html` returns the verification page as a single file for offline use.
 pub(super) fn saved(scene: Scene) -> Response {
     let lang = scene.lang;
-    // What a receipt needs beside itself; it is compared with the election id that its reader has.
+    // Embed what is needed to verify a receipt. The script checks it against the election id that the reader enters.
     let genesis = scene.site.core.entry(LeafIndex::ZERO).unwrap_or_default();
     let history = scene.site.core.history();
-    // The host that was asked, so that the saved page knows where to ask; a wrong one can be overwritten in the form.
+    // Embed the requested host as the default server. The reader can override it in the form.
     let host = scene.own.split_once("://").map_or("", |(_, host)| host);
     let whole = html! {
         (DOCTYPE)
@@ -219,7 +219,7 @@ pub(super) fn saved(scene: Scene) -> Response {
     guarded(tagged(respond(fields, whole), tag, "no-cache"), "default-src 'none'; sandbox")
 }
 
-/// `GET /{lang}/api`: the OpenAPI document for people. In a mirror it also says which answers only nodes give.
+/// `GET /{lang}/api` renders the OpenAPI document as a page. A mirror also marks the endpoints that need a node.
 pub(super) fn api(scene: Scene) -> Response {
     let first = scene.definition.constituencies().first().map_or(1, |one| one.number);
     let commands = [
@@ -251,7 +251,7 @@ pub(super) fn api(scene: Scene) -> Response {
     Page::new("api", scene.t(words::API), main).json("/api/openapi.json").answer(&scene)
 }
 
-/// What stands between backticks in the document (CommonMark), as code.
+/// Renders CommonMark backtick spans as code.
 fn with_code(text: &str) -> Markup {
     html! {
         @for (place, part) in text.split('`').enumerate() {
@@ -260,11 +260,11 @@ fn with_code(text: &str) -> Markup {
     }
 }
 
-/// The document is in English: its readers write programs.
+/// Renders the API reference. It stays in English, because its readers are programmers.
 fn described(scene: &Scene, document: &Value) -> Markup {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let mut paths: Vec<(&String, &Value)> = document["paths"].as_object().into_iter().flatten().collect();
-    // What people ask for first; tiles and bundles are for verifiers.
+    // List the commonly used endpoints first. Tiles and bundles are for verifiers.
     paths.sort_by_key(|(path, _)| (!path.starts_with("/api/v1/"), path.as_str()));
     let id = |path: &str| path.replace(['/', '{', '}', '*'], "-");
     let only_nodes = |path: &str| {
@@ -295,7 +295,7 @@ fn described(scene: &Scene, document: &Value) -> Markup {
 mod tests {
     use super::*;
 
-    /// A browser is not needed: what verifies is the same in Node.js.
+    /// Runs under Node.js, where the verification code behaves the same as in a browser.
     #[test]
     fn the_script_believes_only_what_is_signed() {
         crate::tests::runs("signatures.mjs");

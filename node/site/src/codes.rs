@@ -1,32 +1,32 @@
-//! What flags and refusals mean, in the reader's language.
+//! Describes flags and refusals in the reader's language.
 
 use maud::{Markup, html};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
 
 use super::lang::Lang;
 
-/// The sentence of a refusal.
+/// Returns the translated message for a refusal.
 pub fn refusal_text(lang: Lang, refusal: Refusal) -> &'static str {
     lang.language().say(refusal.text())
 }
 
-/// The sentence of a flag.
+/// Returns the translated message for a flag.
 pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
     lang.language().say(code.text())
 }
 
-/// What a flag says, with its number where it has one. A code that a later version adds is shown as its number.
+/// Renders a flag's message and its detail number, if any. An unknown code from a later version has no message.
 pub(super) fn flag(lang: Lang, flag: Flag) -> Markup {
     let text = FlagCode::from_number(flag.code).map_or("", |code| flag_text(lang, code));
     html! {
         (text)
-        // The ledger counts relations from 0, forms from R1.
+        // The ledger numbers relations from 0, while forms number them from R1.
         @if matches!(flag.code, 6 | 7) { " R" (flag.detail.saturating_add(1)) }
         @else if flag.detail > 0 { " " (flag.detail) }
     }
 }
 
-/// Why a record was refused.
+/// Renders the reason a record was refused.
 pub(super) fn refusal(lang: Lang, refusal: Refusal) -> Markup {
     html! { (refusal_text(lang, refusal)) }
 }

@@ -1,4 +1,4 @@
-//! Legal acts in order of time, cases, summary tables; and which of them concern one place.
+//! Renders legal acts, cases and summary tables, both for the whole election and for a single place.
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::Issuer;
@@ -11,7 +11,7 @@ use super::lang::Word;
 use super::{Response, Scene, find, lists, tables, words};
 use crate::view::{About, ActView, CaseView, TableView};
 
-/// Newest acts and cases of a page; all of them are in the API.
+/// How many of the newest acts and cases a page shows. The API lists all of them.
 const PAGE: usize = 200;
 
 /// `GET /{lang}/acts`.
@@ -46,7 +46,7 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new("acts", title, main).answer(&scene)
 }
 
-/// Acts and cases about a station, its units, or the constituency around it; nothing where there are none.
+/// Renders the acts and cases about a station, its units or its constituency. Empty if there are none.
 pub(super) fn of_station(scene: &Scene, station: u32, constituency: u32) -> Markup {
     concerning(scene, |about| {
         about.station == Some(station) || (about.constituency == Some(constituency) && constituency != 0)
@@ -72,7 +72,7 @@ pub(super) fn of_constituency(scene: &Scene, number: u32) -> Markup {
 fn concerning(scene: &Scene, of: impl Fn(&About) -> bool) -> Markup {
     let decisions = &scene.view().decisions;
     let here: Vec<&ActView> = decisions.acts.iter().filter(|act| of(&act.about)).collect();
-    // An act that sets another one aside speaks of the election; whoever reads of the one wants to read of the other.
+    // An act that cancels or suspends another has election-wide scope, but it belongs next to the act it affects.
     let about_these = |act: &&ActView| act.act.as_ref().is_some_and(|id| here.iter().any(|one| one.id == *id));
     let aside: Vec<&ActView> = decisions.acts.iter().filter(about_these).collect();
     let cases_here: Vec<&CaseView> = decisions.cases.iter().filter(|case| of(&case.about)).collect();
@@ -92,7 +92,7 @@ fn concerning(scene: &Scene, of: impl Fn(&About) -> bool) -> Markup {
     }
 }
 
-/// The acts in force by which a unit's vote is void, as they are cited.
+/// Renders citations of the acts in force that annul a unit's vote.
 pub(super) fn annulling(scene: &Scene, unit: UnitId) -> Markup {
     let constituency = scene.definition.station(unit.station).map(|station| station.constituency);
     let concerns = |about: &About| match (about.station, about.unit) {
@@ -114,7 +114,7 @@ pub(super) fn cited(scene: &Scene, act: &ActView) -> Markup {
     }
 }
 
-/// What an act decides, on the page of its record; nothing for other records.
+/// Renders an act's effect on its record page. Empty for other kinds of record.
 pub(super) fn recorded(scene: &Scene, leaf: u64) -> Markup {
     let act = scene.view().decisions.acts.iter().find(|act| act.leaf == leaf);
     html! { @if act.is_some() { h2 { (scene.t(words::DECIDES)) } (acts(scene, act.into_iter())) } }
@@ -166,7 +166,7 @@ pub(super) fn acts<'a>(scene: &Scene, acts: impl Iterator<Item = &'a ActView>) -
 }
 
 fn act_row(scene: &Scene, act: &ActView) -> Markup {
-    // The one it sets aside is in this ledger before it.
+    // The act that it cancels or suspends appears earlier in the ledger.
     let other = act.act.as_ref().and_then(|id| scene.view().decisions.acts.iter().find(|one| one.id == *id));
     html! {
         tr {

@@ -1,7 +1,8 @@
-//! Which of a mirror's pages need not be drawn again, because all that they are made of is as it was.
+//! Works out which of a mirror's pages need no re-rendering because their inputs are unchanged.
 //!
-//! Pages of stations and of protocols are nineteen of twenty, and a new checkpoint changes few of them. All other pages are drawn each
-//! time. What a page of a station or a protocol reads besides its station is compared once: if that has changed, all are drawn.
+//! Station and protocol pages make up 95% of the site, and a new checkpoint changes few of them. All other pages are
+//! rendered every time. The inputs that these pages share across stations are compared once; if any changed, every page
+//! is rendered.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,26 +13,26 @@ use crate::record_index::Lists;
 use crate::view::{CaseView, View};
 use crate::{Published, Site};
 
-/// Addresses that were written, and the state that they show. It is kept in memory alone: another version of the program may draw
-/// other pages out of the same state.
+/// The URLs that were written and the state they show. This is only kept in memory, because another software version
+/// may render the same state differently.
 #[derive(Debug)]
 pub(super) struct Drawn {
     pub(super) known: BTreeSet<String>,
     pub(super) shown: Arc<Published>,
 }
 
-/// Stations of which something is new.
+/// The stations whose data has changed.
 #[derive(Debug)]
 pub(super) struct Changed(BTreeSet<u32>);
 
 impl Changed {
-    /// Stations that `now` shows otherwise than `before` did; none if any page may say something else.
+    /// Returns the stations that differ between `before` and `now`, or `None` if any page may have changed.
     pub(super) fn between(before: &Published, now: &Published, site: &Site) -> Option<Self> {
         let lists = site.record_index.now();
         let (old, new) = (&*before.view, &*now.view);
         let first_new = before.checkpoint.size.get();
         let embargo_ms = site.core.trust().election().embargo_ms;
-        // Time alone changes these.
+        // These can change with the passage of time alone.
         let is_embargoed = |one: &Published| one.sequenced_ms < embargo_ms;
         let is_roll_due = |one: &Published| one.view.is_roll_due(one.sequenced_ms);
         let late = |one: &Published| one.view.decisions.cases.iter().filter(|case| is_late(case, one)).count();
@@ -48,7 +49,7 @@ impl Changed {
         is_same.then(|| Self(of_stations(old, new, first_new, &lists)))
     }
 
-    /// Whether the page at this address says what it said.
+    /// Returns whether the page at `address` is unchanged.
     pub(super) fn leaves(&self, address: &str, lists: &Lists) -> bool {
         let page = address.get(4..).and_then(|rest| rest.split_once('/'));
         let station = match page {
@@ -64,13 +65,13 @@ impl Changed {
     }
 }
 
-/// Whether a case should have been decided by the time of this state.
+/// Returns whether a case is still open past its deadline, as of the given state.
 pub(super) fn is_late(case: &CaseView, at: &Published) -> bool {
     case.open && (1..at.sequenced_ms).contains(&case.deadline_ms)
 }
 
 fn of_stations(old: &View, new: &View, first_new: u64, lists: &Lists) -> BTreeSet<u32> {
-    // Views share what is the same in both.
+    // Views share unchanged units, so compare pointers first.
     let units = old.units.iter().zip(&new.units).filter(|(old, new)| !Arc::ptr_eq(old, new) && old != new);
     let units = units.flat_map(|(old, new)| [old.unit.station, new.unit.station]);
     let before: BTreeMap<&str, _> = old.equipment.iter().map(|piece| (piece.serial.as_str(), piece)).collect();

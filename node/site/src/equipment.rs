@@ -1,4 +1,4 @@
-//! Equipment in custody: what a station has of it, and the history of one piece.
+//! Renders a station's equipment and the custody history of a single item.
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::CHECKS;
@@ -10,7 +10,7 @@ use super::{Response, Scene, encoded, find, lists, words};
 use crate::record_index;
 use crate::view::{PieceView, UnitView};
 
-/// Events of one page; the rest is in the API.
+/// Maximum number of events on a page. The rest are available through the API.
 const PAGE: usize = 100;
 
 /// `GET /{lang}/equipment/{serial}`.
@@ -40,7 +40,7 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new(&path, &title, main).json(&json).answer(&scene)
 }
 
-/// A station's equipment; nothing where none is known.
+/// Renders a station's equipment. Empty if none is known.
 pub(super) fn of_station<'a>(scene: &Scene, station: u32, units: impl Iterator<Item = &'a UnitView>) -> Markup {
     let all = scene.view().equipment.iter().map(|piece| &**piece);
     let here: Vec<&PieceView> = all.filter(|piece| piece.about.station == Some(station)).collect();
@@ -88,7 +88,7 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// One piece, as a list: a table of six columns is wider than a phone.
+/// Renders one item as a list, because a six-column table is too wide for a phone.
 fn card(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         dl {
@@ -115,12 +115,12 @@ fn stand(scene: &Scene, piece: &PieceView) -> Markup {
     }
 }
 
-/// Most stations are one; a large one has several parts, each with its own equipment.
+/// Returns whether a station has several units, each with its own equipment. Most have only one.
 fn has_parts(scene: &Scene, station: u32) -> bool {
     scene.definition.station(station).is_some_and(|station| station.units.len() > 1)
 }
 
-/// The station, and which part of it if there are several; else the constituency. Then which store, if that is known.
+/// Describes an item's location: its station (and unit, if there are several) or constituency, then its store if known.
 fn place(scene: &Scene, piece: &PieceView) -> String {
     let about = match (piece.about.station, piece.about.unit) {
         (Some(station), Some(unit)) if has_parts(scene, station) => {
@@ -135,7 +135,7 @@ fn place(scene: &Scene, piece: &PieceView) -> String {
     listed(&about, &piece.place)
 }
 
-/// What is known of a place and of the store there.
+/// Joins the non-empty place and store names.
 fn listed(place: &str, store: &str) -> String {
     let known: Vec<&str> = [place, store].into_iter().filter(|one| !one.is_empty()).collect();
     if known.is_empty() { "–".to_owned() } else { known.join(", ") }
@@ -172,7 +172,7 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
     }
 }
 
-/// Yes; or no, with how many points are missing. Of what is lost or gone nobody asks.
+/// Renders whether an item is ready, with the number of failed checks. Lost and retired items show a dash.
 fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         @if matches!(piece.stand, Stand::Lost | Stand::Retired) { "–" }
@@ -185,12 +185,13 @@ fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     }
 }
 
-/// Whether it was not checked since it was last in use, as all equipment after the day: that says of no point that it failed.
+/// Returns whether an item has not been checked since its last use, as is true of all equipment after election day.
+/// This does not mean that any check failed.
 fn is_unchecked(piece: &PieceView) -> bool {
     piece.missing.len() == CHECKS.len()
 }
 
-/// The points that are missing, by name.
+/// Renders the names of the failed checks.
 fn missing(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         @if !piece.ready && !is_unchecked(piece) && !matches!(piece.stand, Stand::Lost | Stand::Retired) {

@@ -1,20 +1,20 @@
-//! The site as files, for web servers that only hand out files: what a mirror has.
+//! Renders the site as static files for a mirror.
 //!
-//! The pages are those of a node, found by following their links from the first page of each language. What differs from a
-//! node's pages stands in this file and nowhere else:
+//! The pages are a node's pages, found by crawling from each language's home page. All differences from a node's pages
+//! are implemented in this file:
 //!
-//! | at a node | in a mirror | because |
+//! | on a node | in a mirror | reason |
 //! |---|---|---|
-//! | links from the root: `/ru/results` | from the page: `../../ru/results` | works in a folder of a server, and without one |
-//! | a question: `/ru/results?at=21-00` | a folder: `/ru/results/at=21-00` | servers of files ignore what is behind `?` |
-//! | any record: `/ru/records/4711` | `/ru/verify#4711` | there are millions: the browser reads one out of the tiles, and verifies it |
-//! | most answers to programs (`/api/…`), single pieces of equipment | `/ru/api`, which says where they are | they need a server |
-//! | figures come by themselves | the page asks every 15 seconds | |
-//! | integrity hashes of scripts | none | browsers refuse them without a server |
-//! | time and checkpoint of now | those at which the page last said something new | only what has changed is written |
+//! | root-relative links: `/ru/results` | relative links: `../../ru/results` | they work in a subfolder or offline |
+//! | a query: `/ru/results?at=21-00` | a folder: `/ru/results/at=21-00` | static servers ignore the query |
+//! | a record: `/ru/records/4711` | `/ru/verify#4711` | there are millions; the browser reads and verifies the tile |
+//! | most of `/api/…`, and equipment pages | `/ru/api`, which says where to find them | they need a server |
+//! | updates are pushed | the page polls every 15 seconds | |
+//! | scripts have integrity hashes | no hashes | browsers reject them without a server |
+//! | the current time and checkpoint | those of the page's last change | only changed pages are written |
 //!
-//! A link with `..` more often than there are folders leads to the root: so a page is the same for servers that show
-//! `/ru/results` and for those that lead on to `/ru/results/`.
+//! A link with more `..` segments than there are folders resolves to the root. The same page therefore works on servers
+//! that serve `/ru/results` directly and on those that redirect to `/ru/results/`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -27,15 +27,16 @@ use super::moments::{DAY_MS, clock};
 use super::view::ProtocolView;
 use super::{Lang, OPENAPI, PAGES, Page, Published, Request, Scene, Site, assets, find, frame};
 
-/// Most pages that are written, so that the ledger itself stays most of a mirror. A national election has some 25,000, of 12 KB.
+/// Maximum number of pages written, so that the ledger remains the bulk of a mirror. A national election has about
+/// 25,000 pages of 12 KB.
 const FILES_MAX: usize = 40_000;
-/// Pages that are not written, by the first part of the address behind the language; what they need is in the table above.
+/// Sections that are not written, by the first path segment after the language. See the table above.
 const ANSWERED: [&str; 2] = ["records", "equipment"];
-/// What is written as of a moment of the past. Links to other pages lead to what they say now.
-/// Of the tables all but the large one of stations.
+/// Sections that are also written for past moments, along with all tables except the large one of stations. Links to
+/// other pages lead to their current version.
 const CITED: [&str; 4] = ["", "results", "constituencies", "acts"];
 
-/// What nodes answer to programs and a mirror has as files, too: addresses as the OpenAPI document has them. The rest needs a server.
+/// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
 const FOR_PROGRAMS: [&str; 11] = [
     "/checkpoint",
     "/checkpoints/{size}",
@@ -50,25 +51,25 @@ const FOR_PROGRAMS: [&str; 11] = [
     "/admitted/tile/{path}",
 ];
 
-/// Whether a program finds this address here: at a node each, in a mirror those above.
+/// Returns whether this site serves an API path. A node serves all of them, a mirror only those above.
 pub(super) fn has_answer(site: &Site, address: &str) -> bool {
     !site.is_mirror || FOR_PROGRAMS.contains(&address)
 }
 
-/// Whether a page, by its address behind the language, is also there as of a moment: at a node each is, in a mirror those above.
+/// Returns whether a page (given by its path after the language) exists for past moments. On a node all do.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || CITED.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
 
-/// Where a record is shown, behind the language: in a mirror by the page that reads it out of the tiles.
+/// Returns a record's path after the language. In a mirror, this is the page that reads it from the tiles.
 pub(super) fn record(site: &Site, leaf: u64) -> String {
     if site.is_mirror { format!("verify#{leaf}") } else { format!("records/{leaf}") }
 }
 
-/// Files that are there, by address, each with a digest of what it says.
+/// Maps the path of each written file to a digest of its content.
 type Written = BTreeMap<String, String>;
 
-/// The files of one mirror, from update to update.
+/// Tracks a mirror's files across updates.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Files {
@@ -78,12 +79,12 @@ pub struct Files {
 }
 
 impl Files {
-    /// Writes what has changed since the last time. How many files there are in all.
+    /// Writes the files that changed since the last call, and returns the total number of pages.
     ///
-    /// `own` is the address of the mirror, as `https://HOST`, for commands on pages.
+    /// `own` is the mirror's address (`https://HOST`), used in the commands shown on pages.
     ///
     /// # Errors
-    /// Those of `put`.
+    /// Returns the first error from `put`.
     pub fn write<E>(
         &mut self,
         site: &Arc<Site>,
@@ -91,13 +92,13 @@ impl Files {
         own: &str,
         put: impl FnMut(&str, &[u8]) -> Result<(), E>,
     ) -> Result<u64, E> {
-        // After an error everything is drawn again.
+        // `take` leaves this empty after an error, so the next call renders everything.
         let (known, changed) = self
             .drawn
             .take()
             .map_or_else(Default::default, |Drawn { known, shown }| (known, Changed::between(&shown, latest, site)));
         let mut walk = Walk { written: self.written.clone(), known: BTreeSet::new(), queue: VecDeque::new() };
-        // Those to which only pages lead that are not drawn now.
+        // Queue known pages too, since some are only linked from pages that this run skips.
         for address in &known {
             walk.is_written(address);
         }
@@ -135,7 +136,7 @@ fn write<E>(
             walk.is_written(&format!("/{}/?at={hour}", lang.code()));
             walk.is_written(&format!("/{}/results?at={hour}", lang.code()));
         }
-        // Where links to answers lead that only a server can give.
+        // The target of links to endpoints that need a server.
         walk.is_written(&format!("/{}/api", lang.code()));
     }
     let first = walk.of_mirror(&frame::languages(site), 0);
@@ -150,7 +151,7 @@ fn write<E>(
         if changed.is_some_and(|changed| changed.leaves(&address, &site.record_index.now())) {
             continue;
         }
-        // A table names its checkpoint in every row, and a large one takes its time.
+        // Every table row names the checkpoint, and large tables are slow to build, so compare their inputs instead.
         let table = address.contains("/tables/").then(|| figures.clone());
         if table.is_some() && table.as_ref() == walk.written.get(&file_of(&address)) {
             continue;
@@ -170,7 +171,7 @@ fn write<E>(
         let text = String::from_utf8_lossy(&body);
         let says = digest(timeless(&text).as_bytes());
         let mut places = vec![file];
-        // Where mirrors of earlier versions had it.
+        // Also write the page at the path that older mirrors used.
         if let Some(number) = address.split_once("/constituencies/").map(|(_, number)| number)
             && number.bytes().all(|sign| sign.is_ascii_digit())
         {
@@ -178,7 +179,7 @@ fn write<E>(
         }
         for file in places {
             let depth = file.matches('/').count();
-            // Also where nothing is written: its links lead on.
+            // Process the page even if it is unchanged, in order to follow its links.
             let page = walk.of_mirror(&text, depth);
             new(walk, file, page.as_bytes(), says.clone())?;
         }
@@ -186,17 +187,17 @@ fn write<E>(
     Ok(())
 }
 
-/// The official hours of the last day, as addresses name them: `21-00`.
+/// Returns the official hours of the last 24 hours as they appear in URLs, such as `21-00`.
 fn hours(latest: &Published) -> Vec<String> {
     let now_ms = latest.sequenced_ms;
     let hours = latest.view.turnout.hours.iter().filter(|hour| (hour.at_ms..hour.at_ms + DAY_MS).contains(&now_ms));
     hours.map(|hour| clock(hour.at_ms)).collect()
 }
 
-/// What tables are made of, as a digest.
+/// Returns a digest of the data that tables are built from.
 fn figures(latest: &Published) -> String {
     let view = &latest.view;
-    // The table of stations has protocols that are in no result, too.
+    // The table of stations also includes protocols that are not part of any result.
     let leaf = |protocol: &Option<ProtocolView>| protocol.as_ref().map(|protocol| protocol.leaf);
     let protocols: Vec<_> = view.units.iter().map(|unit| [&unit.machine, &unit.hand].map(leaf)).collect();
     let values = [
@@ -208,7 +209,7 @@ fn figures(latest: &Published) -> String {
     digest(&values.into_iter().flatten().flatten().collect::<Vec<u8>>())
 }
 
-/// The page of an address, and what is asked of it.
+/// Resolves a URL to its page handler and request.
 pub(super) fn asked(address: &str, own: &str) -> Option<(Page, Request)> {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parts: Vec<&str> = path.split('/').collect();
@@ -227,21 +228,21 @@ pub(super) fn asked(address: &str, own: &str) -> Option<(Page, Request)> {
     let lang = Lang::parse(parts.get(1)?)?;
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let query = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    // A feed's links are addresses, if the mirror knows its own.
+    // A feed's links are absolute if the mirror knows its own address.
     let own = if path.ends_with("/feed.xml") && !own.contains("://") { "" } else { own };
     Some((page, Request { lang, segments, query, own: own.to_owned() }))
 }
 
-/// The walk from page to page.
+/// The state of the crawl.
 struct Walk {
     written: Written,
-    /// Addresses that are written, or will be.
+    /// URLs that have been written or are queued.
     known: BTreeSet<String>,
     queue: VecDeque<String>,
 }
 
 impl Walk {
-    /// Whether an address is written; a new one is from now on, if there is room.
+    /// Returns whether a URL is part of the mirror, adding it if it is new and the file limit allows.
     fn is_written(&mut self, address: &str) -> bool {
         if self.known.contains(address) {
             return true;
@@ -250,7 +251,7 @@ impl Walk {
             return false;
         }
         self.known.insert(address.to_owned());
-        // The past does not change.
+        // Pages for past moments never change, so they are written only once.
         let past = address.split(['?', '&']).any(|pair| pair.starts_with("at="));
         if !(past && self.written.contains_key(&file_of(address))) {
             self.queue.push_back(address.to_owned());
@@ -258,7 +259,7 @@ impl Walk {
         true
     }
 
-    /// Where a link of a node's page leads in a mirror, from its root.
+    /// Maps a link on a node's page to a path relative to the mirror's root.
     fn place(&mut self, link: &str) -> String {
         let lang = link.get(1..3).and_then(Lang::parse).filter(|_| link.get(3..4) == Some("/"));
         let Some(lang) = lang else { return link.trim_start_matches('/').to_owned() };
@@ -281,20 +282,20 @@ impl Walk {
         }
         let file = file_of(&address);
         match file.strip_suffix("index.html") {
-            // The first page of a language ends with a stroke, as at a node.
+            // A language's home page ends with a slash, as it does on a node.
             Some(folder) if path.is_empty() && query.is_empty() => folder.to_owned(),
             Some(folder) => folder.trim_end_matches('/').to_owned(),
             None => file,
         }
     }
 
-    /// A node's page as it stands so many folders deep in a mirror.
+    /// Rewrites a node's page for a mirror, at `depth` folders below the root.
     fn of_mirror(&mut self, page: &str, depth: usize) -> String {
         let up = if depth == 0 { "./".to_owned() } else { "../".repeat(depth) };
         let (mut made, mut rest) = (String::with_capacity(page.len()), page);
         let own =
             page.split_once("<html lang=\"").and_then(|(_, code)| Lang::parse(code.get(..2)?)).unwrap_or(Lang::Ky);
-        // So the pages' own macro writes attributes; in texts it escapes the sign.
+        // The HTML macro always writes attributes this way, and it escapes quotes in text.
         while let Some(at) = rest.find("=\"") {
             let (before, value) = rest.split_at(at + 2);
             let end = value.find('"').unwrap_or(value.len());
@@ -323,7 +324,7 @@ impl Walk {
                 }
             }
             rest = after;
-            // The closing sign belongs to this attribute, not to the next one.
+            // Consume the closing quote, so that it is not mistaken for the start of the next attribute.
             if let Some(behind) = rest.strip_prefix('"') {
                 made.push('"');
                 rest = behind;
@@ -334,7 +335,7 @@ impl Walk {
     }
 }
 
-/// Where an address lies: `/ru/stations?from=60` is `ru/stations/from=60/index.html`.
+/// Returns the file path for a URL: `/ru/stations?from=60` becomes `ru/stations/from=60/index.html`.
 #[must_use]
 pub fn file_of(address: &str) -> String {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
@@ -346,7 +347,7 @@ pub fn file_of(address: &str) -> String {
     if name.contains('.') { file } else { format!("{file}/index.html") }
 }
 
-/// The address at a node of what a mirror has at this one; none if it is the same.
+/// Converts a mirror URL to the equivalent node URL. Returns `None` if they are the same.
 #[must_use]
 pub fn at_node(address: &str) -> Option<String> {
     let path = address.strip_suffix("/index.html").unwrap_or(address);
@@ -357,7 +358,7 @@ pub fn at_node(address: &str) -> Option<String> {
     (found != address).then_some(found)
 }
 
-/// A page without its time and its checkpoint, which the text to pass on names, too.
+/// Strips a page's time and checkpoint, including the share text that mentions them.
 fn timeless(page: &str) -> String {
     let mut page = page.to_owned();
     for (start, end) in [
@@ -414,7 +415,7 @@ mod tests {
         assert_eq!(walk.of_mirror(page, 1), made);
         let found: Vec<&str> = walk.queue.iter().map(String::as_str).collect();
         assert_eq!(found, ["/ru/stations?constituency=3&from=60", "/ru/stations/7", "/ru/results?at=9", "/ru/"]);
-        // Where there is no more room, a link says who has the page.
+        // Once the file limit is reached, links lead to the page that says where to find them.
         let full = (0..FILES_MAX).map(|number| number.to_string()).collect();
         let mut walk = Walk { written: Written::new(), known: full, queue: VecDeque::new() };
         assert_eq!(walk.place("/ru/stations/8"), "ru/api");

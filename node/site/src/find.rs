@@ -1,5 +1,4 @@
-//! One field for whatever a reader has: the number or place of a polling station, a candidate, a constituency, the code on a
-//! protocol.
+//! A single search field for station numbers and places, candidates, constituencies and protocol codes.
 
 use std::collections::BTreeMap;
 
@@ -14,12 +13,12 @@ use super::lang::Lang;
 use super::names::{folded, has_number, latin};
 use super::{Scene, Site, paper, words};
 
-/// Longest question that is looked at.
+/// Queries are truncated to this many characters.
 const LETTERS_MAX: usize = 200;
-/// Most answers of one kind.
+/// Maximum number of results of each kind.
 const SHOWN_MAX: usize = 30;
 
-/// The field, with what it was asked.
+/// Renders the search field, pre-filled with `asked`.
 pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
     html! {
         form.find role="search" method="get" action=(scene.link("find")) {
@@ -35,12 +34,12 @@ pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
     }
 }
 
-/// A polling station by its number; the number alone if the definition does not know it.
+/// Returns a station's display name, or just its number if it is not in the definition.
 pub(super) fn station(scene: &Scene, number: u32) -> String {
     scene.definition.station(number).map_or_else(|| number.to_string(), |station| scene.lang.station(station))
 }
 
-/// What was found.
+/// The results of a search.
 #[derive(Debug, Default)]
 struct Found<'a> {
     constituencies: Vec<&'a Constituency>,
@@ -64,14 +63,15 @@ pub(super) fn page(scene: Scene) -> Response {
         return there(&scene.link(&place));
     }
     let is_nothing = found.constituencies.is_empty() && found.candidates.is_empty() && found.stations.is_empty();
-    // Names are among the first entries. Codes of protocols come later.
+    // Names are indexed early, but protocol codes may not be indexed yet.
     if is_nothing && !scene.has_read && paper::code_in(&asked).is_some() {
         return not_read(&scene.site, scene.lang);
     }
     let main = html! {
         (field(&scene, &asked))
         @if asked.is_empty() {
-            // In a mirror the browser looks; where its script does not run, the lists have to do. A node's page is the same.
+            // A mirror searches in the browser, so these lists are the fallback without JavaScript. Nodes serve the
+            // same page.
             p { a href=(scene.link("constituencies")) { (scene.t(words::CONSTITUENCIES)) " →" } }
             p { a href=(scene.link("stations")) { (scene.t(words::STATIONS)) " →" } }
         }
@@ -96,7 +96,7 @@ fn nothing(lang: Lang) -> &'static str {
     )
 }
 
-/// What `files.js` looks in where no server answers: names as they are compared, as they are shown, and addresses.
+/// Builds the search index that `files.js` uses on a mirror: normalised names, display names and URLs.
 pub(super) fn places(site: &Site, lang: Lang) -> String {
     let lists = site.record_index.now();
     let definition = lists.definition();
@@ -125,12 +125,12 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
     json!({ "letters": letters, "nothing": nothing(lang), "places": places }).to_string()
 }
 
-/// Everything whose name has each word of the question; a number is the number of a place.
+/// Finds everything whose name contains every word of the query. A numeric query matches place numbers.
 fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
     let definition = &scene.definition;
     let number = asked.trim_start_matches(|sign: char| sign == '№' || sign.is_whitespace()).parse::<u32>();
     if let Ok(number) = number {
-        // People know the number that is in the name; it may be another one than the ledger's.
+        // People know the number in a station's name, which may differ from its number in the ledger.
         let named = |station: &&Station| station.number == number || has_number(&station.title, number);
         return Found {
             constituencies: definition.constituency(number).into_iter().collect(),
@@ -139,7 +139,7 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
         };
     }
     let simple = folded(asked);
-    // A number is meant whole: 7 is not 17.
+    // Numbers must match in full, so that 7 does not match 17.
     let is_number = |word: &str| word.bytes().all(|sign| sign.is_ascii_digit());
     let whole = |word: &str| if is_number(word) { format!(" {word} ") } else { word.to_owned() };
     let words: Vec<String> = simple.split(' ').filter(|word| !word.is_empty()).map(whole).collect();
@@ -150,7 +150,7 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
         let text = format!(" {} ", folded(&texts.join(" ")));
         words.iter().all(|word| text.contains(word.as_str()))
     };
-    // Only as whole words: `Ли` and `Ток` are in them, too.
+    // Match the words for "station" only in full, because they contain names such as `Ли` and `Ток`.
     let called = folded(&called());
     let called = called.split(' ').filter(|one| words.iter().any(|word| word == one)).collect::<Vec<_>>().join(" ");
     let is_meant = |one: &&Station| has(&[&one.number.to_string(), &one.title, &scene.lang.station(one), &called]);
@@ -159,7 +159,7 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
         let here = one.candidates.iter().filter(|candidate| has(&[&candidate.name_ky, &candidate.name_ru]));
         here.map(move |candidate| (one, candidate)).collect::<Vec<_>>()
     };
-    // Spelled as asked comes first: others may be many.
+    // List exact spellings first, since there may be many approximate matches.
     let mut candidates: Vec<_> = constituencies.iter().flat_map(in_one).collect();
     candidates.sort_by_key(|(_, one)| !is_spelled(asked, &[&one.name_ky, &one.name_ru, &latin(&one.name_ky)]));
     let titles = |one: &&Constituency| has(&[&one.title.ky, &one.title.ru, &one.title.en]);
@@ -170,12 +170,12 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
     }
 }
 
-/// What people call a polling station, in all languages.
+/// Returns the word for a polling station in every language.
 fn called() -> String {
     Lang::ALL.map(|lang| lang.of(words::STATION)).join(" ")
 }
 
-/// Whether one of the names has the question letter by letter.
+/// Returns whether any name contains the query exactly, ignoring case.
 fn is_spelled(asked: &str, names: &[&str]) -> bool {
     let asked = asked.to_lowercase();
     names.iter().any(|name| name.to_lowercase().contains(&asked))

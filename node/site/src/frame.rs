@@ -1,4 +1,4 @@
-//! What every page has: head, navigation, rehearsal banner, and the checkpoint at which its figures hold.
+//! The layout that all pages share: head, navigation, rehearsal banner and the checkpoint that the figures come from.
 
 use std::sync::Arc;
 
@@ -10,16 +10,16 @@ use super::assets::{self, Asset};
 use super::lang::{Lang, Word};
 use super::{Scene, Site, check, encoded, files, guarded, words};
 
-/// Scripts and styles are this node's own files; nothing else is fetched from anywhere, and no page may frame this one.
+/// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
-/// Verification asks the nodes that its reader names.
+/// The policy for verification pages, which connect to the nodes that the reader specifies.
 const POLICY_ASKING: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; \
                              form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
-/// Pages of one checkpoint are alike for everybody; a cache in front may answer for two seconds by itself.
+/// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
 const CACHE: &str = "public, max-age=2";
 
-/// Where most readers want to go; everything else is below each page.
+/// The main navigation. The remaining sections are linked from the footer.
 const SECTIONS: [(&str, Word); 4] = [
     ("results", words::RESULTS),
     ("stations", words::MY_STATION),
@@ -36,12 +36,12 @@ const MORE: [(&str, Word); 7] = [
     ("feed.xml", words::FEED),
 ];
 
-/// A page's own part.
+/// A page's own content, without the shared layout.
 pub(super) struct Page<'a> {
     path: &'a str,
     title: &'a str,
     main: Markup,
-    /// Its answer in a line, for who passes it on.
+    /// A one-line summary for sharing.
     about: Option<String>,
     json: Option<&'a str>,
     scripts: &'a [Asset],
@@ -49,32 +49,32 @@ pub(super) struct Page<'a> {
 }
 
 impl<'a> Page<'a> {
-    /// A page by its address behind the language, with its heading and what it says.
+    /// Creates a page from its path after the language, its heading and its content.
     pub(super) const fn new(path: &'a str, title: &'a str, main: Markup) -> Self {
         Self { path, title, main, about: None, json: None, scripts: &[], status: StatusCode::OK }
     }
 
-    /// What messengers show of the page, and what its readers can pass on.
+    /// Sets the summary used in link previews and in the share text.
     pub(super) fn about(self, about: String) -> Self {
         Self { about: Some(about), ..self }
     }
 
-    /// Where programs find the same, if there is one place.
+    /// Sets the URL of the same data as JSON.
     pub(super) fn json(self, address: &'a str) -> Self {
         Self { json: Some(address), ..self }
     }
 
-    /// Scripts besides the one that updates pages.
+    /// Adds scripts besides the live-update script.
     pub(super) fn scripts(self, scripts: &'a [Asset]) -> Self {
         Self { scripts, ..self }
     }
 
-    /// What was asked for is not there, and the page says what to do.
+    /// Sets the status to 404, for a page that explains what to do about it.
     pub(super) fn missing(self) -> Self {
         Self { status: StatusCode::NOT_FOUND, ..self }
     }
 
-    /// The whole page as an answer.
+    /// Renders the complete page as a response.
     pub(super) fn answer(self, scene: &Scene) -> Response {
         let lang = scene.lang;
         let policy = if self.scripts.is_empty() { POLICY } else { POLICY_ASKING };
@@ -95,7 +95,7 @@ impl<'a> Page<'a> {
             (checkpoint(scene))
         };
         let (about, time_ms) = (self.about.as_deref(), Some(scene.published.sequenced_ms));
-        // Other languages show the same moment.
+        // Links to other languages keep the selected moment.
         let path = scene.at.as_ref().map_or_else(
             || self.path.to_owned(),
             |at| format!("{}{}at={}", self.path, if self.path.contains('?') { '&' } else { '?' }, encoded(at)),
@@ -109,7 +109,7 @@ impl<'a> Page<'a> {
     }
 }
 
-/// A sentence to pass on, with figures, their time and an address; and an address whose figures stay as they are.
+/// Renders the share text, with figures, time and URL, and a permanent link whose figures will not change.
 fn share(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
     let (lang, own) = (scene.lang, check::own_address(scene));
     let election = lang.title(&scene.site.core.trust().election().title);
@@ -136,7 +136,7 @@ fn html_answer(lang: Lang, whole: String) -> Response {
     respond(fields, whole)
 }
 
-/// A page without a checkpoint: something is not there.
+/// Renders an error page, which has no checkpoint.
 fn bare(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Word, text: Word) -> Response {
     let main = html! {
         h1 { (lang.of(title)) }
@@ -158,12 +158,12 @@ fn bare(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Word, text: Wor
     guarded(response, POLICY)
 }
 
-/// Nothing is published yet.
+/// Returns the page shown before the first checkpoint is published.
 pub fn nothing_yet(site: &Arc<Site>, lang: Lang) -> Response {
     bare(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOTHING_YET, words::NOTHING_YET_TEXT)
 }
 
-/// What was looked for is not there, as far as this node has read its ledger.
+/// Returns a 404 page, or a 503 page if this node is still indexing its ledger.
 pub(super) fn not_found(scene: &Scene) -> Response {
     if !scene.has_read {
         return not_read(&scene.site, scene.lang);
@@ -171,17 +171,17 @@ pub(super) fn not_found(scene: &Scene) -> Response {
     bare(&scene.site, scene.lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
-/// A node that was just started does not know yet whether it has what was asked for.
+/// Returns the page shown while a freshly started node cannot tell yet whether it has the requested item.
 pub(super) fn not_read(site: &Arc<Site>, lang: Lang) -> Response {
     bare(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOT_READ, words::NOT_READ_TEXT)
 }
 
-/// Nothing is at this address at all.
+/// Returns the 404 page for an unknown URL.
 pub fn lost(site: &Arc<Site>, lang: Lang) -> Response {
     bare(site, lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
-/// The figures of the moment that was asked for are not here.
+/// Returns the 404 page for a past moment whose figures were not saved.
 pub fn not_kept(site: &Arc<Site>, lang: Lang) -> Response {
     bare(site, lang, StatusCode::NOT_FOUND, words::NOT_KEPT, words::NOT_KEPT_TEXT)
 }
@@ -191,12 +191,12 @@ pub(super) fn trouble(scene: &Scene) -> Response {
     bare(&scene.site, scene.lang, status, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
 }
 
-/// What this node has is damaged.
+/// Returns the page shown while this node's data is damaged.
 pub fn damaged(site: &Arc<Site>, lang: Lang) -> Response {
     bare(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
 }
 
-/// The first page where no server knows which language its reader wants.
+/// Renders a mirror's home page, a language chooser, because a static server cannot negotiate the language.
 pub(super) fn languages(site: &Site) -> String {
     let title = Lang::Ky.title(&site.core.trust().election().title);
     let main = html! {
@@ -206,7 +206,7 @@ pub(super) fn languages(site: &Site) -> String {
     document(site, Lang::Ky, &Frame { path: "", title, about: None, time_ms: None }, &main, &[]).into_string()
 }
 
-/// What the frame says of a page.
+/// The page details that the shared layout needs.
 struct Frame<'a> {
     path: &'a str,
     title: &'a str,
@@ -231,7 +231,7 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { (title) " · " (name) }
-                // What a messenger shows of a link.
+                // Open Graph tags for link previews.
                 meta property="og:title" content=(title);
                 meta property="og:site_name" content=(name);
                 meta property="og:description" content=(about.unwrap_or(name));
@@ -265,13 +265,13 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
                     span #updated {
                         @if let Some(time_ms) = time_ms { (lang.of(words::UPDATED)) " " (lang.time(*time_ms)) }
                     }
-                    // What came while the page was open; scripts fill it.
+                    // A script fills this with updates that arrive while the page is open.
                     " " span #news data-protocol=(lang.of(words::PROTOCOL)) data-station=(lang.of(words::STATION))
                         data-machine=(lang.of(words::MACHINE)) data-hand=(lang.of(words::HAND))
                         data-recount=(lang.of(words::RECOUNT)) data-transcribed=(lang.of(words::TRANSCRIBED))
                         data-lost=(say("No connection: the figures are those of the time shown.")) {}
                 }
-                // The same for screen readers, once a minute at most.
+                // The same updates for screen readers, at most once a minute.
                 p.unseen #spoken role="status" data-text=(say("New protocols: {0}")) {}
                 main #main tabindex="-1" { (main) }
                 footer {
@@ -286,14 +286,14 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
     }
 }
 
-/// An organisation by its name for people.
+/// Returns an organisation's display name.
 pub(super) fn organisation(site: &Site, lang: Lang, name: &str) -> String {
     let organisations = &site.core.trust().election().organisations;
     let found = organisations.iter().find(|one| one.name.as_str() == name);
     found.map_or_else(|| name.to_owned(), |one| lang.title(&one.title).to_owned())
 }
 
-/// At which checkpoint the figures hold, and who vouches for it.
+/// Renders the checkpoint that the figures come from, and who signed it.
 fn checkpoint(scene: &Scene) -> Markup {
     let (lang, published) = (scene.lang, &scene.published);
     let of = scene.site.core.trust_now().policy_at(published.checkpoint.size).organisations().len() as u64;
@@ -325,7 +325,7 @@ fn checkpoint(scene: &Scene) -> Markup {
     }
 }
 
-/// Text that is trusted because it is a constant of this program.
+/// Marks a built-in constant as safe HTML.
 pub(super) const fn constant(text: &'static str) -> PreEscaped<&'static str> {
     PreEscaped(text)
 }

@@ -1,11 +1,12 @@
-//! Where a long word of Cyrillic letters may be broken at the end of a line. Browsers know English; many know no Russian, none
-//! Kyrgyz, and break words anywhere, without a hyphen, where a column is narrow.
+//! Inserts soft hyphens into long Cyrillic words. Browsers hyphenate English, but many lack rules for Russian and all
+//! lack them for Kyrgyz, so in narrow columns they break words anywhere, without a hyphen.
 //!
-//! By syllables, as both languages are hyphenated: before a consonant that stands alone between vowels, after the first of several; never
-//! before й, ь, ъ; at least two letters stay and three go. Compound words are not looked into.
+//! Both languages hyphenate by syllable: before a single consonant between vowels, or after the first of several, but
+//! never before й, ь or ъ. At least two letters stay on the line and at least three move to the next. Compound words
+//! get no special treatment.
 
 const SOFT_HYPHEN: char = '\u{ad}';
-/// Shorter words fit.
+/// Shorter words fit without hyphenation.
 const LETTERS_MIN: usize = 7;
 
 /// The text with soft hyphens in its long words.
@@ -39,7 +40,8 @@ fn breaks(letters: &[char], at: usize) -> bool {
     let vowel = |letter: Option<&char>| letter.is_some_and(|letter| is_vowel(*letter));
     let between = vowel(before.iter().rev().nth(stays)) && vowel(from.get(goes));
     let first = from.first().is_some_and(|letter| !"йьъ".contains(lower(*letter)));
-    // What stays ends with a vowel, one consonant, or one with its sign; alone between vowels й stays as well.
+    // The first part ends with a vowel, one consonant, or a consonant plus ь or ъ. A lone й between vowels stays with
+    // it.
     let tail: String = before.iter().rev().take(stays).map(|letter| lower(*letter)).collect();
     let closed = match tail.as_str() {
         "" => goes == 1,

@@ -1,4 +1,4 @@
-//! The three languages, and how numbers, shares and times are written in them.
+//! The site's three languages, and how each formats numbers, percentages and times.
 
 use http::{HeaderMap, header};
 use maud::{Markup, html};
@@ -8,7 +8,7 @@ use tamga_words::Language;
 
 use tamga_platform::calendar::iso_utc;
 
-/// Bishkek has had UTC+6 without summer time since 2005; every page says so beside its times.
+/// Bishkek has been on UTC+6 without daylight saving time since 2005. Every page states the time zone.
 const BISHKEK_MS: u64 = 6 * 3_600_000;
 
 /// A language of the site.
@@ -22,12 +22,12 @@ pub enum Lang {
     En,
 }
 
-/// A phrase in all three, looked up when the program is compiled.
+/// A phrase in all three languages, translated at compile time.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Word([&'static str; 3]);
 
 impl Word {
-    /// Of the English text, or of what it is about and the text.
+    /// Translates `[english]` or `[context, english]`.
     pub(super) const fn said(text: &[&'static str]) -> Self {
         let (context, english) = match text {
             [context, english] => (*context, *english),
@@ -40,10 +40,10 @@ impl Word {
 }
 
 impl Lang {
-    /// All of them.
+    /// All supported languages.
     pub const ALL: [Self; 3] = [Self::Ky, Self::Ru, Self::En];
 
-    /// Its code, as in addresses and in `lang`.
+    /// Returns the language code used in URLs and `lang` attributes.
     pub const fn code(self) -> &'static str {
         match self {
             Self::Ky => "ky",
@@ -52,7 +52,7 @@ impl Lang {
         }
     }
 
-    /// Its own name.
+    /// Returns the language's name in that language.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Ky => "Кыргызча",
@@ -66,7 +66,7 @@ impl Lang {
         Self::ALL.into_iter().find(|lang| lang.code() == code)
     }
 
-    /// The caller's favourite among ours (RFC 9110 §12.5.4); Kyrgyz if there is none.
+    /// Picks the best match for `Accept-Language` (RFC 9110 §12.5.4), defaulting to Kyrgyz.
     pub fn accepted(headers: &HeaderMap) -> Self {
         let wanted = headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let mut best = (Self::Ky, 0);
@@ -94,7 +94,7 @@ impl Lang {
         }
     }
 
-    /// This language, for what all programs say.
+    /// Converts to the `Language` type that all Tamga programs share.
     pub(super) const fn language(self) -> Language {
         match self {
             Self::Ky => Language::Ky,
@@ -103,7 +103,7 @@ impl Lang {
         }
     }
 
-    /// A name out of the ledger.
+    /// Selects this language's version of a title from the ledger.
     pub(super) fn title(self, title: &Title) -> &str {
         match self {
             Self::Ky => &title.ky,
@@ -140,7 +140,7 @@ impl Lang {
         self.language().share(hundredths)
     }
 
-    /// A share; a dash where the inputs support none, never more than 100 %.
+    /// Formats a percentage, or a dash if it is undefined or would exceed 100%.
     pub(super) fn share(self, part: u64, whole: u64) -> String {
         share(part, whole).map_or_else(|_| "–".to_owned(), |hundredths| self.hundredths(hundredths))
     }
@@ -150,14 +150,14 @@ impl Lang {
         format!("{}\u{a0}/\u{a0}{}", self.number(coverage.n.into()), self.number(coverage.of.into()))
     }
 
-    /// A time of Bishkek, machine-readable in UTC.
+    /// Renders a time in Bishkek local time, with a machine-readable UTC attribute.
     pub(super) fn time(self, ms: u64) -> Markup {
         let local = iso_utc(ms.saturating_add(BISHKEK_MS));
         let (date, time) = (local.get(..10).unwrap_or_default(), local.get(11..19).unwrap_or_default());
         html! { time datetime=(iso_utc(ms)) { (self.date(date)) " " (time) } }
     }
 
-    /// `2025-12-05` as people write it.
+    /// Formats an ISO date such as `2025-12-05` in this language's convention.
     pub(super) fn date(self, date: &str) -> String {
         match self {
             Self::En => date.to_owned(),
@@ -165,21 +165,21 @@ impl Lang {
         }
     }
 
-    /// Date, hours and minutes of Bishkek as a text.
+    /// Formats the date, hours and minutes in Bishkek time as plain text.
     pub(super) fn clock_text(self, ms: u64) -> String {
         let local = iso_utc(ms.saturating_add(BISHKEK_MS));
         let (date, time) = (local.get(..10).unwrap_or_default(), local.get(11..16).unwrap_or_default());
         format!("{} {time}", self.date(date))
     }
 
-    /// Hours and minutes of Bishkek.
+    /// Renders the hours and minutes in Bishkek time.
     pub(super) fn clock(self, ms: u64) -> Markup {
         let local = iso_utc(ms.saturating_add(BISHKEK_MS));
         html! { time datetime=(iso_utc(ms)) { (local.get(11..16).unwrap_or_default()) } }
     }
 }
 
-/// `0.8` as 800.
+/// Parses a quality value into thousandths, so `0.8` becomes 800.
 fn thousandths(quality: &str) -> Option<u32> {
     let (whole, part) = quality.trim().split_once('.').unwrap_or((quality.trim(), ""));
     let whole: u32 = whole.parse().ok().filter(|whole| *whole <= 1)?;

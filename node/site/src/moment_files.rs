@@ -1,10 +1,11 @@
-//! Published states on disk, so that a node that restarts still knows the results as of 21:00.
+//! Saves snapshots of published states, so that a node can still show the results as of 21:00 after a restart.
 //!
-//! A file for each: a line of JSON that says which state it is, then the state itself, compressed. They can always do without:
-//! a file that cannot be read or written costs a page about the past, and never a node. Nothing in them is believed unless the
-//! ledger has the same roots at that size.
+//! Each file holds a JSON header line that identifies the state, followed by the compressed state. The files are
+//! optional: a read or write failure only loses a historical page and never stops the node. A snapshot is only used if
+//! the ledger has the same roots at that size.
 //!
-//! With 2,600 stations and two protocols of each a state is 5.5 MB of JSON and 1.3 MB on disk: at most 350 MB for all.
+//! With 2,600 stations and two protocols each, a state is 5.5 MB of JSON and 1.3 MB on disk. All snapshots together
+//! take at most 350 MB.
 
 use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
@@ -22,20 +23,20 @@ use tamga_platform::disk::{Disk, Open};
 use crate::view::View;
 use crate::{Cosigner, Published, Source};
 
-/// Another layout is removed.
+/// The file format version. Files with a different version are deleted.
 const LAYOUT: u32 = 1;
-/// Longest first line.
+/// Maximum length of the header line.
 const HEAD_BYTES_MAX: usize = 4_096;
-/// Largest file, and largest state in it; a national day's has a tenth of that.
+/// Maximum size of a file and (below) of the decompressed state. A national election needs less than a tenth of this.
 const FILE_BYTES_MAX: u64 = 32 << 20;
 const STATE_BYTES_MAX: u64 = 256 << 20;
 
-/// Where moments are kept.
+/// Storage for snapshots of published states.
 #[derive(Debug)]
 pub(super) enum MomentFiles {
-    /// A folder, with the size of the tree as the files' names.
+    /// A folder of files named by tree size.
     Folder(Arc<dyn Disk>, PathBuf),
-    /// As they are, in memory: what did not change between two of them is there once.
+    /// In memory, where snapshots share their unchanged parts.
     Memory(Mutex<BTreeMap<u64, Arc<Published>>>),
 }
 
@@ -45,7 +46,7 @@ struct Head {
     source: Source,
 }
 
-/// What [`Published`] has beside what follows from it.
+/// The fields of [`Published`] that cannot be derived from the others.
 #[derive(Debug, Serialize, Deserialize)]
 struct State {
     note: String,
@@ -62,7 +63,7 @@ impl Default for MomentFiles {
 }
 
 impl MomentFiles {
-    /// Everything kept, ascending. What cannot be read is removed.
+    /// Lists the saved snapshots in ascending order of size, deleting unreadable files.
     pub(super) fn open(&self) -> std::io::Result<Vec<Source>> {
         let Self::Folder(disk, folder) = self else { return Ok(Vec::new()) };
         disk.create_dir_all(folder)?;
@@ -113,7 +114,7 @@ impl MomentFiles {
         disk.replace(&folder.join(size.to_string()), &bytes)
     }
 
-    /// The state of this size, if it is kept and whole. Blocks.
+    /// Loads the snapshot for `size`, if it exists and is intact. Blocks.
     pub(super) fn get(&self, size: u64) -> Option<Arc<Published>> {
         let bytes = match self {
             Self::Folder(disk, folder) => disk.read(&folder.join(size.to_string()), FILE_BYTES_MAX).ok()?,
@@ -131,7 +132,7 @@ impl MomentFiles {
         })
     }
 
-    /// Forgets the state of this size.
+    /// Deletes the snapshot for `size`.
     pub(super) fn remove(&self, size: u64) -> std::io::Result<()> {
         match self {
             Self::Folder(disk, folder) => disk.remove(&folder.join(size.to_string())),
@@ -157,7 +158,7 @@ mod tests {
     use super::*;
     use crate::view::{ProtocolView, UnitView, Views};
 
-    /// A published state with so many stations, each with two protocols of 17 candidates.
+    /// Builds a published state with `stations` stations, each with two protocols of 17 candidates.
     fn state(stations: u32) -> Arc<Published> {
         let world = World::open();
         let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();

@@ -1,4 +1,5 @@
-//! A protocol on paper beside the one in the ledger: found by the short code that stands on it, compared figure by figure.
+//! Compares a paper protocol with the ledger's version, figure by figure. The protocol is found by its printed short
+//! code.
 
 use http::header;
 use maud::{Markup, html};
@@ -14,11 +15,11 @@ use super::frame::{Page, not_read};
 use super::{Scene, check, decisions, find, guarded, lists, station, words};
 use crate::record_index::check_leaf;
 
-/// Letters and digits of a code.
+/// The number of characters in a code, excluding the hyphen.
 const CODE_LEN: usize = 10;
 
-/// The short code in what somebody typed, pasted or scanned: the code itself, an address that ends in it, or the text of a QR code.
-/// Letters that look like others are taken for these, also Cyrillic ones.
+/// Extracts a short code from typed, pasted or scanned text: the code itself, a URL that ends in it, or the text of a
+/// QR code. Look-alike letters, including Cyrillic ones, are normalised.
 pub(super) fn code_in(text: &str) -> Option<String> {
     let text = text.rsplit_once("/p/").map_or(text, |(_, code)| code);
     let text = if text.starts_with("TAMGA1:") { text.rsplit(':').next()? } else { text };
@@ -74,18 +75,19 @@ fn read(scene: &Scene, code: &str) -> Option<Found> {
     Some(Found { leaf: leaf.get(), id: id.to_string(), unit, protocol: Protocol::from_bytes(&record.body).ok()? })
 }
 
-/// One figure: what the ledger has, and what stands on the paper if that was typed.
+/// One figure, with the ledger's value and the value typed from the paper, if any.
 struct Row {
-    /// Name of the field: `l` or `c` and a number.
+    /// The form field's name: `l` (line) or `c` (count), followed by a number.
     field: String,
     name: String,
-    /// For lines their code.
+    /// The line's code, if this row is a line of the form.
     code: Option<String>,
     value: u64,
     typed: Option<u64>,
 }
 
-/// What was typed as a figure: `1 040`, `1,040` and `01040` are the same. One that is too long fits no protocol.
+/// Parses a typed figure, treating `1 040`, `1,040` and `01040` alike. An overflow becomes a value that matches no
+/// protocol.
 fn figure(text: &str) -> Option<u64> {
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     (!digits.is_empty()).then(|| digits.parse().unwrap_or(u64::MAX))
@@ -123,7 +125,7 @@ pub(super) fn page(scene: Scene) -> Response {
         (standing(&scene, &found))
         @if typed > 0 { (verdict(&scene, &code, typed, differ)) }
         @if scene.site.is_mirror {
-            // The browser compares, and puts the figures in.
+            // On a mirror, a script does the comparison and fills in the placeholders.
             p.note #compared role="status" data-kept hidden data-same=(same(&scene, "{all}"))
                 data-differ=(different(&scene, "{others}", "{all}")) {}
         }
@@ -157,7 +159,7 @@ pub(super) fn page(scene: Scene) -> Response {
                     }
                 }
             }
-            // In a mirror it is shown by the script that compares.
+            // On a mirror, the comparison script reveals this button.
             p { button type="submit" hidden[scene.site.is_mirror] { (scene.say("Compare")) } }
         }
         p { a href=(scene.link(&format!("records/{}", found.leaf))) { (scene.t(words::VERIFY_RECORD)) } }
@@ -166,10 +168,10 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
-/// Whose protocol it is, and whether it counts.
+/// Renders the protocol's station, and whether the protocol is in force.
 fn standing(scene: &Scene, found: &Found) -> Markup {
     let basis = ProtocolBasis::from_number(found.protocol.basis);
-    // The one that counts now: this one, or what has replaced it.
+    // The protocol currently in force, which is either this one or its replacement.
     let in_force = scene.view().unit(found.unit).and_then(|unit| unit.protocol(basis != Some(ProtocolBasis::Machine)));
     html! {
         p {
@@ -242,7 +244,7 @@ fn unknown(scene: &Scene, asked: &str) -> Response {
     Page::new("find", scene.say("Unknown code"), main).missing().answer(scene)
 }
 
-/// What somebody without a key can hand in.
+/// Returns a complaint template for a person without a signing key.
 fn complaint(scene: &Scene, code: &str, station: u32) -> String {
     let station = find::station(scene, station);
     say!(
@@ -316,7 +318,7 @@ mod tests {
         }
         assert_eq!(["", " ", "–", "000"].map(figure), [None, None, None, Some(0)]);
         assert_eq!(figure(&"9".repeat(30)), Some(u64::MAX), "it is compared, too");
-        // In mirrors the browser compares.
+        // Mirrors do the comparison in the browser.
         crate::tests::runs("paper.mjs");
     }
 
@@ -336,7 +338,7 @@ mod tests {
         for text in ["", "37", "Жумабаев", "P2DJZ-JACR", "P2DJZ-JACR00", "P2DJZ-JAC\u{0}0"] {
             assert_eq!(code_in(text), None, "{text}");
         }
-        // In mirrors the browser looks for it.
+        // Mirrors do the search in the browser.
         crate::tests::runs("search.mjs");
     }
 }

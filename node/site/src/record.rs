@@ -1,4 +1,4 @@
-//! One record in words, with what it corrects and how to verify it.
+//! The page for a single record: its content, what it corrects and how to verify it.
 
 use maud::{Markup, PreEscaped, html};
 use qrcode::QrCode;
@@ -88,7 +88,7 @@ fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Markup {
     }
 }
 
-/// A protocol's short code, and a QR code for the paper: the address at which a telephone finds this protocol.
+/// Renders a protocol's short code, and a printable QR code with the URL of its page.
 fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Markup {
     if record.kind != Kind::Protocol as u16 {
         return html! {};
@@ -100,12 +100,12 @@ fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Markup {
             (scene.t(words::PAPER_CODE)) ": " code { (code) } " "
             a href=(scene.link(&format!("p/{code}"))) { (scene.say("compare with the paper")) }
         }
-        // Made of digits, letters and the crate's own markup; the declaration has no place inside a page.
+        // Safe to embed unescaped: the SVG contains only the QR crate's own markup, without the XML declaration.
         @if let Some(svg) = qr_svg(&address) { div role="img" aria-label=(address) { (PreEscaped(svg)) } }
     }
 }
 
-/// Dark squares of a QR code with its quiet zone, for a page; none for a text that is too long for one.
+/// Renders a QR code, including its quiet zone, as inline SVG. Returns `None` if the text is too long.
 #[must_use]
 pub fn qr_svg(text: &str) -> Option<String> {
     let code = QrCode::new(text.as_bytes()).ok()?;
@@ -113,7 +113,7 @@ pub fn qr_svg(text: &str) -> Option<String> {
     Some(svg.split_once("?>").map_or(svg.as_str(), |(_, svg)| svg).to_owned())
 }
 
-/// Flags and the refusal, in words.
+/// Renders a verdict's flags and refusal.
 fn remarks(scene: &Scene, verdict: &Verdict) -> Markup {
     html! {
         @if let Verdict::Refused(refusal) = verdict { p.flag { (codes::refusal(scene.lang, *refusal)) } }
@@ -135,7 +135,7 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
         let title = title.map_or("", |one| scene.lang.title(&one.title));
         rows.push((format!("{} {title}", line.code), old, line.value));
     }
-    // Both show their own counts, or neither: the ledger refuses a correction of fewer papers than may be shown.
+    // Either both show their counts or neither does: the ledger refuses a correction with too few ballots to show.
     for (position, (old, new)) in (1..).zip(before.counts.iter().zip(&after.counts)) {
         rows.push((format!("{} {position}", scene.t(words::VOTES)), *old, *new));
     }
@@ -216,7 +216,7 @@ mod tests {
     use tamga_ledger::record::UnitId;
     use tamga_ledger::summary::paper_qr;
 
-    /// Whether a point of the drawing is dark: the rectangles `Mx yhWvH…` of the path.
+    /// Rasterises the path's `Mx yhWvH…` rectangles. Returns the side length and whether each pixel is dark.
     fn dark(svg: &str) -> (usize, Vec<bool>) {
         let side: usize = svg.split_once("width=\"").unwrap().1.split_once('"').unwrap().0.parse().unwrap();
         let path = svg.rsplit("d=\"").next().unwrap().split_once('"').unwrap().0;
@@ -231,7 +231,7 @@ mod tests {
         (side, points)
     }
 
-    /// What a telephone reads from the paper: by a reader that is not the writer's.
+    /// Decodes the printed code as a phone would, using a different library from the one that wrote it.
     #[test]
     fn a_code_on_paper_is_read_back_by_another_library() {
         for number in 0..20_u8 {

@@ -1,4 +1,4 @@
-//! Who gets the seats, constituency by constituency.
+//! The results page, which shows who wins the seats in each constituency.
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::Constituency;
@@ -20,7 +20,7 @@ pub(super) fn page(scene: Scene) -> Response {
                 ol.races { @for race in &races { (race::card(&scene, race)) } }
                 (tables::links(&scene, "candidates"))
             } @else {
-                // Who stands for election is there before any vote is counted.
+                // The candidates are known before any vote is counted.
                 ol.names { @for race in &races { li { (race::link(&scene, race)) } } }
             }
         }
@@ -29,7 +29,7 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// What decides a seat besides votes: a second round, a lot, a majority.
+/// Renders what decides a seat besides the vote count: a second round, a lot or the majority requirement.
 pub(super) fn decided(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
     if let Some(SecondRound { tied, took_part, .. }) = &row.standing.second_round {
         return html! {
@@ -54,7 +54,7 @@ fn lot(scene: &Scene, constituency: &Constituency, tied: &[u32]) -> Markup {
     }
 }
 
-/// Why a seat that needs a majority is given or not.
+/// Explains why a seat that requires a majority was or was not awarded.
 fn why(scene: &Scene, word: Word, took_part: u64) -> Markup {
     html! {
         p { (scene.t(word)) " (" (scene.say("took part")) ": " (scene.lang.number(took_part)) ")" }

@@ -1,4 +1,5 @@
-//! Stations: a paged table, and each station with its units: status, balance, machine and hand protocols side by side, records.
+//! The paginated list of stations, and each station's page with its units' status, balance, machine and hand protocols,
+//! and records.
 
 use std::collections::BTreeSet;
 
@@ -12,9 +13,9 @@ use super::lang::{Lang, Word};
 use super::{Response, Scene, constituency, decisions, equipment, find, hyphens, lists, race, tables, words};
 use crate::view::{ActView, ProtocolView, UnitView};
 
-/// Stations of one page: little enough for a slow phone.
+/// Stations per page, few enough for a slow phone.
 const PAGE: usize = 60;
-/// Candidates who are named above the protocols.
+/// The number of leading candidates shown above the protocols.
 const MOST: usize = 3;
 
 /// `GET /{lang}/stations?constituency=&from=&number=`.
@@ -106,7 +107,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
     }
 }
 
-/// Who has counted here so far.
+/// Describes which counts the unit has reported so far.
 fn counted(scene: &Scene, unit: &UnitView) -> &'static str {
     let language = scene.lang.language();
     match (&unit.hand, &unit.machine) {
@@ -117,10 +118,11 @@ fn counted(scene: &Scene, unit: &UnitView) -> &'static str {
     }
 }
 
-/// Why votes for the own constituency that were counted here are void, by an act in force; nothing where they count.
+/// Explains why this unit's votes for its own constituency are annulled. Returns `None` if they count.
 pub(super) fn void(scene: &Scene, unit: &UnitView) -> Option<&'static str> {
     let results = &scene.view().results;
-    // The station's papers for other constituencies count, so the ledger does not call the station itself annulled.
+    // When only the constituency is annulled, the station's ballots for other constituencies still count, so the ledger
+    // does not list the station as annulled.
     let is_home = |row: &&ConstituencyResult| row.constituency == unit.constituency;
     let home = results.constituencies.iter().find(is_home);
     if results.annulled.contains(&unit.unit) {
@@ -147,7 +149,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         @for (place, unit) in units_of(&scene, number).enumerate() {
             @let is_own = scene.view().results.annulled.contains(&unit.unit);
-            // Of the whole constituency it is said once.
+            // Show a constituency-wide annulment only once.
             @if let Some(why) = void(&scene, unit).filter(|_| is_own || place == 0) {
                 div.band {
                     p {
@@ -169,7 +171,7 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new(&path, &title, main).about(said.join(" ")).json(&json).answer(&scene)
 }
 
-/// Who has most votes here, or where the station stands, to pass on.
+/// Returns a one-line summary for sharing: the leading candidates, or else the unit's status.
 fn in_a_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
     if let Some(why) = void(scene, unit) {
         return why.to_owned();
@@ -182,7 +184,7 @@ fn in_a_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
     format!("{}: {}.", constituency::counted(scene, by_hand), names.collect::<Vec<_>>().join(", "))
 }
 
-/// When voting ends here, and the acts in force by which it goes on for longer. A mobile box has no hours.
+/// Returns the station's closing time and the acts in force that extend it. A mobile box has no opening hours.
 fn closing<'a>(scene: &'a Scene, station: &Station) -> (u64, Vec<&'a ActView>) {
     let is_longer = |act: &&ActView| {
         let is_hall = act.about.whole_unit().is_none_or(|unit| !unit.is_mobile());
@@ -231,7 +233,7 @@ fn is_embargoed(scene: &Scene) -> bool {
     scene.published.sequenced_ms < embargo_ms(scene)
 }
 
-/// Until when no counts are shown; nothing once they may be.
+/// Renders when the embargo on counts ends. Empty once it has ended.
 pub(super) fn embargo(scene: &Scene) -> Markup {
     html! {
         @if is_embargoed(scene) {
@@ -269,8 +271,8 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-/// Candidates by the votes that they have here, by the best count there is, and whether people counted; none where counts are not
-/// shown. Votes for those who are struck out do not count.
+/// Ranks the candidates by their votes here, using the best available count, and returns whether that is the hand
+/// count. Struck-out candidates are omitted. Returns `None` if no counts are shown.
 fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<(bool, Vec<(&'a Candidate, u64)>)> {
     let shown = |protocol: &&ProtocolView| !protocol.counts.is_empty() && !protocol.blocked;
     let hand = unit.hand.as_ref().filter(shown);
@@ -297,11 +299,11 @@ fn most(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-/// Which of the two counts decides, where they are not the same.
+/// Renders a note that the hand count prevails, if it differs from the machine count.
 fn differing(scene: &Scene, unit: &UnitView) -> Markup {
     let differ = unit.machine.as_ref().zip(unit.hand.as_ref()).is_some_and(|(machine, hand)| {
         let is_other = |line: &LineValue| hand.lines.iter().any(|one| one.code == line.code && one.value != line.value);
-        // Counts of few papers are not shown.
+        // Counts are hidden if there are too few ballots.
         let are_shown = !machine.counts.is_empty() && !hand.counts.is_empty();
         (are_shown && machine.counts != hand.counts) || machine.lines.iter().any(is_other)
     });
@@ -340,9 +342,10 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
                 }
             }
             tbody {
-                // What only a report says is not there before the first one.
+                // Omit rows that only come from a report until the first report arrives.
                 @for (word, ledger, report) in rows.into_iter().filter(|(_, ledger, report)| ledger.is_some() || report.is_some()) {
-                    // While voting goes on, the report is of another moment than the ledger.
+                    // While polls are open, the report and the ledger describe different moments, so differences are
+                    // expected.
                     @let differs = unit.closing.is_some() && ledger.zip(report).is_some_and(|(ledger, report)| ledger != u64::from(report));
                     tr.differs[differs] {
                         th scope="row" { (scene.t(word)) }
@@ -355,7 +358,7 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// How a protocol came about, and how to compare it with the paper.
+/// Renders how a protocol was produced, and how to compare it with the paper copy.
 fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
     let lang = scene.lang;
     let figure = |figure: u32| lang.number(figure.into());
@@ -396,7 +399,7 @@ pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
     }
 }
 
-/// What observers and others said of the unit's protocols.
+/// Renders the statements of observers and others about the unit's protocols.
 fn countersigned(scene: &Scene, unit: &UnitView) -> Markup {
     let said = &unit.countersigned;
     let rows = [
@@ -418,7 +421,7 @@ fn countersigned(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// What does not add up, each with its two figures, and what explains it: a unit that did its work well is not accused.
+/// Renders each discrepancy with its two figures and any explanation, so that a blameless unit is not accused.
 fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     let lang = scene.lang;
     let unexplained = unit.discrepancies.iter().any(|one| !unit.explained.contains_key(&one.term));
@@ -453,14 +456,15 @@ fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// The form whose lines these are.
+/// Finds the form that has exactly these lines.
 pub(super) fn form_of<'a>(scene: &'a Scene, lines: &[LineValue]) -> Option<&'a Form> {
     let codes: BTreeSet<&str> = lines.iter().map(|line| line.code.as_str()).collect();
     let same = |form: &&Form| form.lines.iter().map(|line| line.code.as_str()).collect::<BTreeSet<_>>() == codes;
     scene.definition.forms().values().find(same)
 }
 
-/// Whether the ledger does not say this figure. Of few papers it has neither votes nor how they were filled in: 0 stands there.
+/// Returns whether a line is withheld for secrecy. With too few ballots, the ledger holds neither the votes nor lines
+/// that reveal how ballots were marked, and stores 0 instead.
 pub(super) fn is_withheld(form: Option<&Form>, counts: &[u64], code: &str) -> bool {
     counts.is_empty() && form.is_some_and(|form| form.lines.iter().any(|line| line.code == code && line.discloses == 1))
 }
@@ -478,7 +482,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     let count = |protocol: Option<&ProtocolView>, place: usize| protocol?.counts.get(place).copied();
     html! {
         table {
-            // The heading above says it to the eye.
+            // Only for screen readers: sighted readers have the heading above.
             caption.unseen { (scene.say("Protocols side by side")) }
             thead {
                 tr {

@@ -1,7 +1,8 @@
-//! The lists in a file, so that a start reads only the entries that came since.
+//! Saves the record lists to a file, so that startup only reads newer entries.
 //!
-//! The file is a BLAKE3 digest and then CBOR: who wrote it, the ledger's root at the lists' size, the lists. A file that
-//! is damaged, of another program or of another ledger is passed over, and the lists are made from the entries.
+//! The file holds a BLAKE3 digest followed by CBOR: the writer's version, the ledger's root at the lists' size, and the
+//! lists. If it is damaged, or comes from another version or ledger, it is ignored and the lists are rebuilt from the
+//! entries.
 
 use std::io;
 use std::path::Path;
@@ -13,16 +14,17 @@ use tamga_platform::disk::Disk;
 
 use super::{Lists, RecordIndex};
 
-/// Another release may list other things. Raise the first number when this one does.
+/// Identifies the writer, because another release may index differently. Increment the first number whenever the lists'
+/// contents change.
 const WRITER: &str = concat!("1 ", env!("CARGO_PKG_VERSION"));
-/// More than the fullest lists take.
+/// An upper bound on the size of the largest possible lists.
 const BYTES_MAX: u64 = 512 << 20;
 
 impl RecordIndex {
-    /// Writes the lists, which are those of this store. Blocks.
+    /// Saves the lists, which must have been built from `store`. Blocks.
     ///
     /// # Errors
-    /// Those of the disk; the file is as before then.
+    /// Returns an error if the ledger cannot be read or the file cannot be written. The old file is then unchanged.
     pub fn save(&self, disk: &dyn Disk, path: &Path, store: &Store) -> io::Result<()> {
         let mut bytes = vec![0; blake3::OUT_LEN];
         let lists = self.now();
@@ -34,7 +36,8 @@ impl RecordIndex {
         disk.replace(path, &bytes)
     }
 
-    /// Takes the lists from the file if they are of this store, of published entries only, and ahead of those here. Blocks.
+    /// Loads the saved lists if they match `store`, cover only published entries and are ahead of the current ones.
+    /// Blocks.
     pub fn load(&self, disk: &dyn Disk, path: &Path, store: &Store, published: TreeSize) {
         let read = || {
             let bytes = disk.read(path, BYTES_MAX).ok()?;

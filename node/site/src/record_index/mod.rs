@@ -1,10 +1,10 @@
-//! What has been published, by place and by kind: a list of leaves for pages and for the API, kept in memory.
+//! An in-memory index of published records by place and kind, for pages and the API.
 //!
-//! It follows the published checkpoint through the store, in the background, and says up to which size it has come. It is a pure
-//! function of the entries below that size and can always be made again. A node writes it down now and then (`file`).
+//! It follows the published checkpoint in the background and reports the size it has reached. It is a pure function of
+//! the entries below that size, so it can always be rebuilt. A node saves it periodically (`file`).
 //!
-//! Identifications without a flag are counted elsewhere ([`crate::view`]) and not listed: a list by place and time of who came when
-//! would be a feed of voters.
+//! Unflagged identifications are counted elsewhere ([`crate::view`]) but not listed, because a list by place and time
+//! would be a live feed of voters' arrivals.
 
 mod file;
 
@@ -22,14 +22,14 @@ use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
-/// Entries read at once, and their bytes.
+/// Maximum number of entries and (below) bytes per read.
 const STEP_ENTRIES: u64 = 1_024;
 const STEP_BYTES: usize = 4 << 20;
-/// Most lines kept in all lists together (about 40 bytes each); later ones are counted only. A national election has some
-/// 150,000.
+/// Maximum number of lines across all lists, at about 40 bytes each. Further lines are only counted. A national
+/// election has about 150,000.
 const LINES_MAX: usize = 2_000_000;
-/// More entries than come in some seconds of the busiest hour. So far lists may lag behind the checkpoint, and one node behind
-/// another, in ordinary work.
+/// The normal lag, in entries, of the lists behind the checkpoint or of one node behind another. It exceeds a few
+/// seconds' worth of entries at peak.
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// One entry in a list.
@@ -47,7 +47,8 @@ pub struct Line {
     /// 0 accepted, 1 accepted with flags, 2 refused.
     #[n(3)]
     pub verdict: u8,
-    /// Number of the phase, basis, stage or event of custody, where the kind has one; else 0. Bases count from 1 here.
+    /// The number of the phase, basis, stage or custody event, or 0 if the kind has none. Bases are numbered from 1
+    /// here.
     #[n(4)]
     pub detail: u8,
     /// Station; 0 for none.
@@ -65,7 +66,7 @@ pub struct Line {
 }
 
 impl Line {
-    /// Numbers of the refusal and of the flags. No number is both.
+    /// Returns the refusal and flag codes. The two never share a number.
     pub fn remarks(self) -> impl Iterator<Item = u16> {
         let flags = (0..64_u16).filter(move |code| self.flags & (1 << code) != 0);
         (self.refusal > 0).then_some(self.refusal).into_iter().chain(flags)
@@ -88,7 +89,7 @@ pub struct Lists {
     irregular: Vec<Line>,
     #[n(5)]
     by_serial: BTreeMap<String, Vec<Line>>,
-    /// Leaves of protocols by the short code on their paper.
+    /// Maps each protocol's printed short code to its leaf.
     #[n(6)]
     by_code: BTreeMap<String, u64>,
     /// How many records of a kind have a flag, or were refused for a reason.
@@ -108,19 +109,19 @@ fn shared_definition<C>(
 }
 
 impl Lists {
-    /// Entries looked at.
+    /// Returns the number of entries indexed.
     pub const fn size(&self) -> u64 {
         self.size
     }
 
-    /// Whether they have come up to a checkpoint. After a start they have to catch up. To be asked before something is
-    /// looked for: what is missing then is not in the ledger.
+    /// Returns whether the lists have caught up with `published` after startup. Check this before a lookup: only then
+    /// does a miss mean that the item is not in the ledger.
     pub const fn has_read(&self, published: TreeSize) -> bool {
-        // They are always a moment behind. Only after a start do they lack more than the entries of some seconds.
+        // The lists always lag slightly. Only after startup do they lag by more than a few seconds' worth of entries.
         self.size.saturating_add(MOMENT_ENTRIES) >= published.get()
     }
 
-    /// Lines that found no room.
+    /// Returns the number of lines dropped because the lists were full.
     pub const fn dropped(&self) -> u64 {
         self.dropped
     }
@@ -145,23 +146,23 @@ impl Lists {
         &self.irregular
     }
 
-    /// Accepted events of a piece of equipment, and phases of units that name it, ascending.
+    /// Returns an equipment item's accepted custody events and the phase records that mention it, in leaf order.
     pub fn serial(&self, serial: &str) -> &[Line] {
         self.by_serial.get(serial).map_or(&[], Vec::as_slice)
     }
 
-    /// The protocol with this short code on its paper, in force or replaced.
+    /// Returns the leaf of the protocol with this short code, whether it is in force or replaced.
     pub fn coded(&self, code: &str) -> Option<u64> {
         self.by_code.get(code).copied()
     }
 
-    /// How many records of a kind have a flag, or were refused for a reason: by the numbers of both.
+    /// Returns the number of records for each pair of kind and flag or refusal code.
     pub const fn remarks(&self) -> &BTreeMap<(u16, u16), u64> {
         &self.remarks
     }
 
     fn add(&mut self, leaf: u64, bytes: &[u8]) -> Option<Line> {
-        // What this software cannot read is in the tiles for others to read.
+        // Skip entries that this version cannot decode. They remain available in the tiles.
         let entry = Entry::from_bytes(bytes).ok()?;
         let verdict = entry.verdict.number();
         let mut serials = Vec::new();
@@ -199,7 +200,7 @@ impl Lists {
         }
         self.keep(line, |lists| lists.by_kind.entry(kind).or_default());
         for serial in serials {
-            // What was refused has not happened to it.
+            // A refused record is not part of the item's history.
             if verdict < 2 {
                 self.keep(line, |lists| lists.by_serial.entry(serial).or_default());
             }
@@ -224,13 +225,13 @@ impl Lists {
             return;
         }
         if let Ok(part) = DefinitionPart::from_bytes(&record.body) {
-            // Accepted, so it fits; what did not would be left out here as there.
+            // An accepted part is valid. An invalid one would be left out here, just as in the ledger.
             let _ = Arc::make_mut(&mut self.definition).add(&part);
         }
     }
 }
 
-/// Serial numbers that a record names.
+/// Returns the serial numbers that a record mentions.
 fn serials_of(record: &Record) -> Vec<String> {
     let mut serials = match Kind::from_number(record.kind) {
         Some(Kind::Custody) => Custody::from_bytes(&record.body).map_or_else(|_| Vec::new(), |body| vec![body.serial]),
@@ -255,21 +256,22 @@ fn detail(record: &Record) -> u8 {
     }
 }
 
-/// The lists, as they grow.
+/// The record lists behind a lock, updated as the ledger grows.
 #[derive(Debug, Default)]
 pub struct RecordIndex(RwLock<Lists>);
 
 impl RecordIndex {
-    /// The lists now.
+    /// Returns a read guard on the current lists.
     pub fn now(&self) -> RwLockReadGuard<'_, Lists> {
         self.0.read()
     }
 
-    /// Adds entries from leaf `from` on, which is where the lists end. `seen` hears of each that can be read.
+    /// Indexes entries starting at leaf `from`, which must be where the lists end. Calls `seen` for each decodable
+    /// entry.
     pub fn take(&self, from: u64, entries: &[Vec<u8>], mut seen: impl FnMut(Line, &[u8])) {
         let mut lists = self.0.write();
         for (leaf, bytes) in (from..).zip(entries) {
-            // Counted first: if it makes this panic, the next start of the task passes it over.
+            // Advance first, so that an entry that causes a panic is skipped when the task restarts.
             lists.size = leaf + 1;
             if let Some(line) = lists.add(leaf, bytes) {
                 seen(line, bytes);
@@ -277,10 +279,10 @@ impl RecordIndex {
         }
     }
 
-    /// Reads a step further towards `published`. Whether there is more. Blocks.
+    /// Indexes the next chunk of entries up to `published`, and returns whether more remain. Blocks.
     ///
     /// # Errors
-    /// When the ledger cannot be read.
+    /// Returns an error if the ledger cannot be read.
     pub fn advance(&self, store: &Store, published: TreeSize) -> Result<bool, StoreError> {
         let from = self.now().size;
         let to = published.get().min(from.saturating_add(STEP_ENTRIES));
@@ -297,12 +299,12 @@ impl RecordIndex {
     }
 }
 
-/// The leaf if the tree has it.
+/// Returns the leaf index if it lies within a tree of `size`.
 pub fn check_leaf(leaf: u64, size: TreeSize) -> Option<LeafIndex> {
     LeafIndex::new(leaf).ok()?.within(size).ok()
 }
 
-/// A page of an ascending list: lines from leaf `from` on, at most `limit`, and the leaf at which the next page begins.
+/// Returns up to `limit` lines of a sorted list, starting at leaf `from`, and the leaf at which the next page starts.
 pub fn page(lines: &[Line], from: u64, limit: usize) -> (&[Line], Option<u64>) {
     let start = lines.partition_point(|line| line.leaf < from);
     let rest = lines.get(start..).unwrap_or_default();

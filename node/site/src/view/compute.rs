@@ -1,5 +1,5 @@
-//! From the judging state to a [`View`]. Runs at every checkpoint candidate, in apply: what has not changed since the last view is shared
-//! with it, so that many unpublished views cost little.
+//! Computes a [`View`] from the judging state. This runs in apply for every pending checkpoint. Each view shares its
+//! unchanged parts with the previous one, so many unpublished views cost little.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,10 +18,10 @@ use super::decisions::decisions;
 use super::equipment::Pieces;
 use super::{ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Turnout, UnitView, View};
 
-/// How long figures stay as they are once computing them has failed, by sequenced time.
+/// How long to wait, in sequenced time, before computing figures again after a failure.
 const TRY_AGAIN_MS: u64 = 60_000;
 
-/// Computes views one after the other.
+/// Computes successive views, reusing unchanged parts.
 #[derive(Debug, Default)]
 pub struct Views(Mutex<Last>);
 
@@ -29,8 +29,8 @@ pub struct Views(Mutex<Last>);
 struct Last {
     units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
-    /// Results and decisions, with the number of entries of each kind they depend on, and the acts in force: acts take effect by
-    /// time, too.
+    /// Cached results and decisions, keyed by the entry counts of the kinds they depend on and by the acts in force.
+    /// The acts are part of the key because they can take effect through time alone.
     results: Option<([u64; 10], Vec<u64>, Results)>,
     /// The last view whose figures were computed.
     whole: Option<Arc<View>>,
@@ -46,8 +46,8 @@ impl Views {
         self.compute_with(state, Last::figures)
     }
 
-    /// Figures are for readers, and are computed by the judge. An entry that makes this panic does so on every node at
-    /// once: it costs newer figures, not the election.
+    /// Computes a view, falling back to the previous figures on a panic. This runs in the judge, so a bad entry would
+    /// panic on every node at once. That must only freeze the figures, not stop the election.
     fn compute_with(&self, state: &State, figures: impl FnOnce(&mut Last, &State) -> View) -> Arc<View> {
         let mut last = self.0.lock();
         if state.time_ms() >= last.rests_until_ms {
@@ -61,7 +61,7 @@ impl Views {
                     let (size, what) = (state.head().size, panic_text(panic.as_ref()));
                     tracing::error!(%size, what, "public figures cannot be computed, readers see earlier ones; please report this");
                     metrics::counter!("tamga_figures_failures_total").increment(1);
-                    // What was begun may be half-done.
+                    // Discard the caches, which the panic may have left half updated.
                     let (whole, rests_until_ms) = (last.whole.take(), state.time_ms().saturating_add(TRY_AGAIN_MS));
                     *last = Last { whole, rests_until_ms, ..Last::default() };
                 }
@@ -76,7 +76,7 @@ impl Views {
     }
 }
 
-/// What a view says beside the figures: read off the state.
+/// Builds a view with only the fields that are read directly from the state.
 fn bare(state: &State) -> View {
     View {
         head: state.head(),
@@ -111,7 +111,7 @@ impl Last {
             Kind::SummaryTable,
             Kind::LegalAct,
             Kind::Case,
-            // What is due changes with them.
+            // These change which counts are still expected.
             Kind::UnitClosure,
             Kind::Seal,
         ];
@@ -144,7 +144,7 @@ impl Last {
     }
 }
 
-/// When the first polling station opens, while the rules want a roll seal before and there is none.
+/// Returns when the first polling station opens, if the rules require a Roll seal by then and there is none yet.
 fn roll_due_ms(state: &State) -> Option<u64> {
     let due = state.election().is_some_and(|election| election.rules_version >= 2) && state.seal(Stage::Roll).is_none();
     state.definition().stations().values().map(|station| station.opens_ms).min().filter(|_| due)
@@ -202,7 +202,7 @@ fn countersigned(unit: &UnitState) -> CountersignedView {
     view
 }
 
-/// What it says never changes: a protocol that was there before is shown as before.
+/// Builds a protocol's view. Protocols are immutable, so the previous view is reused for the same leaf.
 fn protocol_view(
     state: &State,
     unit: UnitId,
@@ -265,7 +265,7 @@ mod tests {
         let (views, state) = (Views::default(), State::empty());
         let first = views.compute_with(&state, |_, _| panic!("an entry that nobody foresaw"));
         assert_eq!((first.figures_of, first.head), (Some(TreeSize::ZERO), state.head()));
-        // By this clock a minute has not passed: nothing is tried.
+        // Less than a minute of sequenced time has passed, so there is no retry.
         assert_eq!(views.compute(&state).figures_of, Some(TreeSize::ZERO));
 
         let views = Views::default();
@@ -286,7 +286,7 @@ mod tests {
 
     #[test]
     fn votes_are_not_counted_before_there_are_stations() {
-        // Nothing is waited for: it is as complete as after the last protocol.
+        // With no stations nothing is outstanding, so the result looks as complete as after the last protocol.
         let hand = BasisResult { remote_opened: true, ..BasisResult::default() };
         let constituencies = vec![ConstituencyResult { hand, ..ConstituencyResult::default() }];
         let view = |n| {

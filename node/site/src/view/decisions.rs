@@ -1,4 +1,5 @@
-//! What commissions and courts have decided, what is before them, and the summary tables against what they sum.
+//! The public view of legal acts, cases before commissions and courts, and summary tables checked against their
+//! sources.
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::kinds::{ActEffect, CaseState, Issuer};
@@ -17,7 +18,7 @@ pub struct Decisions {
     pub tables: Vec<TableView>,
 }
 
-/// What a decision is about. All none: the election.
+/// The subject of a decision. If all fields are `None`, it is the whole election.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct About {
     /// A constituency.
@@ -58,31 +59,32 @@ pub struct ActView {
     pub id: String,
     /// Sequenced time of its leaf, ms UTC.
     pub recorded_ms: u64,
-    /// What it is about.
+    /// The place that the act concerns.
     pub about: About,
-    /// Number and date as its issuer gave them.
+    /// The act's number, as assigned by its issuer.
     pub number: String,
-    /// As `2025-12-03`.
+    /// The act's date, such as `2025-12-03`.
     pub date: String,
-    /// Who issued it; nothing for a rank of a later version.
+    /// The issuer, or `None` for a kind of issuer added in a later version.
     pub issuer: Option<Issuer>,
-    /// Which constituency's, station's or court's; 0 where there is one.
+    /// The number of the issuing constituency, station or court, or 0 if there is only one such issuer.
     pub issuer_number: u32,
     /// What it does, by name: `annul`, `cancel`, `suspend`, `strike`, `withdraw`, `recount`, `lot`, `extend`, `elect`, `succeed`.
     pub effect: String,
-    /// The act that it cancels or suspends: its record's id.
+    /// The record id of the act that this one cancels or suspends.
     pub act: Option<String>,
-    /// Candidates by ballot position: struck out, withdrawn, drawn in this order, elected; who left a seat and who gets it.
+    /// The affected candidates' ballot positions. For a lot, they are in drawing order. For a succession, the departing
+    /// member comes first, then the successor.
     pub positions: Vec<u32>,
-    /// Until when voting goes on, ms UTC.
+    /// The time until which voting is extended, in Unix milliseconds.
     pub until_ms: Option<u64>,
-    /// From which sequenced time on, ms UTC; 0 from its leaf on.
+    /// The sequenced time at which it takes effect, in Unix milliseconds. 0 means as soon as it is recorded.
     pub effective_ms: u64,
-    /// No appeal is possible any more.
+    /// Whether the act can no longer be appealed.
     pub final_act: bool,
     /// BLAKE3 of the document, hexadecimal.
     pub document: String,
-    /// In force at this size: effective, and set aside by no act in force.
+    /// Whether the act has taken effect at this size and is not cancelled or suspended by another act in force.
     pub in_force: bool,
 }
 
@@ -91,40 +93,41 @@ pub struct ActView {
 pub struct CaseView {
     /// Leaf of the record that opened it.
     pub leaf: u64,
-    /// What it is about.
+    /// The place that the case concerns.
     pub about: About,
     /// 1 complaint, 2 incident, 3 disputed identification.
     pub category: u8,
-    /// Where it stands; nothing for a state of a later version.
+    /// The case's state, or `None` for a state added in a later version.
     pub state: Option<CaseState>,
-    /// Something is left to decide.
+    /// Whether the case still awaits a decision.
     pub open: bool,
-    /// By when, ms UTC; 0 for no deadline.
+    /// The deadline in Unix milliseconds, or 0 if there is none.
     pub deadline_ms: u64,
     /// Leaf of the newest step.
     pub last_leaf: u64,
-    /// The act that decides it: its record's id.
+    /// The record id of the act that decides the case.
     pub act: Option<String>,
 }
 
-/// A summary table, and whether it is the sum of what it names *now*: protocols may be corrected after it was signed.
+/// A summary table, checked against the *current* state of its sources, since protocols may be corrected after it was
+/// signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableView {
     /// Its leaf.
     pub leaf: u64,
     /// Its record's id, hexadecimal.
     pub id: String,
-    /// The constituency; none for the nation's.
+    /// The constituency, or `None` for the national table.
     pub constituency: Option<u32>,
-    /// Protocols and tables that it names.
+    /// The number of protocols and tables that it lists as sources.
     pub sources: u32,
-    /// Every figure is the sum, every source in force, every unit covered.
+    /// Whether every figure matches its sum, every source is in force and every unit is covered.
     pub holds: bool,
-    /// Lines of the form that are not the sums.
+    /// The form lines that differ from the sum of the sources.
     pub lines: Vec<Unequal>,
-    /// Counts that are not the sums.
+    /// The vote counts that differ from the sum of the sources.
     pub counts: Vec<Unequal>,
-    /// Sources that are no protocol or table in force, or named twice: records' ids.
+    /// The record ids of sources that are not in force or are listed twice.
     pub void_sources: Vec<String>,
     /// Units that it should cover and does not.
     pub uncovered: Vec<UnitId>,
@@ -135,9 +138,9 @@ pub struct TableView {
 pub struct Unequal {
     /// The line's code, or the count's ballot position.
     pub what: String,
-    /// What the table says.
+    /// The value stated in the table.
     pub stated: u64,
-    /// What its sources give.
+    /// The sum of its sources.
     pub due: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Equipment in custody: where each piece is, and what each unit has of it.
+//! The public view of equipment in custody: where each item is, and which items each unit has.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,56 +10,58 @@ use tamga_ledger::state::{Piece, Stand, State, UnitState, UnitStatus};
 
 use super::About;
 
-/// A piece of the inventory at one size.
+/// An inventory item at a given ledger size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PieceView {
-    /// Leaf that entered it into the inventory.
+    /// The leaf that added it to the inventory.
     pub entered: u64,
     /// Leaf of its last event.
     pub leaf: u64,
     /// Serial number.
     pub serial: String,
-    /// What it is.
+    /// The type of equipment.
     pub item: Item,
-    /// Where it stands in its life.
+    /// Its lifecycle state.
     pub stand: Stand,
-    /// Where it is.
+    /// Its location.
     pub about: About,
-    /// Which store, in words; may be empty.
+    /// The name of its storage site, which may be empty.
     pub place: String,
-    /// Id of the key that answers for it, hexadecimal.
+    /// The id of its custodian's key, in hexadecimal.
     pub holder: String,
-    /// There are seals on it.
+    /// Whether it carries physical seals.
     pub sealed: bool,
-    /// Id of the key in it, hexadecimal.
+    /// The id of the key installed in it, in hexadecimal.
     pub key: Option<String>,
     /// Whether that key can still sign.
     pub key_valid: Option<bool>,
-    /// Points of the readiness checklist that do not hold, or were not checked since it was last deployed. None while it is in use and
-    /// was not checked anew: deploying asks for all of them, and the record that deployed without is flagged.
+    /// The readiness checks that failed or have not been run since its last deployment.
+    ///
+    /// Empty while the item is deployed and has not been rechecked: deployment requires all checks, and a record that
+    /// deploys without them is flagged.
     pub missing: Vec<String>,
-    /// Neither lost nor retired, every point holds, and its key, if it has one, can sign.
+    /// Whether it is neither lost nor retired, passes every check, and has a valid key or none.
     pub ready: bool,
 }
 
-/// What a unit has, and what it says that it uses.
+/// A unit's equipment according to the inventory, compared with what the unit reports using.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitEquipment {
-    /// Pieces deployed in it.
+    /// The number of items deployed in the unit.
     pub deployed: u32,
-    /// Of those, ready.
+    /// How many of those are ready.
     pub ready: u32,
-    /// Serial numbers of those that are not.
+    /// The serial numbers of deployed items that are not ready.
     pub unready: Vec<String>,
-    /// Serial numbers of pieces deployed here that the unit, once opened, does not name.
+    /// The serial numbers of deployed items that the unit, once opened, does not report using.
     pub unused: Vec<String>,
-    /// Serial numbers that the unit names and the inventory has elsewhere, or not in use.
+    /// The serial numbers that the unit reports but the inventory lists elsewhere or as not deployed.
     pub elsewhere: Vec<String>,
-    /// How many serial numbers it names that the inventory does not have.
+    /// The number of reported serial numbers that are not in the inventory.
     pub unknown: u32,
 }
 
-/// All pieces, in the order of entering; made again only when custody or a key has changed.
+/// All items in inventory order. Recomputed only when a custody or key record has been added.
 #[derive(Debug, Default)]
 pub(super) struct Pieces {
     counted: [u64; 3],
@@ -94,7 +96,7 @@ impl Pieces {
         Arc::clone(&self.all)
     }
 
-    /// What a unit has, by the pieces that were last followed.
+    /// Returns a unit's equipment as of the last call to `follow`.
     pub(super) fn of(&self, state: &State, id: UnitId, unit: &UnitState) -> UnitEquipment {
         let deployed = self.deployed.get(&id).map_or(&[][..], Vec::as_slice);
         let named: Vec<Option<&Piece>> = unit.equipment.iter().map(|serial| state.piece(serial)).collect();

@@ -1,10 +1,10 @@
-//! What the public sees at the last published checkpoint, as one value.
+//! Everything that the public sees at the last published checkpoint, as a single value.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `compute` | [`View`] from the judging state at a checkpoint candidate |
-//! | `decisions` | acts, cases, summary tables |
-//! | `equipment` | custody: pieces, and what each unit has of them |
+//! | `compute` | computes a [`View`] from the judging state at a pending checkpoint |
+//! | `decisions` | acts, cases and summary tables |
+//! | `equipment` | equipment in custody, by item and by unit |
 //!
 //! A view is a pure function of the entries below its size.
 
@@ -31,7 +31,7 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 /// Figures at one tree size, a pure function of the entries below it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
-    /// At which size and roots.
+    /// The tree size and roots that this view describes.
     pub head: TreeHead,
     /// Sequenced time of the last leaf, ms UTC.
     pub time_ms: u64,
@@ -49,33 +49,33 @@ pub struct View {
     pub units: Vec<Arc<UnitView>>,
     /// Counters over the whole ledger.
     pub counts: Counts,
-    /// Registered keys.
+    /// The number of registered keys.
     pub keys: u64,
-    /// Whether the Voting seal is covered, so that class V bodies are public.
+    /// Whether the Voting seal is included, which makes class V bodies public.
     pub voting_sealed: bool,
-    /// When the first polling station opens, ms UTC, as long as the roll has to be sealed by then and is not
-    /// (docs/RULES.md §16).
+    /// When the first polling station opens, in Unix milliseconds. Only set while the roll must be sealed by then and
+    /// is not (docs/RULES.md §16).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
-    /// Set when the figures could not be computed here: turnout, results, decisions, equipment and units are then those
-    /// of this smaller size. Everything else holds at [`View::head`].
+    /// Set if the figures could not be computed at this size. Turnout, results, decisions, equipment and units then
+    /// come from this smaller size. Everything else is current as of [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
 }
 
-/// From so long before the first polling station opens on, a roll that is not sealed is shown to operators and readers.
+/// How long before the first station opens operators and readers are warned of an unsealed roll.
 const ROLL_DUE_SHOWN_MS: u64 = 48 * 3_600_000;
 
 impl View {
-    /// Whether the roll should be sealed soon, or should have been, and is not: no polling station can open before it
-    /// is.
+    /// Returns whether the Roll seal is missing and due soon or overdue. No polling station can open without it.
     #[must_use]
     pub fn is_roll_due(&self, now_ms: u64) -> bool {
         self.roll_due_ms.is_some_and(|opens_ms| now_ms.saturating_add(ROLL_DUE_SHOWN_MS) >= opens_ms)
     }
 
-    /// Whether the count by hand is complete in all constituencies, and no papers are being counted again. Before
-    /// anything is counted it is not, even where a constituency lacks nothing because its stations are not defined yet.
+    /// Returns whether the hand count is complete in all constituencies and no recount is pending.
+    ///
+    /// This is false before anything is counted, even if a constituency looks complete because it has no stations yet.
     #[must_use]
     pub fn is_counted(&self) -> bool {
         let (results, rows) = (&self.results, &self.results.constituencies);
@@ -83,7 +83,8 @@ impl View {
         results.hand_protocols.n > 0 && is_complete && self.recounts().is_empty()
     }
 
-    /// Units whose papers are being counted again, ascending. Where the vote is annulled, a recount decides nothing.
+    /// Returns the units awaiting a recount, in ascending order. Units whose vote is annulled are excluded, since their
+    /// recount decides nothing.
     #[must_use]
     pub fn recounts(&self) -> Vec<UnitId> {
         let results = &self.results;
@@ -99,7 +100,7 @@ impl View {
         self.units.get(place).map(|unit| &**unit)
     }
 
-    /// Those of a station's units.
+    /// Returns the figures of all of a station's units.
     #[must_use]
     pub fn units_of(&self, station: u32) -> &[Arc<UnitView>] {
         let start = self.units.partition_point(|unit| unit.unit.station < station);
@@ -108,12 +109,13 @@ impl View {
     }
 }
 
-/// Turnout: identifications that count, by official hour.
+/// Turnout: the valid identifications, by official reporting hour.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Turnout {
     /// Voters on the roll.
     pub roll: u64,
-    /// The official hours, ascending; each list of counts has one more element, for what came after the last hour.
+    /// The official hours, in ascending order. Each list of counts has one extra element for the time after the last
+    /// hour.
     pub hours: Vec<Hour>,
     /// Whole country: identifications in the interval that ends at each hour.
     pub nation: Vec<HourCount>,
@@ -121,12 +123,12 @@ pub struct Turnout {
     pub constituencies: Vec<ConstituencyTurnout>,
 }
 
-/// An official hour.
+/// An official hour at which turnout is reported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hour {
-    /// How it is called.
+    /// The hour's display label.
     pub label: String,
-    /// When it is, ms UTC.
+    /// The time, in Unix milliseconds.
     pub at_ms: u64,
 }
 
@@ -147,32 +149,32 @@ pub struct ConstituencyTurnout {
     pub hours: Vec<HourCount>,
 }
 
-/// A unit of a polling station, as far as it is public.
+/// The public state of a polling station's unit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitView {
-    /// Which.
+    /// The unit's id.
     pub unit: UnitId,
     /// Constituency of its station; 0 for none.
     pub constituency: u32,
-    /// Where it stands.
+    /// The unit's current status.
     pub status: UnitStatus,
     /// In a declared offline phase.
     pub offline: bool,
     /// Voters on the station's roll.
     pub roll: u64,
-    /// Voters admitted with the own constituency's ballot.
+    /// The number of voters admitted with a ballot for the station's own constituency.
     pub identified_local: u32,
     /// Voters admitted with another constituency's ballot.
     pub identified_remote: u32,
-    /// Identifications refused.
+    /// The number of refused identifications.
     pub refused: u32,
-    /// Offline identifications of voters admitted before.
+    /// The number of offline identifications of voters who had already been admitted.
     pub conflicts: u32,
-    /// Ballot batches.
+    /// The number of ballot batches.
     pub batches: u32,
-    /// Whether the last one is in.
+    /// Whether the final batch has been recorded.
     pub batches_complete: bool,
-    /// Papers in them.
+    /// The number of ballots in those batches.
     pub papers: u64,
     /// Identifications whose voter got no ballot.
     #[serde(default)]
@@ -183,14 +185,14 @@ pub struct UnitView {
     /// Counters of the last balance or final report.
     #[serde(default)]
     pub reported: Option<Counters>,
-    /// What does not add up in them, compared with the ledger at this size.
+    /// The discrepancies between those counters and the ledger at this size.
     #[serde(default)]
     pub discrepancies: Vec<Discrepancy>,
-    /// Which of them are explained by voters whom another unit had identified already: leaves of the second
+    /// The discrepancies explained by voters already identified at another unit, with the leaves of the second
     /// identifications.
     #[serde(default)]
     pub explained: BTreeMap<Term, Vec<u64>>,
-    /// Voters whom this unit and another one identified.
+    /// Voters who were identified both at this unit and at another.
     #[serde(default)]
     pub collisions: Vec<Collision>,
     /// Counters of the final report.
@@ -199,12 +201,12 @@ pub struct UnitView {
     pub machine: Option<ProtocolView>,
     /// The hand protocol in force.
     pub hand: Option<ProtocolView>,
-    /// Whether the machine's own-constituency total is opened.
+    /// Whether the machine total for the unit's own constituency has been opened.
     pub own_opened: bool,
-    /// What others said of its protocols.
+    /// The statements that others made about its protocols.
     #[serde(default)]
     pub countersigned: CountersignedView,
-    /// Equipment in custody, against what it says that it uses.
+    /// The unit's equipment in the inventory, compared with what it reports using.
     #[serde(default)]
     pub equipment: UnitEquipment,
 }
@@ -217,50 +219,50 @@ impl UnitView {
     }
 }
 
-/// A protocol in force, as far as it is public.
+/// The public part of a protocol in force.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProtocolView {
     /// Its leaf.
     pub leaf: u64,
     /// Its record id, hexadecimal.
     pub id: String,
-    /// Kept out of every sum by a broken hard relation.
+    /// Whether a broken hard relation excludes it from all totals.
     pub blocked: bool,
     /// Its lines.
     pub lines: Vec<LineValue>,
-    /// Own counts by ballot position; empty where not shown.
+    /// The counts for the unit's own constituency, by ballot position. Empty if they are withheld.
     pub counts: Vec<u64>,
-    /// What it rests on.
+    /// The kind of count that it is based on.
     pub basis: ProtocolBasis,
-    /// Short code on the paper.
+    /// The short code printed on the paper copy.
     pub code: String,
-    /// What the QR code on the paper says.
+    /// The text of the QR code on the paper copy.
     pub qr: String,
     /// Code of the reason given for it (FORMAT.md §5); 0 for none.
     pub explanation: u32,
-    /// Keys that signed.
+    /// The number of keys that signed it.
     pub signers: u32,
-    /// Members with another opinion, as it names them.
+    /// The number of members that it lists as dissenting.
     pub dissenting: u32,
-    /// Registered members who neither signed nor are named as present.
+    /// The number of registered members who neither signed nor are listed as present.
     pub absent: u32,
-    /// Registered members.
+    /// The number of registered members.
     pub members: u32,
 }
 
-/// What observers, organisations and members said of a unit's protocols.
+/// Counts of the statements that observers, organisations and members made about a unit's protocols.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CountersignedView {
-    /// Saw the same figures on paper.
+    /// Confirmations that the paper shows the same figures.
     pub assents: u32,
     /// Copies with the same figures.
     pub copies_same: u32,
-    /// Copies with other figures.
+    /// Copies with different figures.
     pub copies_differing: u32,
-    /// Copies that there was nothing to compare with.
+    /// Copies that had no protocol to be compared with.
     pub copies_uncompared: u32,
-    /// A copy was refused.
+    /// Reports that a copy was refused.
     pub copies_refused: u32,
-    /// The protocol was not posted.
+    /// Reports that the protocol was not posted.
     pub not_posted: u32,
 }
