@@ -1,10 +1,11 @@
-//! The nationwide sum of a constituency's cells that are not shown by themselves.
+//! Computes the national total of a constituency's cells that are not shown individually.
 
 use super::{CountingError, Opening};
 use tamga_ledger::commitment::{Blinding, Counts};
 use tamga_ledger::kinds::Basis;
 
-/// Adds openings of one constituency on one basis. It keeps only the sum: no single cell can be read from it.
+/// Sums the openings for one constituency and basis. Only the total is kept, so no single cell can be recovered from
+/// it.
 #[derive(Debug, Clone)]
 pub struct Aggregator {
     basis: Basis,
@@ -14,16 +15,17 @@ pub struct Aggregator {
 }
 
 impl Aggregator {
-    /// Nothing yet.
+    /// Creates an empty aggregator.
     #[must_use]
     pub const fn new(basis: Basis, constituency: u32) -> Self {
         Self { basis, constituency, sum: None, cells: 0 }
     }
 
-    /// Adds what one unit hands in. Nothing changes when it fails.
+    /// Adds one unit's opening. On error, the total is unchanged.
     ///
     /// # Errors
-    /// [`CountingError::Mixed`], [`CountingError::Counts`].
+    /// [`CountingError::Mixed`] if the opening is for another constituency or basis, or [`CountingError::Counts`] if
+    /// its counts cannot be added.
     pub fn add(&mut self, opening: &Opening) -> Result<(), CountingError> {
         if (opening.basis, opening.constituency) != (self.basis, self.constituency) {
             return Err(CountingError::Mixed {
@@ -46,19 +48,19 @@ impl Aggregator {
         Ok(())
     }
 
-    /// How many cells are in.
+    /// Returns the number of cells added.
     #[must_use]
     pub const fn cells(&self) -> usize {
         self.cells
     }
 
-    /// Papers so far.
+    /// Returns the number of ballots added so far.
     #[must_use]
     pub fn papers(&self) -> u64 {
         self.sum.as_ref().map_or(0, |(counts, _)| counts.total())
     }
 
-    /// What opens the sum; none if nothing was added.
+    /// Returns the opening of the total, or `None` if nothing was added.
     #[must_use]
     pub fn opening(&self) -> Option<Opening> {
         let (counts, blinding) = self.sum.clone()?;

@@ -1,5 +1,5 @@
-//! `tamga roll amend`: the rolls in the ledger are brought to a corrected table. Voters are struck off only after
-//! somebody has seen how many.
+//! `tamga roll amend` updates the rolls in the ledger to match a corrected table. It shows how many voters would be
+//! struck off before doing so.
 
 use crate::args::{BasisOfAmendment, RollAmend};
 use crate::failure::{Done, failed, said};
@@ -21,7 +21,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-/// One voter in so many may be struck off a station's roll without a question: 0.5 %.
+/// One voter in this many (0.5%) may be struck off a station's roll without confirmation.
 const UNASKED_SHARE: usize = 200;
 
 type Changes = BTreeMap<u32, RollChange>;
@@ -64,7 +64,7 @@ const fn basis_of(name: BasisOfAmendment) -> AmendmentBasis {
     }
 }
 
-/// What the ledger has, compared with what is to be. A table of additions alone strikes nobody off.
+/// Diffs the recorded rolls against the table. With `add_only`, nobody is struck off.
 fn changes(roll: &ImportedRoll, recorded: &BTreeMap<u32, RecordedRoll>, add_only: bool) -> Changes {
     let mut changes = BTreeMap::new();
     for (station, before) in recorded {
@@ -83,8 +83,11 @@ fn changes(roll: &ImportedRoll, recorded: &BTreeMap<u32, RecordedRoll>, add_only
     changes
 }
 
-/// Who comes stands on no other roll that keeps them: the ledger would refuse it, after others have been struck off.
-/// Each recorded voter is looked up once among those who come: a national roll has millions, and thousands of stations.
+/// Checks that no added voter remains on another roll. The ledger would refuse that only after others had been struck
+/// off.
+///
+/// Each recorded voter is looked up once among the additions, because a national roll has millions of voters and
+/// thousands of stations.
 fn on_one_roll(changes: &Changes, recorded: &BTreeMap<u32, RecordedRoll>) -> Done {
     let mut coming: Vec<(RollLeaf, u32)> = Vec::new();
     for (station, change) in changes {
@@ -126,7 +129,7 @@ struct Station {
 }
 
 impl Station {
-    /// More than 0.5 % of the roll, and more than one voter.
+    /// Returns whether more than 0.5% of the roll, and more than one voter, would be struck off.
     fn is_much(&self) -> bool {
         self.struck > (self.before / UNASKED_SHARE).max(1)
     }
@@ -165,7 +168,7 @@ impl Preview {
     }
 }
 
-/// Goes on where few are struck off, or where the number was repeated: as an option, or now at the terminal.
+/// Succeeds if few voters are struck off, or if the user confirms the number with `--strikes` or at the terminal.
 fn confirmed(preview: &Preview, repeated: Option<usize>, language: Language) -> Done {
     if !preview.stations.values().any(Station::is_much) || repeated == Some(preview.struck) {
         return Ok(());
@@ -187,8 +190,8 @@ fn confirmed(preview: &Preview, repeated: Option<usize>, language: Language) -> 
     ))
 }
 
-/// After the Roll seal nobody is struck off or moved. Rules of version 2 still let voters be added who were left out,
-/// or whom a court has named.
+/// Checks an amendment made after the Roll seal, when nobody can be struck off or moved. Rules version 2 still allows
+/// adding voters who were left out or whom a court has named.
 fn after_the_seal(opened: &Opened<'_>, preview: &Preview, basis: AmendmentBasis, output: &Output) -> Done {
     let additions = opened.trust.election().rules_version >= 2;
     if additions && preview.struck == 0 && matches!(basis, AmendmentBasis::LeftOut | AmendmentBasis::Court) {
@@ -216,7 +219,7 @@ mod tests {
     use super::*;
     use crate::failure::Failure;
 
-    /// From each station some voters move to the next one.
+    /// Some voters from each station move to the next one.
     #[test]
     fn who_moves_has_to_be_struck_off_where_they_stood() {
         const STATIONS: u32 = 20;

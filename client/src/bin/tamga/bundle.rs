@@ -1,4 +1,4 @@
-//! `tamga bundle`, and what `tamga verify` and `tamga audit` do with such a file.
+//! `tamga bundle` creates a court bundle. `tamga verify` and `tamga audit` also use this module to check one.
 
 use crate::args::Bundle;
 use crate::failure::{Done, Failure, failed, said};
@@ -25,7 +25,7 @@ struct Made<'a> {
     entries: usize,
     /// Entries about the subject; the others are keys, the definition and seals.
     asked: usize,
-    /// Confidential bodies handed over.
+    /// The number of confidential bodies included.
     bodies: usize,
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn run(arguments: &Bundle, disk: &Arc<dyn Disk>, output: &Output) -> 
         MakeError::Court(error) => Failure::Error(VerifyError::Court(error)),
         error => failed(error.to_string()),
     })?;
-    // After the Archive seal that is an earlier one than the latest.
+    // After the Archive seal, the cited checkpoint is older than the latest one.
     let last = bundle.checkpoints.last().map(|link| opened.trust.verify_checkpoint(link.note.as_bytes()));
     let cited = last.transpose().map_err(VerifyError::from)?.unwrap_or_else(|| opened.checkpoint.clone());
     let bytes = bundle.to_bytes();
@@ -122,7 +122,7 @@ struct HeldEntry {
     first_checkpoint: u64,
 }
 
-/// Verifies a court's bundle, tells what it says, and writes the page if asked.
+/// Verifies a court bundle, prints its contents, and writes an HTML page if requested.
 pub(crate) fn verify(
     command: &str,
     bundle: &CourtBundle,
@@ -133,7 +133,7 @@ pub(crate) fn verify(
     output: &Output,
 ) -> Done {
     if let Some(first) = bundle.items.first().filter(|first| first.leaf.get() == 0) {
-        // Says which election it is of, if it is another one.
+        // If the bundle belongs to another election, this error names it.
         trust_of(&first.entry, pinned)?;
     }
     let verified = bundle.verify(pinned).map_err(VerifyError::from)?;

@@ -1,4 +1,4 @@
-//! A question before what cannot be undone. Scripts answer it with `--yes`.
+//! Asks for confirmation before an irreversible action. Scripts pass `--yes` instead.
 
 use crate::failure::{Done, failed, said};
 use std::io::{self, BufRead as _, IsTerminal as _};
@@ -7,7 +7,7 @@ use tamga_client::evidence::Language;
 /// What counts as a yes, in any language.
 const YES: [&str; 6] = ["yes", "y", "да", "ооба", "oba", "ooba"];
 
-/// Goes on if the answer is yes. `what` is what cannot be undone, as a sentence.
+/// Succeeds if the user confirms. `what` is a sentence describing the irreversible effect.
 pub(crate) fn confirmed(yes: bool, what: &str, language: Language) -> Done {
     if yes {
         return Ok(());

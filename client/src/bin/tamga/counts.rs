@@ -1,7 +1,8 @@
-//! `tamga day seed`, and the records of a machine's count: ballot batches, the opening of a unit's own count, the nation's sums.
+//! `tamga day seed`, and the records of a machine count: ballot batches, the opening of a unit's own count, and
+//! national totals.
 //!
-//! Counts are shown to the drafter of an opening, so nothing is drafted that the ledger would refuse to show: the ledger is audited first,
-//! and the judge's own rules are asked.
+//! Drafting an opening reveals the counts to the drafter. The ledger is therefore audited first, and the judge's own
+//! rules are consulted, so that nothing is drafted that the ledger would refuse to show.
 
 use crate::args::{BasisSide, SeedArguments};
 use crate::drafting::{answer_of, listed, scribe};
@@ -40,7 +41,7 @@ struct Written<'a> {
     file: &'a Path,
 }
 
-/// Makes a unit's seed, in a file that only its owner can read; an existing one is never replaced.
+/// Creates a unit's seed in a file that only its owner can read. An existing file is never overwritten.
 pub(crate) fn new_seed(arguments: &SeedArguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let path = &arguments.out;
     if !made_seed(path, disk)? {
@@ -54,7 +55,7 @@ pub(crate) fn new_seed(arguments: &SeedArguments, disk: &Arc<dyn Disk>, output: 
     Ok(())
 }
 
-/// Makes a seed unless the file is there; whether it has.
+/// Creates a seed unless the file exists, and returns whether it did.
 pub(crate) fn made_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<bool, Failure> {
     if !matches!(disk.read(path, 80), Err(error) if error.kind() == ErrorKind::NotFound) {
         return Ok(false);
@@ -77,7 +78,7 @@ pub(crate) fn seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, Failur
     Ok(UnitSeed::new(*bytes))
 }
 
-/// A part, out of a file of the right election.
+/// Reads a part file and checks that it belongs to this election.
 fn part(path: &Path, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Part, Failure> {
     let bytes = Zeroizing::new(read(disk, path, PART_BYTES_MAX as u64)?);
     let part = Part::from_json(&bytes).map_err(|error| unfit(path, error))?;
@@ -88,8 +89,11 @@ fn part(path: &Path, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Part, 
     Ok(part)
 }
 
-/// Keeps what opens a unit's cells. Written before the draft: a draft without its part could never be opened. What is there of
-/// another unit, or of the unit's other count, stays: without it the nation's sums could not be opened.
+/// Saves the part that opens a unit's cells. Call this before writing the draft, which could never be opened without
+/// it.
+///
+/// A part of another unit, or of this unit's other count, is never overwritten, because the national totals cannot be
+/// opened without it.
 pub(crate) fn keep(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> Done {
     let there = disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new);
     let there = there.ok().and_then(|bytes| Part::from_json(&bytes).ok());
@@ -105,14 +109,14 @@ pub(crate) fn keep(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> Done {
     write(disk, path, part.to_json().as_bytes())
 }
 
-/// What a batch is made of.
+/// The input files for a batch.
 pub(crate) struct BatchFiles<'a> {
     pub(crate) seed: &'a Path,
     pub(crate) counts: &'a Path,
     pub(crate) part: &'a Path,
 }
 
-/// The next batch of a unit as a draft, and its part, kept.
+/// Drafts a unit's next batch and saves the updated part.
 pub(crate) fn batch(
     files: &BatchFiles<'_>,
     (number, last): (u32, bool),
@@ -136,18 +140,19 @@ pub(crate) fn batch(
         let path = files.counts.display();
         return Err(said!("{path}: batch {later} is behind the last one, {number}", path, later, number));
     }
-    // A folder in which the file is not there yet begins with batch 1.
+    // If there is no part file yet, start with batch 1.
     let mut earlier = match disk.read(files.part, PART_BYTES_MAX as u64) {
         Err(error) if error.kind() == ErrorKind::NotFound => None,
         _ => Some(part(files.part, opened, disk)?),
     };
     let (place, rules) = ((*opened.trust.election_id(), unit), opened.trust.election().rules_version);
-    // Voting goes on in a unit that was closed by mistake (version 2 of the rules). Its last batch is then not the last one.
+    // From rules version 2, a unit closed by mistake can resume voting, so its "last" batch may be followed by more.
     let mut goes_on = false;
     if let Some(part) = earlier.as_mut().filter(|part| rules > 1 && part.complete && number > part.batches) {
         (part.complete, goes_on) = (false, true);
     }
-    // Programs that do not know version 3 of the rules take the seed as it is: a unit that began with one of them goes on here.
+    // Programs that predate rules version 3 use the seed directly. Do the same, so that a unit that started with one
+    // can continue.
     let as_it_is = rules < 3;
     let seed = seed(files.seed, disk)?;
     let seed = if as_it_is { seed } else { seed.of_unit(&place.0, unit) };
@@ -157,9 +162,9 @@ pub(crate) fn batch(
         serves_one_unit(files.seed, place, earlier.is_none(), disk)?;
     }
     let draft = scribe(opened).draft(scope, signers, &batch).map_err(failed)?;
-    // A node that does not answer may have the batch in its ledger. So the command fails, and can be given again.
+    // If the node does not respond, its ledger may already have the batch, so fail. The command can safely be rerun.
     let answer = answer_of(opened, draft.record(), 1, None, language)?;
-    // Whether it does, the ledger knows.
+    // Only the ledger knows whether the unit has really resumed.
     if goes_on && answer.as_ref().is_none_or(is_after_last) {
         return Err(unfit(files.part, CountingError::AfterLast));
     }
@@ -167,8 +172,10 @@ pub(crate) fn batch(
     answer.and_then(|answer| recorded(&answer, number)).map_or(Ok(draft), Err)
 }
 
-/// Before version 3 of the rules the batches of two units with one seed have the same blindings, and so have those of a
-/// rehearsal and of the election. So a unit begins with no seed that serves another one, as is written beside it.
+/// Stops a unit from starting with a seed that another unit uses, as recorded in a file next to the seed.
+///
+/// Before rules version 3, two units with the same seed get the same blindings, and so do a rehearsal and the real
+/// election.
 fn serves_one_unit(seed: &Path, (election, unit): (ElectionId, UnitId), begins: bool, disk: &Arc<dyn Disk>) -> Done {
     let mut note = seed.as_os_str().to_owned();
     note.push(".unit");
@@ -176,11 +183,11 @@ fn serves_one_unit(seed: &Path, (election, unit): (ElectionId, UnitId), begins: 
     match disk.read(&note, 200) {
         Ok(there) if there == own.as_bytes() => Ok(()),
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            // A medium that cannot be written keeps no unit from counting.
+            // A read-only medium must not stop a unit from counting.
             let _ = disk.replace(&note, own.as_bytes());
             Ok(())
         }
-        // It has committed batches under this seed, and could not go on with another one.
+        // The unit has already committed batches with this seed and cannot switch to another.
         _ if !begins => Ok(()),
         _ => {
             let (seed, note) = (seed.display(), note.display());
@@ -199,9 +206,11 @@ fn is_after_last(answer: &DraftAnswer) -> bool {
     answer.refusal.as_ref().is_some_and(|refusal| refusal.code == Refusal::BatchAfterLast.number())
 }
 
-/// Says so if the ledger has a batch already: the line broke before the verdict came, or the part was lost and is made again. A
-/// second record would count the papers twice, and no part would open the unit's sums any more. If its counts were others, the two
-/// commitments together would show by what they differ.
+/// Returns an error if the ledger already has this batch. That happens if the connection dropped before the verdict, or
+/// a lost part is being recreated.
+///
+/// A second record would count the ballots twice, and no part could open the unit's totals any more. If its counts
+/// differed, the two commitments would also reveal the difference.
 fn recorded(answer: &DraftAnswer, number: u32) -> Option<Failure> {
     if is_after_last(answer) {
         return Some(said!(
@@ -223,16 +232,16 @@ fn no_cell(path: &Path, number: u32) -> Failure {
     said!("{path}: no cell {number}", path, number)
 }
 
-/// The ledger as audited, after the embargo.
+/// Audits the ledger and returns its state. Fails if the embargo has not ended.
 fn counted(opened: &Opened<'_>, output: &Output) -> Result<State, Failure> {
     let (_, state) = audited(NAME, opened, Language::En, output)?;
-    // Where an act has extended voting, people still vote.
+    // If an act has extended voting, the embargo lasts until the extension ends.
     let embargo_ms = state.election().map_or(u64::MAX, |election| election.embargo_ms);
     let embargo_ms = state.legal().extended_until_ms.into_values().fold(embargo_ms, u64::max);
     if SystemClock.now_ms() < embargo_ms { Err(embargoed(embargo_ms)) } else { Ok(state) }
 }
 
-/// Why counts stay on this machine.
+/// Returns the error for counts that are still under embargo.
 pub(crate) fn embargoed(embargo_ms: u64) -> Failure {
     let ends = time_in_words(embargo_ms);
     said!("counts are not shown before the embargo ends: {ends}", ends)
@@ -272,7 +281,7 @@ pub(crate) fn own_opening(
     Ok(opening.body())
 }
 
-/// Opens the nation's sum of a constituency's cells that are not shown by themselves.
+/// Opens the national total of a constituency's cells that are not shown individually.
 pub(crate) fn total(
     paths: &[PathBuf],
     side: BasisSide,
@@ -292,12 +301,12 @@ pub(crate) fn total(
     let legal = state.legal();
     let known = state.definition().constituency(number);
     known.ok_or_else(|| no_constituency(number))?;
-    // Which units lack a cell is the first thing that the commission has to know.
+    // The commission first needs to know which units have no cell yet.
     let covered = state
         .remote_cells_to_open(basis, number, &legal)
         .map_err(|refusal| refused(refusal, Some(waiting(&state, basis, number))))?;
     let (mut sum, mut added): (Aggregator, Vec<UnitId>) = (Aggregator::new(basis, number), Vec::new());
-    // The next run audits the ledger again. So this one names every part that has to be fetched anew.
+    // Collect every unusable part in one run, because each run has to audit the ledger.
     let mut unusable: Vec<(Option<UnitId>, Failure)> = Vec::new();
     for path in paths {
         let part = match part(path, opened, disk) {
@@ -311,7 +320,7 @@ pub(crate) fn total(
             eprintln!("tamga: unit {} is annulled and not in the sum", part.unit);
             continue;
         }
-        // A unit may have sealed its part twice. One that opens is enough.
+        // A unit may have encrypted its part twice. One valid copy is enough.
         if added.contains(&part.unit) {
             continue;
         }
@@ -326,7 +335,7 @@ pub(crate) fn total(
         }
     }
     unusable.retain(|(unit, _)| unit.is_none_or(|unit| !added.contains(&unit)));
-    // A unit that the commission closed before its first batch has committed nothing: there is no part of it, and none is needed.
+    // A unit that the commission closed before its first batch has committed nothing, so it has no part and needs none.
     let nothing = tamga_ledger::commitment::sum(&[]);
     let missing: Vec<String> = state
         .definition()
@@ -363,7 +372,7 @@ pub(crate) fn total(
     Ok(opening.body())
 }
 
-/// What a part adds to the nation's sum; nothing where the unit's count is shown by itself.
+/// Returns a part's contribution to the national total, or `None` if the unit's count is shown individually.
 fn hidden_count<'a>(
     part: &'a Part,
     path: &Path,
@@ -376,7 +385,7 @@ fn hidden_count<'a>(
     }
     match state.hidden_cell(basis, part.unit, number) {
         None => Err(said!("{file}: unit {unit} has no cell in the ledger", file, unit = part.unit)),
-        // Shown by itself: never summed, or the sum would open nothing.
+        // A count that is shown individually must not be added, or the total would not match its commitment.
         Some(None) => Ok(None),
         Some(Some((papers, commitment))) => {
             let opening = part.opening(number).ok_or_else(|| no_cell(path, number))?;
@@ -385,7 +394,7 @@ fn hidden_count<'a>(
     }
 }
 
-/// Papers that are in one of a constituency's two totals only, as far as the protocols by hand are in.
+/// Counts the ballots that are in only one of a constituency's two totals, among units with a hand protocol.
 fn apart(state: &State, constituency: u32, legal: &Legal) -> u64 {
     let opened = state.remote_openings(Basis::Hand, constituency).last();
     let is_out = |basis: Basis, unit: UnitId| match opened.filter(|_| basis == Basis::Hand) {

@@ -1,4 +1,4 @@
-//! `tamga custody`: only out of a ledger whose audit finds nothing.
+//! `tamga custody` shows the equipment inventory, provided that the ledger passes its audit.
 
 use crate::args::CustodyShow;
 use crate::failure::{Done, Failure};
@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: &CustodyShow, disk: &Arc<dyn Disk>, output: &Output
         let content = History { serial: serial.clone(), events };
         let content = Found { checkpoint, content };
         output.answer(NAME, &content, || told(&content.checkpoint, &content.content, language));
-        // Nothing about a serial number is an answer, and no good one.
+        // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
         return if content.content.events.is_empty() { Err(Failure::Shown(Weight::Refuted)) } else { Ok(()) };
     }
     let content = entries_read(&opened, output, |entries| inventory(&state, entries))?;

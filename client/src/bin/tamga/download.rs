@@ -1,4 +1,4 @@
-//! `tamga download`.
+//! `tamga download` copies a published ledger to a folder.
 
 use crate::args::Download;
 use crate::failure::Done;
@@ -20,7 +20,7 @@ struct Content<'a> {
     files_kept: u64,
     bytes: u64,
     confidential: bool,
-    /// Earlier published checkpoints; none where the source shows no archive.
+    /// The number of earlier published checkpoints, or `None` if the source has no archive.
     archived: Option<u64>,
 }
 
@@ -70,7 +70,7 @@ fn text(content: &Content<'_>, language: Language) -> String {
     )
 }
 
-/// Whether confidential bodies are in a copy.
+/// Returns a line saying whether a copy includes the confidential bodies.
 pub(crate) fn bodies_in_words(there: bool, language: Language) -> String {
     let what = language.say("confidential bodies");
     let standing =

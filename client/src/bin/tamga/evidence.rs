@@ -1,4 +1,4 @@
-//! `tamga evidence`.
+//! `tamga evidence` verifies evidence files.
 
 use crate::args::{Evidence as Arguments, EvidenceVerify};
 use crate::failure::Done;
@@ -40,7 +40,7 @@ fn verify_file(arguments: &EvidenceVerify, disk: &Arc<dyn Disk>, output: &Output
     verify("evidence verify", &bytes, pinned, ledger, None, disk, output)
 }
 
-/// Verifies what an evidence file proves. Some refer to all entries of a `ledger`.
+/// Verifies an evidence file and prints what it proves. Some claims need all entries of a `ledger`.
 pub(crate) fn verify(
     command: &str,
     bytes: &[u8],
@@ -68,7 +68,7 @@ pub(crate) fn verify(
     Ok(())
 }
 
-/// Says which election the file is of, if it is another one.
+/// Returns the file's trust state. If the file belongs to another election, the error names it.
 fn trust(file: &Evidence, pinned: &ElectionId) -> Result<Trust, VerifyError> {
     let fault = match file.trust(pinned) {
         Ok(trust) => return Ok(trust),
@@ -88,7 +88,7 @@ fn verified(
 ) -> Result<VerifiedEvidence, VerifyError> {
     let Some(place) = ledger else { return Ok(file.verify(trust)?) };
     let source = open_source(place, disk)?;
-    // The copy may hold more, in larger bundles: only what the file's checkpoint covers is read.
+    // The copy may have more entries, in larger bundles. Read only those that the file's checkpoint covers.
     let size = match &file.claim {
         Claim::Promise { checkpoint, .. } => {
             UnverifiedCheckpoint::from_bytes(checkpoint.as_bytes()).map_err(EvidenceError::from)?.claimed().size

@@ -1,4 +1,4 @@
-//! Times in acts, and the hour of a close: held against the election's days before anybody signs.
+//! Checks the times in acts and closing records against the election's schedule before anyone signs.
 
 use crate::day::known_definition;
 use crate::failure::{Done, Failure, said};
@@ -11,10 +11,10 @@ use tamga_words::say;
 
 /// How long voting can be extended beyond the station's closing time: docs/RULES.md §16.
 const EXTENSION_MS_MAX: u64 = 604_800_000;
-/// How far from the day of voting an act may begin to hold: appeals are over long before.
+/// How far from election day an act may take effect. Appeals end long before this.
 const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;
 
-/// Until when voting goes on at a station: later than it would close anyway, and not by more than a week.
+/// Resolves the end of extended voting, which must be after the station's closing time by at most a week.
 pub(crate) fn extended_until(until: TypedTime, scope: Scope, opened: &Opened<'_>) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
         return Err(said!("name the station: --station, and --unit if it is about one unit"));
@@ -38,7 +38,8 @@ pub(crate) fn extended_until(until: TypedTime, scope: Scope, opened: &Opened<'_>
     ))
 }
 
-/// Says so when counts may be shown while people still vote: the embargo stands in the genesis record, and no act moves it.
+/// Warns if voting would outlast the embargo on counts. The embargo is fixed in the genesis record, and no act can move
+/// it.
 pub(crate) fn warn_of_early_counts(until_ms: u64, opened: &Opened<'_>, language: Language) {
     let embargo_ms = opened.trust.election().embargo_ms;
     if until_ms > embargo_ms {
@@ -56,7 +57,7 @@ pub(crate) fn warn_of_early_counts(until_ms: u64, opened: &Opened<'_>, language:
     }
 }
 
-/// From when an act holds; 0 for its own entry. A time of day is today's.
+/// Resolves when an act takes effect; 0 means as soon as it is recorded. A bare time of day refers to today.
 pub(crate) fn effective(time: TypedTime, opened: &Opened<'_>) -> Result<u64, Failure> {
     let at_ms = time.on_day_of(SystemClock.now_ms());
     let embargo_ms = opened.trust.election().embargo_ms;
@@ -67,7 +68,7 @@ pub(crate) fn effective(time: TypedTime, opened: &Opened<'_>) -> Result<u64, Fai
     Err(said!("the act would hold from {at}, and voting ends at {voting}: check the date", at, voting))
 }
 
-/// Says so when a unit is to be closed before its hour: a voter who comes later could not vote there.
+/// Warns if a unit is being closed before its closing time, since later voters could not vote there.
 pub(crate) fn warn_of_early_close(scope: Scope, opened: &Opened<'_>, language: Language) -> Done {
     let known = definition(opened)?;
     let station = scope.station().and_then(|number| known.as_ref()?.station(number));

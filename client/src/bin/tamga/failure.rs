@@ -1,5 +1,5 @@
-//! Why a command does not end with 0, in the language that was asked for. JSON has the English sentence, for programs that
-//! compare it.
+//! Command failures and their translated messages. JSON output carries the English message, because programs compare
+//! it.
 
 use crate::proof_words;
 use std::fmt::Display;
@@ -10,17 +10,17 @@ use tamga_client::source::{DownloadError, SourceError};
 use tamga_client::verify::{VerifyError, Weight};
 use tamga_words::say;
 
-/// Why a command does not end with 0.
+/// The reason a command exits with a nonzero code.
 pub(crate) enum Failure {
-    /// Everything has been printed already.
+    /// The failure has already been printed.
     Shown(Weight),
-    /// Still to be printed.
+    /// A verification error that has not been printed yet.
     Error(VerifyError),
-    /// Files or arguments that cannot be used; still to be printed.
+    /// An unusable file or argument that has not been reported yet.
     Use(Sentence),
 }
 
-/// One sentence in each language.
+/// A message in all three languages.
 pub(crate) struct Sentence {
     ky: String,
     ru: String,
@@ -34,7 +34,7 @@ impl Sentence {
 }
 
 impl Failure {
-    /// With what comes with the program, behind a file that cannot be read.
+    /// Appends the list of built-in alternatives to an error about an unreadable file.
     pub(crate) fn and(self, known: &str) -> Self {
         match self {
             Self::Use(sentence) => said_in(|language| {
@@ -61,18 +61,18 @@ pub(crate) fn exit_code(weight: Weight) -> ExitCode {
     }
 }
 
-/// What a library says, which says it in English.
+/// Wraps and translates an English error message from a library.
 pub(crate) fn failed(what: impl Display) -> Failure {
     let what = what.to_string();
     said_in(|language| language.fault(&what))
 }
 
-/// What cannot be used, by a function that says it in a language.
+/// Builds a usage failure from a function that produces the message in a given language.
 pub(crate) fn said_in(say: impl Fn(Language) -> String) -> Failure {
     Failure::Use(Sentence { ky: say(Language::Ky), ru: say(Language::Ru), en: say(Language::En) })
 }
 
-/// All that cannot be used, a line each. Any other failure stands alone.
+/// Joins usage failures, one per line. If there is any other kind of failure, returns that alone.
 pub(crate) fn together(failures: impl IntoIterator<Item = Failure>) -> Failure {
     let mut sentences = Vec::new();
     for failure in failures {
@@ -84,7 +84,8 @@ pub(crate) fn together(failures: impl IntoIterator<Item = Failure>) -> Failure {
     said_in(|language| sentences.iter().map(|one| one.of(language)).collect::<Vec<_>>().join("\n"))
 }
 
-/// What cannot be used: `said!("there is no unit {unit}", unit)`. Errors in its places are translated too.
+/// Builds a translated usage failure: `said!("there is no unit {unit}", unit)`. Error messages in placeholders are
+/// translated too.
 macro_rules! unusable {
     ($english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
         $crate::failure::said_in(|language| {
@@ -111,7 +112,7 @@ pub(crate) fn unwritten(path: &Path, error: impl Display) -> Failure {
     said!("cannot write {path}: {error}", path, error)
 }
 
-/// A file that is not what it has to be, whichever it is.
+/// Returns the failure for a file with invalid contents.
 pub(crate) fn unfit(path: &Path, error: impl Display) -> Failure {
     let path = path.display();
     said!("{path}: {error}", path, error)
@@ -127,7 +128,7 @@ pub(crate) fn no_constituency(number: u32) -> Failure {
     said!("there is no constituency {number}", number)
 }
 
-/// The error as a sentence; what other people's programs say in it stays as they say it.
+/// Translates an error. Text from third-party programs is left unchanged.
 pub(crate) fn sentence(error: &VerifyError, language: Language) -> String {
     proof_words::of(error, language).unwrap_or_else(|| match language {
         Language::En => error.to_string(),
@@ -135,7 +136,7 @@ pub(crate) fn sentence(error: &VerifyError, language: Language) -> String {
     })
 }
 
-/// Errors of a source whose English is a place and a cause: the other languages say what is wrong with the place.
+/// Translates source errors whose English text is just a location and a cause, adding what is wrong with the location.
 fn of_source(error: &VerifyError, language: Language) -> Option<String> {
     let (VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error))) = error else { return None };
     let (place, error) = match error {

@@ -1,5 +1,5 @@
-//! `tamga key`: keys of members, observers, custodians and machines, from their holders to the ledger. Each request
-//! is judged before the commission signs.
+//! `tamga key` creates and registers the keys of members, observers, custodians and machines. Each request is checked
+//! before the commission signs.
 
 use crate::act::scope_of;
 use crate::args::{About, ClassName, KeyCommand, KeyDraft, KeyNew, KeyRequest};
@@ -33,7 +33,7 @@ use tamga_platform::entropy::{Entropy, OsEntropy, random_bytes};
 use tamga_words::say;
 
 const NAME: &str = "key";
-/// Refusals that one key causes, and not the record as a whole.
+/// Refusals caused by a single key rather than by the record as a whole.
 const OF_GRANTS: [u16; 4] = [
     Refusal::ContentInvalid.number(),
     Refusal::KeyAlreadyRegistered.number(),
@@ -49,12 +49,12 @@ pub(crate) fn run(arguments: &KeyCommand, disk: &Arc<dyn Disk>, output: &Output)
     }
 }
 
-/// What `tamga key` says of a key.
+/// The output of `tamga key` for one key.
 #[derive(Serialize)]
 struct Made {
-    /// To be named with --by.
+    /// The value to pass to `--by`.
     public_key: PublicKey,
-    /// As the ledger names it.
+    /// The key's id in the ledger.
     key: String,
     file: String,
 }
@@ -97,7 +97,8 @@ fn new_key(arguments: &KeyNew, disk: &Arc<dyn Disk>, output: &Output) -> Done {
         write_key(&**disk, out, Purpose::Record, &key, protection).map_err(failed)?;
         let mut file = out.join(Purpose::Record.file());
         if let Some((wish, genesis)) = &wish {
-            // Behind the whole name, where `--by` looks for it: `1.chair` and `1.secretary` are two people.
+            // Append the extension to the full name, where `--by` looks for it: `1.chair` and `1.secretary` are
+            // different people.
             let mut name = out.file_name().unwrap_or_default().to_owned();
             name.push(format!(".{REQUEST}"));
             file = out.with_file_name(name);
@@ -118,7 +119,7 @@ fn request(arguments: &KeyRequest, disk: &Arc<dyn Disk>, output: &Output) -> Don
     Ok(())
 }
 
-/// What a key is to be registered for.
+/// The class, scope and validity period requested for a key.
 struct Wish {
     class: HolderClass,
     scope: Scope,
@@ -144,7 +145,7 @@ impl Wish {
         Ok(Self { class, scope, from_ms, until_ms })
     }
 
-    /// Writes the request, which shows that its holder has the key.
+    /// Writes the registration request, which includes proof of possession.
     fn ask(
         &self,
         election: &ElectionId,
@@ -159,7 +160,7 @@ impl Wish {
     }
 }
 
-/// Where a holder of this class has a key.
+/// Returns an error that explains which scopes are valid for this class of holder.
 fn place_due(class: ClassName) -> Failure {
     said_in(|language| {
         let (options, why) = match class {
@@ -180,7 +181,7 @@ fn place_due(class: ClassName) -> Failure {
     })
 }
 
-/// A request and the file that it came in.
+/// A registration request and the file that it was read from.
 struct Asked<'a> {
     file: &'a Path,
     grant: KeyGrant,
@@ -205,7 +206,7 @@ pub(crate) fn draft(family: Family, arguments: &KeyDraft, disk: &Arc<dyn Disk>, 
     written(family, &opened, (draft, numbering), out, disk, output)
 }
 
-/// A key that the ledger would refuse, and with it the whole record.
+/// A key that would cause the ledger to refuse the whole record.
 struct Fault {
     file: PathBuf,
     class: Option<HolderClass>,
@@ -219,7 +220,7 @@ enum Why {
     Possession,
     NoSuchPlace,
     Twice(PathBuf),
-    /// What the ledger would say, by the word of a node.
+    /// The refusal that a node predicts.
     Ledger(Objection),
 }
 
@@ -237,8 +238,8 @@ impl Fault {
     }
 }
 
-/// Every key that the ledger would refuse. What needs no node is looked at first; only if the record as a whole is
-/// refused are its keys asked about one by one.
+/// Finds every key that the ledger would refuse. Offline checks run first. A node is only asked about individual keys
+/// if it would refuse the record as a whole.
 fn faults(
     asked: &[Asked<'_>],
     opened: &Opened<'_>,

@@ -1,9 +1,9 @@
-//! What an audit leaves for later questions: `results`, `unit`, `anomalies` and `export` go on from the last audit.
+//! The audit cache, which lets `results`, `unit`, `anomalies` and `export` resume from the last audit.
 //!
-//! Kept for pinned elections (`tamga trust`), one folder each, where this system has caches; or in the folder of `--memory`.
-//! A cache is not believed: it is sealed with a key that lies beside the pinned digests, readable by this user only.
-//! Somebody who can change that folder can change the pinned digest too. Without the key, with another one, or after any
-//! change, everything is read again.
+//! Each pinned election (`tamga trust`) has a folder in the system's cache directory, unless `--memory` names another.
+//! The cache is authenticated with a key stored next to the pinned digests and readable only by this user. Anyone who
+//! can change that folder could change the pinned digest too. If the key is missing or different, or the cache was
+//! modified, the whole ledger is read again.
 
 use crate::args::Going;
 use crate::output::{CheckpointView, FromAudit, Output, advance};
@@ -19,10 +19,10 @@ use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 
 const KEY: &str = "memory.key";
-/// In an election's folder: the state at the earlier size that was asked for last.
+/// The subfolder that caches the state at the most recently requested earlier size.
 const EARLIER: &str = "earlier";
 
-/// A folder for an election's memory, for one process at a time.
+/// An election's audit cache, locked for one process.
 struct Held {
     memory: Memory,
     /// The state at an earlier size, if one was asked for.
@@ -30,7 +30,7 @@ struct Held {
     _lock: Option<LockGuard>,
 }
 
-/// The memory that a command goes on from; none if the election is not pinned, or another program is using it.
+/// Opens the audit cache. Returns `None` if the election is not pinned or another process is using the cache.
 fn held(going: &Going, election: &ElectionId) -> Option<Held> {
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let now_ms = SystemClock.now_ms();
@@ -53,7 +53,7 @@ fn held(going: &Going, election: &ElectionId) -> Option<Held> {
     Some(Held { memory: Memory::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
 }
 
-/// This user's key, made at the first use.
+/// Returns this user's cache key, creating it on first use.
 fn key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
     let folder = config_folder().ok_or(io::ErrorKind::NotFound)?;
     let path = folder.join(KEY);
@@ -68,7 +68,7 @@ fn key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
     Ok(key)
 }
 
-/// The state that a question is about: what is new since the last audit is judged now, or everything, and then why.
+/// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
 pub(crate) fn go_on(
     opened: &Opened<'_>,
     going: &Going,
@@ -77,7 +77,7 @@ pub(crate) fn go_on(
     go_on_to(opened, going, None, output)
 }
 
-/// The same, with the state at an earlier size.
+/// Like `go_on`, but also returns the state at an earlier size.
 pub(crate) fn go_on_to(
     opened: &Opened<'_>,
     going: &Going,
@@ -91,7 +91,7 @@ pub(crate) fn go_on_to(
     Ok((audited, checkpoint))
 }
 
-/// Audits what is new since the last audit, or everything; says from when the rest is.
+/// Audits the new entries, or all of them. The returned checkpoint view says when the cached ones were audited.
 pub(crate) fn judge(
     opened: &Opened<'_>,
     going: &Going,

@@ -1,4 +1,4 @@
-//! `tamga mirror`.
+//! `tamga mirror` creates or updates an audited static copy of a ledger and its site.
 
 use crate::args::Mirror as Arguments;
 use crate::download::bodies_in_words;
@@ -26,7 +26,7 @@ struct Content<'a> {
     bytes_fetched: u64,
     confidential: bool,
     pages: u64,
-    /// Why everything was read again, in a sentence.
+    /// The reason the audit cache was not used, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
 }
@@ -55,7 +55,7 @@ pub(crate) fn run(arguments: &Arguments, output: &Output) -> Done {
     loop {
         let done = once(&mirror, &*source, &mut site, arguments, output);
         let Some(seconds) = arguments.every else { return done };
-        // A source that lies or is away now may be right later; what is published stays as it is.
+        // A dishonest or unreachable source may recover later. The published mirror stays unchanged meanwhile.
         std::thread::sleep(Duration::from_secs(seconds));
     }
 }

@@ -1,4 +1,4 @@
-//! Manual pages and shell completions, made from the definition of the arguments. For packages.
+//! Generates man pages and shell completions from the argument definitions, for packaging.
 
 use crate::args::Arguments;
 use crate::failure::{Done, failed};

@@ -1,7 +1,7 @@
-//! Who is meant: an organisation by its name, a person by the name of a file.
+//! Resolves names to keys: organisations by their name, and people by a file name.
 //!
-//! The ledger knows people by their keys only. The drafter has a file of each: what the holder asked for the registration
-//! with (`tamga key request`), or the holder's folder.
+//! The ledger knows people only by their keys. The drafter has either each holder's registration request (`tamga key
+//! request`) or the holder's key folder.
 
 use crate::drafting::signers;
 use crate::failure::{Failure, said};
@@ -15,10 +15,10 @@ use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::KeyGrant;
 use tamga_platform::disk::Disk;
 
-/// The ending of a request for a key's registration.
+/// The file extension of a key registration request.
 pub(crate) const REQUEST: &str = "request";
 
-/// A public key as it stands, an organisation's record key now, or the key of a person whose file is here.
+/// Resolves `who` as a literal public key, an organisation's current record key, or a person whose file is present.
 pub(crate) fn key_of(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
     if let Ok(key) = who.parse() {
         return Ok(key);
@@ -29,7 +29,7 @@ pub(crate) fn key_of(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Re
     key_in_files(who, disk).ok_or_else(|| nobody(opened, who))
 }
 
-/// The id of such a key, or an id as it stands.
+/// Resolves `who` as a literal key id, or as in `key_of`.
 pub(crate) fn id_of(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
     who.parse().or_else(|_| key_of(opened, who, disk).map(|key| key.id()))
 }

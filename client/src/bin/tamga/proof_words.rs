@@ -1,5 +1,5 @@
-//! What people read about a file or a checkpoint that proves nothing, or proves something about another election: one sentence with
-//! the cause, and what to do.
+//! Error messages for a file or checkpoint that fails verification or belongs to another election. Each gives the cause
+//! and what to do.
 
 use tamga_client::evidence::Language;
 use tamga_client::verify::{Change, VerifyError};
@@ -9,7 +9,7 @@ use tamga_ledger::note::{CheckpointVerifyError, KeyName};
 use tamga_ledger::receipt::ReceiptError;
 use tamga_words::say;
 
-/// The sentence, where this module has one.
+/// Returns the message for `error`, if this module has one.
 pub(crate) fn of(error: &VerifyError, language: Language) -> Option<String> {
     match error {
         VerifyError::OtherElection { pinned, found, title, rehearsal } => {
@@ -65,13 +65,13 @@ fn of_checkpoint(error: &CheckpointVerifyError, language: Language) -> Option<St
     })
 }
 
-/// The name that a ledger signs with says whether it was a rehearsal, and how the election's id begins.
+/// Describes another ledger by its origin, which shows whether it is a rehearsal and the start of its election id.
 fn other_ledger(origin: &KeyName, language: Language) -> String {
     let what = election_kind(origin.as_str().starts_with("rehearsal."), language);
     say!(language, "this is of another election: {origin}, {what}", origin, what)
 }
 
-/// What had to be undone before a file could be read.
+/// Describes the changes made in transit that had to be undone before a file could be read.
 pub(crate) fn put_right(changes: &[Change], language: Language) -> String {
     let what = |change: &Change| match change {
         Change::Mark => language.say("a mark in front"),

@@ -1,4 +1,4 @@
-//! `tamga prove`.
+//! `tamga prove` writes a proof that a record is in the published ledger.
 
 use crate::args::Prove;
 use crate::failure::{Done, Failure};
@@ -38,7 +38,7 @@ pub(crate) fn run(arguments: &Prove, disk: &Arc<dyn Disk>, output: &Output) -> D
     if let Some(path) = &arguments.tlog_proof {
         write(&**disk, path, receipt.to_tlog_proof().as_bytes())?;
         write(&**disk, &beside(path, "entry"), &receipt.entry)?;
-        // By these `tamga verify` needs no network for such a proof either.
+        // These files let `tamga verify` check such a proof offline too.
         write(&**disk, &beside(path, "genesis"), &opened.genesis)?;
         if !opened.history.is_empty() {
             write(&**disk, &beside(path, "history"), &opened.history.to_bytes())?;

@@ -1,9 +1,11 @@
-//! `tamga record`: every record is drafted, read and signed where each key is, merged, submitted. The older names (`day`, `act`,
-//! `case`, `governance`, `key draft`) come here too.
+//! `tamga record` drafts a record, has each key holder review and sign it, merges the signatures and submits it. The
+//! older commands (`day`, `act`, `case`, `governance`, `key draft`) use this module too.
 //!
 //! ```text
-//! draft (reads the ledger) ─► pause.cbor ─► sign (offline, prints what is signed) ─► pause.….share … ─► merge ─► pause.record ─► submit
+//! draft ─► pause.cbor ─► sign ─► pause.….share … ─► merge ─► pause.record ─► submit
 //! ```
+//!
+//! `draft` reads the ledger. `sign` works offline and prints what is being signed.
 
 use crate::act::{self, case_in_words};
 use crate::args::{Merge, Numbering, RecordCommand, RecordKind, Sign};
@@ -29,10 +31,10 @@ use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::Disk;
 
-/// The ending of a signature beside its draft.
+/// The extension of a signature file, stored next to its draft.
 const SHARE: &str = "share";
 
-/// By which name the program was called: older names keep their fields.
+/// The command name that was used. Older commands keep their JSON fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Family {
     Record,
@@ -53,7 +55,8 @@ impl Family {
         }
     }
 
-    /// Whether the content is said in the reader's language, with what the members should know; else as a decision, in English.
+    /// Returns whether JSON output has a translated description with warnings for members, rather than an English
+    /// `decision`.
     const fn says(self) -> bool {
         matches!(self, Self::Record | Self::Day)
     }
@@ -78,7 +81,7 @@ pub(crate) fn run(arguments: &RecordCommand, disk: &Arc<dyn Disk>, output: &Outp
     }
 }
 
-/// What is signed, for people and programs.
+/// A description of the record being signed, for text and JSON output.
 #[derive(Serialize)]
 pub(crate) struct Content<'a> {
     record: String,
@@ -88,15 +91,15 @@ pub(crate) struct Content<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     decision: Option<String>,
     signers: Vec<String>,
-    /// Soft relations that do not hold: to be shown to the members before they sign.
+    /// The soft relations that do not hold, which members must see before they sign.
     #[serde(skip_serializing_if = "Option::is_none")]
     soft_relations_broken: Option<&'a [BrokenRelation]>,
     #[serde(flatten)]
     outlook: Option<Outlook>,
-    /// The record in the language that was asked for.
+    /// The record's description in the requested language.
     #[serde(skip)]
     said: String,
-    /// The signers by their names, where these are known; else by their keys' ids.
+    /// The signers' names, or their key ids where the name is unknown.
     #[serde(skip)]
     names: Vec<String>,
 }
@@ -135,7 +138,8 @@ impl<'a> Content<'a> {
     }
 }
 
-/// What a record says, as its signers read it. Nobody signs what this program cannot say.
+/// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
+/// blindly.
 fn decided(record: &Record, language: Language) -> Result<String, Failure> {
     let unknown = |_| said!("this program does not know what the record says: do not sign it");
     let said = if record.kind == Kind::KeyRevocation as u16 {
@@ -156,18 +160,18 @@ fn decided(record: &Record, language: Language) -> Result<String, Failure> {
 pub(crate) struct Proposal<'a> {
     pub(crate) draft: Draft,
     pub(crate) soft: &'a [BrokenRelation],
-    /// Signers as whoever drafts called them.
+    /// The signers' names as the drafter gave them.
     pub(crate) called: &'a [(KeyId, String)],
     pub(crate) sequence: Option<u64>,
     /// Signs the request for a number.
     pub(crate) key: Option<&'a Key>,
     /// The keys of all signers, if the record is to be signed and submitted at once.
     pub(crate) signers: &'a [Key],
-    /// `--yes`: sign and submit without the question that comes before what cannot be undone.
+    /// Whether `--yes` was given, which skips the confirmation for irreversible records.
     pub(crate) yes: bool,
 }
 
-/// Numbers a draft, writes it, and says what is to be signed.
+/// Assigns a sequence number to a draft, writes it and prints what is to be signed.
 pub(crate) fn written(
     family: Family,
     opened: &Opened<'_>,
@@ -190,7 +194,7 @@ pub(crate) fn written(
     propose(family, opened, proposal, out, disk, output)
 }
 
-/// As [`written`], with what the members should know, and the key that asks for a number open already.
+/// Like [`written`], but includes warnings for the members and takes keys that are already unlocked.
 pub(crate) fn propose(
     family: Family,
     opened: &Opened<'_>,
@@ -225,7 +229,7 @@ fn read_draft(disk: &Arc<dyn Disk>, path: &Path) -> Result<Draft, Failure> {
     Draft::from_bytes(&read(disk, path, RECORD_BYTES_MAX as u64)?).map_err(failed)
 }
 
-/// A draft or a signed record, in words.
+/// Prints a description of a draft or a signed record.
 fn show(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     #[derive(Serialize)]
     struct Shown<'a> {
@@ -248,13 +252,14 @@ fn show(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     Ok(())
 }
 
-/// The record of a submission as it was before it was signed.
+/// Returns a submission's record as an unsigned draft.
 fn unsigned(submission: &Submission) -> Result<Draft, Failure> {
     let record = submission.signed.parse().map_err(failed)?;
     Draft::from_bytes(&record.to_bytes()).map_err(failed)
 }
 
-/// How the files that belong to a draft begin. Of its name only `.cbor` is an ending: `1.open` and `1.close` are two drafts.
+/// Returns the name prefix of a draft's related files. Only `.cbor` is stripped, because `1.open` and `1.close` are
+/// different drafts.
 fn stem(draft: &Path) -> String {
     let name = draft.file_name().unwrap_or_default().to_string_lossy();
     name.strip_suffix(".cbor").unwrap_or(&name).to_owned()
@@ -277,7 +282,7 @@ pub(crate) fn sign(family: Family, arguments: &Sign, disk: &Arc<dyn Disk>, outpu
     Ok(())
 }
 
-/// Signatures beside a draft, as [`sign`] names them.
+/// Finds the signature files that [`sign`] wrote next to a draft.
 fn shares_beside(draft: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<PathBuf>, Failure> {
     let folder = draft.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let stem = stem(draft) + ".";
@@ -296,7 +301,7 @@ fn shares_beside(draft: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<PathBuf>, Fai
 
 pub(crate) fn merge(family: Family, arguments: &Merge, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let draft = read_draft(disk, &arguments.draft)?;
-    // What was merged under an older name is a decision, also of a day.
+    // Under the older commands, `merge` outputs a `decision` field, even for `day` records.
     let shape = if family == Family::Day { Family::Governance } else { family };
     let language = output.language();
     let content = Content::of(shape, &draft, &[], language)?;
@@ -323,7 +328,7 @@ pub(crate) fn merge(family: Family, arguments: &Merge, disk: &Arc<dyn Disk>, out
     Ok(())
 }
 
-/// Who has not signed yet, by key.
+/// Returns an error listing the keys that have not signed yet, if there are any.
 fn still_unsigned(draft: &Draft, shares: &[Share]) -> Done {
     let signers = &draft.record().signers;
     let missing = signers.iter().filter(|key| !shares.iter().any(|share| share.key.id() == **key));
@@ -335,7 +340,7 @@ fn still_unsigned(draft: &Draft, shares: &[Share]) -> Done {
     Err(said!("these keys have not signed yet: {keys}", keys))
 }
 
-/// A draft signed here with every key that it needs.
+/// Signs a draft locally with all required keys.
 pub(crate) fn signed_here(draft: Draft, keys: &[Key]) -> Result<Submission, Failure> {
     let shares =
         keys.iter().map(|key| draft.share_with(key.signer())).collect::<Result<Vec<_>, _>>().map_err(failed)?;
@@ -343,8 +348,8 @@ pub(crate) fn signed_here(draft: Draft, keys: &[Key]) -> Result<Submission, Fail
     draft.merge(&shares).map_err(failed)
 }
 
-/// Asks before a record is submitted that nothing can undo. Under their older names only seals are asked about: scripts know the
-/// others.
+/// Asks for confirmation before submitting an irreversible record. The older commands only ask about seals, because
+/// existing scripts submit the other kinds.
 pub(crate) fn undoable_or_confirmed(family: Family, submission: &Submission, yes: bool, language: Language) -> Done {
     let record = submission.signed.parse().map_err(failed)?;
     match for_good(&record, language) {
@@ -353,7 +358,7 @@ pub(crate) fn undoable_or_confirmed(family: Family, submission: &Submission, yes
     }
 }
 
-/// What nobody can take back once it is recorded, as a sentence.
+/// Describes a record's irreversible effect, if it has one.
 fn for_good(record: &Record, language: Language) -> Option<&'static str> {
     match Kind::from_number(record.kind)? {
         Kind::Seal => {

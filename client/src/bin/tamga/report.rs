@@ -1,4 +1,4 @@
-//! `tamga anomalies` and `tamga export`: only out of a ledger whose audit finds nothing.
+//! `tamga anomalies` and `tamga export`. Both require the ledger to pass its audit.
 
 use crate::args::{Anomalies as AnomaliesArguments, Export, Going, Place};
 use crate::audit::{nothing_shown, outcome};
@@ -31,7 +31,7 @@ struct Refuted {
     audit: Report,
 }
 
-/// The state of an audited ledger, or the audit's refutation.
+/// Audits the ledger and returns its state, or fails with the audit's findings.
 pub(crate) fn audited(
     command: &str,
     opened: &Opened<'_>,
@@ -41,7 +41,7 @@ pub(crate) fn audited(
     audited_from(&Going::default(), command, opened, language, output)
 }
 
-/// The same, going on as the person has said.
+/// Like `audited`, but with the user's audit cache options.
 pub(crate) fn audited_from(
     going: &Going,
     command: &str,
@@ -56,7 +56,7 @@ pub(crate) fn audited_from(
     Err(refused(command, checkpoint, audited.report, language, output))
 }
 
-/// Says why nothing is shown of a ledger whose audit has found something.
+/// Prints why nothing is shown for a ledger that failed its audit.
 pub(crate) fn refused(
     command: &str,
     checkpoint: CheckpointView,
@@ -70,7 +70,7 @@ pub(crate) fn refused(
     Failure::Shown(weight.unwrap_or(Weight::Unchecked))
 }
 
-/// What `read` makes of all entries with their leaves.
+/// Runs `read` over all entries and their leaf indexes, with a progress bar.
 pub(crate) fn entries_read<T>(
     opened: &Opened<'_>,
     output: &Output,
@@ -106,7 +106,7 @@ pub(crate) fn run_anomalies(arguments: &AnomaliesArguments, disk: &Arc<dyn Disk>
     Ok(())
 }
 
-/// A row for each entry to look at, then one for each unit that lacks something.
+/// Builds a table with a row for each anomalous entry, followed by a row for each incomplete unit.
 fn sheet(anomalies: &Anomalies, known: &Definition, language: Language) -> Table {
     let columns = [
         Column::from(language.say("Title of the station")).name(),
@@ -146,7 +146,7 @@ fn sheet(anomalies: &Anomalies, known: &Definition, language: Language) -> Table
     sheet
 }
 
-/// The number that says more about a code. The ledger counts relations from 0, forms from R1.
+/// Formats a finding's detail number. The ledger numbers relations from 0, while forms number them from R1.
 fn detail(one: &Finding) -> String {
     let relations = [FlagCode::HardRelationBroken, FlagCode::SoftRelationBroken].map(FlagCode::slug);
     match one.detail {
@@ -156,7 +156,7 @@ fn detail(one: &Finding) -> String {
     }
 }
 
-/// Units by what they lack.
+/// Groups the incomplete units by what they are missing.
 const fn lacking(anomalies: &Anomalies, language: Language) -> [(&'static str, &Vec<String>); 4] {
     [
         (language.say("never opened"), &anomalies.never_opened),

@@ -1,4 +1,4 @@
-//! Tables for a double click, beside what is printed (`--out FILE`).
+//! Writes a command's output as a spreadsheet file too (`--out FILE`).
 
 use crate::args::SheetOut;
 use crate::failure::{Done, Failure, failed, said};
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, Table, workbook};
 
-/// A file that was asked for. Its name is looked at before a long audit.
+/// A requested output file. Its extension is validated up front, before a long audit.
 pub(crate) struct SheetFile<'a> {
     path: &'a Path,
     form: Form,
@@ -21,7 +21,7 @@ impl<'a> SheetFile<'a> {
         form.map(|form| Some(Self { path, form })).ok_or_else(|| said!("a table is a file .xlsx or .csv"))
     }
 
-    /// A workbook has all tables, CSV the first one.
+    /// Writes the file. A workbook gets all tables; a CSV file gets only the first.
     pub(crate) fn write(&self, tables: &[Table], disk: &Arc<dyn Disk>) -> Done {
         let bytes = match (self.form, tables) {
             (Form::Workbook, _) | (_, []) => workbook(tables),

@@ -1,4 +1,4 @@
-//! `tamga results --since`: what has changed since a moment of the day, and the acts that came between.
+//! `tamga results --since` shows what has changed since a given time, and the acts recorded since then.
 
 use crate::args::Results;
 use crate::failure::{Done, Failure, failed, no_constituency};
@@ -25,7 +25,7 @@ struct Changes {
     since_ms: u64,
     /// Acts recorded since.
     acts: Vec<ActView>,
-    /// Constituencies with other figures.
+    /// The constituencies whose figures changed.
     constituencies: Vec<Changed>,
 }
 
@@ -35,7 +35,7 @@ struct Changed {
     after: ConstituencyResult,
 }
 
-/// Entries that the ledger had at a time: each entry's time is at least that of the one before.
+/// Finds the ledger's size at `time_ms` by binary search. Entry times never decrease.
 fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
     let size = opened.size();
     let times = |index: u64| -> Result<Vec<u64>, Failure> {
@@ -43,7 +43,7 @@ fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
         bundle.entries.iter().map(|entry| Ok(Entry::from_bytes(entry).map_err(failed)?.time_ms)).collect()
     };
     let (mut from, mut to) = (0, size.get().div_ceil(TILE_WIDTH));
-    // The bundle in which the moment lies begins before it, and the next one after it.
+    // Find the last bundle that starts at or before that time.
     while from + 1 < to {
         let middle = from.midpoint(to);
         if times(middle)?.first().is_some_and(|first| *first <= time_ms) { from = middle } else { to = middle }

@@ -1,4 +1,4 @@
-//! `tamga unit` and `tamga tables`: only out of a ledger whose audit finds nothing.
+//! `tamga unit` and `tamga tables`. Both require the ledger to pass its audit.
 
 use crate::args::{Tables, Unit};
 use crate::failure::{Done, said};
@@ -130,7 +130,7 @@ fn text(content: &Found, language: Language) -> String {
     text
 }
 
-/// One voter, identified twice: where and in which records.
+/// Describes where, and in which records, a voter was identified twice.
 fn collision(one: &Collision, language: Language) -> String {
     let place = |unit: Option<UnitId>| unit.map_or_else(|| "–".to_owned(), |unit| unit.to_string());
     let ((first, first_leaf), (second, leaf)) =
@@ -214,7 +214,8 @@ pub(crate) fn run_tables(arguments: &Tables, disk: &Arc<dyn Disk>, output: &Outp
     Ok(())
 }
 
-/// A row for each figure that is not the sum, each source that is void and each unit that is missing; one for a table that holds.
+/// Builds a table with a row for each wrong total, invalid source and missing unit. A correct summary table gets one
+/// row.
 fn tables_sheet(tables: &[TableReport], language: Language) -> Table {
     let columns = [
         Column::from(language.say("Constituency")).name(),

@@ -1,9 +1,9 @@
-//! The folder that goes round among the organisations. Only public files lie in it, so everybody may have a copy.
+//! The ceremony folder that the organisations pass around. It holds only public files, so anyone may copy it.
 //!
 //! ```text
-//! election/ (or election.toml) ─► NAME.card.json of each ─► draft.cbor ─► NAME.share.json of each ─► genesis.cbor
+//! election/ (or election.toml) ─► each NAME.card.json ─► draft.cbor ─► each NAME.share.json ─► genesis.cbor
 //! ```
-//! `tamga ceremony FOLDER` says what is there, what is missing, and the command that comes next.
+//! `tamga ceremony FOLDER` reports what is present, what is missing and which command to run next.
 
 use super::{NAME, json, refuted};
 use crate::args::{ElectionPlace, Papers};
@@ -30,14 +30,14 @@ const GENESIS: &str = "genesis.cbor";
 const CARD: &str = ".card.json";
 const SHARE: &str = ".share.json";
 
-/// What a folder has, by the names of the files.
+/// The contents of a ceremony folder, recognised by file name.
 pub(super) struct Folder {
     path: PathBuf,
     /// The definition's folder or main file.
     election: Option<PathBuf>,
-    /// In the order of their lowest node ids: the first is the commission.
+    /// The organisations' cards, sorted by lowest node id. The first is the commission's.
     cards: Vec<(PathBuf, OrganisationCard)>,
-    /// Cards of single nodes, which are on no organisation's card.
+    /// Cards of individual nodes, as opposed to organisations.
     nodes: Vec<PathBuf>,
     shares: Vec<(PathBuf, Share)>,
     drafted: bool,
@@ -48,11 +48,11 @@ impl Folder {
     pub(super) fn read(path: &Path, disk: &Arc<dyn Disk>) -> Result<Self, Failure> {
         let mut names = match disk.list(path) {
             Ok(names) => names,
-            // An empty folder and one that is not there yet are the same beginning.
+            // Treat a missing folder like an empty one.
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(unread(path, error)),
         };
-        // macOS leaves a `._cec.card.json` beside each file that it copies to a USB stick: no paper of the ceremony.
+        // Ignore hidden files, such as the `._cec.card.json` that macOS creates when copying to a USB stick.
         names.retain(|name| !name.starts_with('.'));
         names.sort_unstable();
         let has = |name: &str| names.iter().any(|known| known == name);
@@ -77,7 +77,7 @@ impl Folder {
         Ok(Self { path: path.to_owned(), election, cards, nodes, shares, drafted, founded })
     }
 
-    /// The papers that somebody reads a draft with, as if each had been named.
+    /// Returns the files needed to review the draft, using this folder's files for any not given in `asked`.
     pub(super) fn papers(&self, asked: &Papers) -> Papers {
         let named = |own: &[PathBuf], found: Vec<PathBuf>| if own.is_empty() { found } else { own.to_vec() };
         Papers {
@@ -88,7 +88,7 @@ impl Folder {
         }
     }
 
-    /// Where an organisation's signature lies.
+    /// Returns the path of an organisation's signature file.
     pub(super) fn share_of(&self, key: &PublicKey) -> Result<PathBuf, Failure> {
         let card = self.cards.iter().find(|(_, card)| card.record_key == *key);
         let (_, card) = card.ok_or_else(|| {
@@ -98,7 +98,8 @@ impl Folder {
         Ok(self.path.join(format!("{}{SHARE}", card.name)))
     }
 
-    /// The organisations' own folders, if all of them lie beside this one, as `tamga-node init --rehearsal` makes them.
+    /// Returns the organisations' own folders if they are all next to this one, as `tamga-node init --rehearsal`
+    /// creates them.
     fn rehearsal(&self) -> Option<Vec<PathBuf>> {
         let folders: Vec<PathBuf> = self.cards.iter().map(|(_, card)| self.path.with_file_name(&card.name)).collect();
         folders.iter().all(|folder| folder.join("node.toml").is_file()).then_some(folders)
@@ -121,7 +122,7 @@ impl Folder {
         self.founded
     }
 
-    /// Who has a card here and has not signed this draft.
+    /// Returns the organisations that have a card here but have not signed this draft.
     pub(super) fn unsigned(&self, draft: &GenesisDraft) -> Vec<&str> {
         let signed = |card: &OrganisationCard| {
             let share = self.shares.iter().find(|(_, share)| share.key == card.record_key);
@@ -131,7 +132,7 @@ impl Folder {
     }
 }
 
-/// The papers as they were named, or as they lie in the folder that was named.
+/// Resolves the ceremony's files, either as given on the command line or from the given folder.
 pub(super) fn found(asked: &Papers, disk: &Arc<dyn Disk>) -> Result<(Papers, Option<Folder>), Failure> {
     let folder = asked.draft.is_dir().then(|| Folder::read(&asked.draft, disk)).transpose()?;
     let papers = folder.as_ref().map_or_else(|| asked.clone(), |folder| folder.papers(asked));
@@ -155,7 +156,7 @@ pub(super) fn found(asked: &Papers, disk: &Arc<dyn Disk>) -> Result<(Papers, Opt
     Ok((papers, folder))
 }
 
-/// How far a ceremony is.
+/// The step that a ceremony has reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum Stage {
@@ -171,7 +172,7 @@ enum Stage {
 struct Progress {
     stage: Stage,
     organisations: Vec<String>,
-    /// Who has not signed.
+    /// The organisations that have not signed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     missing: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -180,7 +181,7 @@ struct Progress {
     next: String,
     #[serde(skip)]
     lines: Vec<String>,
-    /// Who runs it.
+    /// Who should run that command.
     #[serde(skip)]
     who: &'static str,
 }
@@ -259,7 +260,8 @@ impl Folder {
             .map_err(|error| unfit(&path, error))?;
         let held = super::plan::Held::read(disk, &self.papers(&asked), output)?;
         if let Err(error) = held.review(&draft) {
-            // A card or a figure that came after the draft: it is made again, and everybody reads it again.
+            // A card or the definition changed after drafting, so the draft must be redone and reviewed again by
+            // everyone.
             let why = language.say("if the definition or a card was changed on purpose, make the draft anew");
             output.remark(&format!("{why}: tamga ceremony draft {own}"));
             return Err(refuted(output, &error, language));
@@ -307,19 +309,19 @@ impl Folder {
     }
 }
 
-/// A file of each folder, as a shell takes them.
+/// Returns the path of `file` in each folder, quoted for a shell and separated by spaces.
 fn spaced(folders: &[PathBuf], file: &str) -> String {
     folders.iter().map(|folder| quoted(&folder.join(file))).collect::<Vec<_>>().join(" ")
 }
 
-/// A path as a shell takes it.
+/// Quotes a path for a shell.
 fn quoted(path: &Path) -> String {
     let text = path.display().to_string();
     let plain = |letter: char| letter.is_alphanumeric() || "/._-".contains(letter);
     if !text.is_empty() && text.chars().all(plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
-/// Puts the last signature's consequence into words, or says who is still missing.
+/// Returns the message printed after signing: either that the genesis file is complete, or who has yet to sign.
 pub(super) fn after_signing(missing: &[String], out: &Path, language: Language) -> String {
     let (out, names) = (out.display(), missing.join(", "));
     match missing.is_empty() {

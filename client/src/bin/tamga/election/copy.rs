@@ -1,4 +1,4 @@
-//! `tamga election copy`: a shipped definition in a folder of its own, on the day of a rehearsal.
+//! `tamga election copy` copies a built-in definition to a new folder, optionally moving it to the day of a rehearsal.
 
 use super::{MAIN_FILE, NAME, from_disk};
 use crate::args::{AskedDay, ElectionCopy};
@@ -15,7 +15,7 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 use toml::value::{Date, Datetime};
 
-/// All of today, by the clock of the definition: a rehearsal begins when its people are there.
+/// Opening hours that cover the whole day in the definition's time zone, so that a rehearsal can start at any time.
 const WHOLE_DAY: [&str; 2] = ["00:00", "23:59"];
 
 #[derive(Serialize)]
@@ -30,7 +30,7 @@ pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Outpu
         let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
         return Err(said!("“{code}” does not come with the program; these do: {known}", code, known));
     };
-    // What a system hides there, such as `.DS_Store`, is not seen by the person who has made the folder.
+    // Ignore hidden files such as `.DS_Store`: the folder looks empty to the person who created it.
     if disk.list(out).is_ok_and(|names| names.iter().any(|name| !name.starts_with('.'))) {
         let out = out.display();
         return Err(said!("{out} is not empty: nothing was changed; name a new folder", out));
@@ -60,7 +60,7 @@ pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Outpu
     for (name, bytes) in &files {
         write(disk, &out.join(name), bytes)?;
     }
-    // Hours that do not fit are faults by line, as in any definition.
+    // Invalid hours are reported with line numbers, as in any definition.
     let main = out.join(MAIN_FILE);
     if let Err(problems) = from_disk(&main, &**disk)? {
         return Err(failed(problems));
@@ -78,7 +78,7 @@ pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Outpu
     Ok(())
 }
 
-/// By the clock of Bishkek, which the shipped definitions have.
+/// Returns today's date in Bishkek, the time zone of the built-in definitions.
 fn today() -> Result<Date, crate::failure::Failure> {
     let now = time_in_words(SystemClock.now_ms());
     let day = now.get(..10).and_then(|day| day.parse::<Datetime>().ok()).and_then(|day| day.date);

@@ -14,7 +14,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-/// Longest act.
+/// Maximum size of the decree file.
 const DECREE_BYTES_MAX: u64 = 64 << 20;
 /// The act's file in the new folder.
 const DECREE_FILE: &str = "decree";

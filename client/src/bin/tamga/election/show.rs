@@ -1,4 +1,4 @@
-//! What a definition says, for people and programs.
+//! Describes an election definition, as text and as JSON.
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -11,10 +11,10 @@ use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
-/// Bishkek has had UTC+6 without summer time since 2005.
+/// Bishkek has been on UTC+6 without daylight saving time since 2005.
 const BISHKEK_MINUTES: i64 = 6 * 60;
 
-/// The definition in numbers.
+/// Summary statistics of a definition.
 #[derive(Serialize)]
 pub(super) struct Summary {
     rehearsal: bool,
@@ -31,14 +31,14 @@ pub(super) struct Summary {
     units: usize,
     mobile_units: u64,
     forms: usize,
-    /// Records that the definition takes.
+    /// The number of records needed to submit the definition.
     parts: usize,
     /// Whether a seat needs more than half of the votes of all who take part.
     majority: bool,
     /// The first round, where this is a second one.
     #[serde(skip_serializing_if = "Option::is_none")]
     follows: Option<Follows>,
-    /// What is no fault and mostly not meant.
+    /// Warnings about things that are valid but probably unintended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notices: Vec<Problem>,
 }
@@ -111,7 +111,7 @@ impl Summary {
     }
 }
 
-/// Everything but the lists of stations, of which there are thousands.
+/// The full definition, except for the thousands of stations.
 #[derive(Serialize)]
 pub(super) struct Shown<'a> {
     #[serde(flatten)]
@@ -123,7 +123,7 @@ pub(super) struct Shown<'a> {
     same_sex_max: u32,
     /// Opening and closing time, ms UTC, and how many stations have them.
     voting: Vec<((u64, u64), usize)>,
-    /// The same, with the clocks of the stations.
+    /// The same hours, with the stations' time zones.
     hours: &'a [Voting],
     constituency_list: &'a [tamga_ledger::kinds::Constituency],
     not_on_ballot: &'a [NotOnBallot],
@@ -136,7 +136,7 @@ struct FormShown<'a> {
     version: u32,
     source: &'a str,
     lines: usize,
-    /// Code, hard or soft, and what the ledger will compute.
+    /// Each relation's code, whether it is hard or soft, and the formula that the ledger will check.
     relations: Vec<(&'a str, &'static str, String)>,
 }
 
@@ -258,22 +258,22 @@ fn name(candidate: &Candidate, language: Language) -> String {
     in_all([language.of(ky, ru, ru), ky, ru, ru])
 }
 
-/// A name in all languages, the reader's first, so that a wrong translation is seen before the election is founded. Equal names
-/// stand once.
+/// Joins a name's distinct translations, the reader's language first, so that a mistranslation is noticed before
+/// genesis.
 fn in_all(names: [&str; 4]) -> String {
     let other = |place: usize| !names[..place].contains(&names[place]);
     let shown = (0..names.len()).filter(|place| other(*place)).map(|place| names[place]);
     shown.collect::<Vec<_>>().join(" / ")
 }
 
-/// How many stations open and close when, in order: whoever reads it sees a clock that was meant otherwise.
+/// Counts the stations for each pair of opening and closing times, in order, so that a wrong time zone stands out.
 fn voting(stations: &[Station]) -> Vec<((u64, u64), usize)> {
     let mut hours: BTreeMap<(u64, u64), usize> = BTreeMap::new();
     stations.iter().for_each(|station| *hours.entry((station.opens_ms, station.closes_ms)).or_default() += 1);
     hours.into_iter().collect()
 }
 
-/// `2026-05-17 08:00`, by a clock that is so many minutes ahead of UTC.
+/// Formats a time like `2026-05-17 08:00`, in a zone that is `ahead` minutes ahead of UTC.
 fn by_clock(ms: u64, ahead: i64) -> String {
     let text = iso_utc(ms.saturating_add_signed(ahead * 60_000));
     text.get(..16).map_or(text.clone(), |text| text.replace('T', " "))

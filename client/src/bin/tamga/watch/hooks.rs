@@ -1,5 +1,5 @@
-//! Who is told of alarms: a webhook (POST of one JSON object), a command (the same on its standard input). Neither holds up
-//! watching; one that fails is reported and not tried again.
+//! Delivers alarms as JSON objects to a webhook (by POST) or a command (on its standard input). Delivery never blocks
+//! monitoring. A failure is reported and not retried.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -22,7 +22,7 @@ impl Hooks {
         if webhook.is_some_and(|url| !url.starts_with("http://") && !url.starts_with("https://")) {
             return Err("--webhook takes an address that begins with https:// or http://".to_owned());
         }
-        // Nothing verifies who takes an alarm but the certificate.
+        // Only the TLS certificate authenticates the recipient, so it must be checked strictly.
         let webhook = webhook.map(|url| strict_agent(url, TIMEOUT)).transpose()?;
         let (alarms, due) = channel::<String>();
         let teller = std::thread::spawn(move || {
@@ -45,12 +45,12 @@ impl Hooks {
 
     pub(super) fn tell(&self, alarm: &Alarm) {
         if let Ok(text) = serde_json::to_string(alarm) {
-            // The teller ends with this process only.
+            // Sending cannot fail, because the delivery thread runs until shutdown.
             let _ = self.alarms.send(text);
         }
     }
 
-    /// Waits until all were told.
+    /// Waits until all queued alarms have been delivered.
     pub(super) fn finish(self) {
         drop(self.alarms);
         let _ = self.teller.join();
@@ -60,7 +60,7 @@ impl Hooks {
 fn execute(command: &str, alarm: &str) -> std::io::Result<()> {
     let mut child = Command::new("sh").args(["-c", command]).stdin(Stdio::piped()).spawn()?;
     if let Some(mut input) = child.stdin.take() {
-        // A command that does not read its input has still been run.
+        // It is not an error if the command ignores its input.
         let _ = input.write_all(alarm.as_bytes());
     }
     child.wait().map(drop)

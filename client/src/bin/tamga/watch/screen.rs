@@ -1,4 +1,5 @@
-//! The view for people: who shows what, what is published, what is wrong. `q` ends it.
+//! The monitor's terminal UI. It shows each source's state, the published checkpoint and any alarms. Pressing `q`
+//! quits.
 
 use ratatui::Frame;
 use ratatui::Terminal;
@@ -64,7 +65,7 @@ impl Screen {
         Ok(())
     }
 
-    /// Waits, and redraws when the window changes; false when the watcher wants to end.
+    /// Waits for `pause`, redrawing on resize. Returns false if the user quits.
     pub(super) fn pause(&mut self, pause: Duration) -> bool {
         let until = Instant::now() + pause;
         while let Some(left) = until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) {
@@ -82,7 +83,7 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        // Nothing can be done about a terminal that cannot be put back.
+        // Ignore errors: nothing can be done if the terminal cannot be restored.
         let _ = disable_raw_mode();
         let _ = execute!(stdout(), LeaveAlternateScreen);
     }
@@ -93,7 +94,7 @@ fn is_end(code: KeyCode, modifiers: KeyModifiers) -> bool {
         || (code == KeyCode::Char('c') && modifiers.contains(KeyModifiers::CONTROL))
 }
 
-/// What the last look gave.
+/// The result of the last polling round.
 struct Seen<'a> {
     round: &'a Round,
     standing: &'a [String],
@@ -170,7 +171,7 @@ pub(super) fn line(event: &Event, language: Language) -> String {
                 true => language.say("ALARM"),
                 false => language.say("alarm"),
             };
-            // The particulars are for those who look into it, and for the evidence beside them: in English, with the name.
+            // Details stay in English, with the alarm's slug, for investigators who match them to the evidence files.
             let what = match language {
                 Language::En => kind.slug().to_owned(),
                 _ => format!("{} [{}]", alarm_word(*kind, language), kind.slug()),
