@@ -15,7 +15,7 @@ pub struct Bug {
 /// All of them.
 pub const ALL: &[Bug] = &[
     Bug { name: "wal-sync-skipped", what: "the write-ahead log answers without a sync", seeds: 10 },
-    Bug { name: "vote-not-durable", what: "a ballot is given and never written", seeds: 10 },
+    Bug { name: "vote-not-durable", what: "a ballot is given and never written", seeds: 20 },
     Bug { name: "truncation-lost", what: "entries dropped from the log stay on disk", seeds: 10 },
     Bug { name: "election-ignores-logs", what: "a vote goes to candidates with shorter logs", seeds: 40 },
     Bug { name: "read-without-barrier", what: "a linearizable read asks no quorum", seeds: 10 },
