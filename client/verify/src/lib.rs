@@ -1,6 +1,6 @@
-//! Reads a ledger and verifies it. Nothing here needs a node's trust, an async runtime or a terminal.
+//! Reads and verifies a ledger, without trusting any node and without an async runtime or a terminal.
 //!
-//! A reader pins the election's genesis digest, opens a source, and works with what verifies against it:
+//! A reader pins the election's genesis digest, opens a source, and uses only data that verifies against that digest:
 //!
 //! ```no_run
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -11,7 +11,7 @@
 //! let source = HttpSource::new("http://127.0.0.1:8080")?;
 //! let opened = Opened::open(&source, &pinned)?;
 //! let audited = audit(&opened, |_read, _entries| {})?;
-//! // Figures of a ledger that does not pass prove nothing.
+//! // The results prove nothing unless the audit passes.
 //! if !audited.report.ok {
 //!     return Err(format!("the audit does not pass: {:?}", audited.report.findings).into());
 //! }
@@ -20,19 +20,19 @@
 //! # }
 //! ```
 //!
-//! | module | who uses it | what for |
+//! | module | users | purpose |
 //! |---|---|---|
-//! | [`source`] | verifiers | a ledger as static files: over HTTP or in a folder; copies of it |
-//! | [`verify`] | verifiers | proofs, bundles that verify offline, audit, results |
-//! | [`court`] | courts, and those who go to one | one file about a station, a constituency or records, judged offline |
-//! | [`mirror`] | publishers of a copy | a verified static copy, updated whole or not at all |
-//! | [`report`] | prosecutors, journalists | anomalies with their entries, results as tables |
-//! | [`monitor`] | observers | looks at all nodes again and again; alarms and evidence |
-//! | [`evidence`] | courts, observers | evidence files in plain words |
-//! | [`words`] | commissions, courts | records in Kyrgyz, Russian and English |
+//! | [`source`] | verifiers | reads or copies a ledger's static files, over HTTP or from a folder |
+//! | [`verify`] | verifiers | proofs, bundles that verify offline, audits and results |
+//! | [`court`] | courts, litigants | one offline-verifiable file about a station, a constituency or records |
+//! | [`mirror`] | mirror operators | a verified static copy that is updated atomically |
+//! | [`report`] | prosecutors, journalists | anomalies with their entries, and results as tables |
+//! | [`monitor`] | observers | polls all nodes, raises alarms and saves evidence |
+//! | [`evidence`] | courts, observers | explains evidence files in plain language |
+//! | [`words`] | commissions, courts | describes records in Kyrgyz, Russian and English |
 //!
-//! Architecture invariants: believes nothing that is not derived from the pinned genesis digest; time, randomness and
-//! disks come from outside.
+//! Architecture invariants: this crate trusts nothing that is not derived from the pinned genesis digest. The caller
+//! supplies time, randomness and disk access.
 
 pub mod court;
 pub mod evidence;

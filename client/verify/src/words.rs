@@ -1,4 +1,4 @@
-//! What a commission signs, in words for its signers: Kyrgyz, Russian, English.
+//! Describes records in Kyrgyz, Russian or English, so that signers can read what they are signing.
 
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
@@ -9,7 +9,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Record, Scope};
 
-/// The place of a record.
+/// Describes a record's scope.
 #[must_use]
 pub fn place_in_words(scope: Scope, language: Language) -> String {
     match scope {
@@ -20,10 +20,11 @@ pub fn place_in_words(scope: Scope, language: Language) -> String {
     }
 }
 
-/// What a record of a commission's day says, figure by figure; none for other kinds.
+/// Describes a record, with one figure per line. Covers the kinds that commissions sign during an election, and returns
+/// `None` for other kinds.
 ///
 /// # Errors
-/// The body is not of its kind's shape.
+/// Fails if the body cannot be decoded as the record's kind.
 pub fn record_in_words(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
     let place = place_in_words(record.scope, language);
     let body = record.body.as_slice();
@@ -58,7 +59,7 @@ fn amendment(body: &RollAmendment, language: Language) -> String {
     format!("{what}\n  {removed} {gone}\n  {added} {come}\n  {total} {}", body.total)
 }
 
-/// What a phase is called.
+/// Returns the display name of a phase.
 #[must_use]
 pub const fn phase_word(phase: Phase, language: Language) -> &'static str {
     match phase {
@@ -75,7 +76,7 @@ pub const fn phase_word(phase: Phase, language: Language) -> &'static str {
     }
 }
 
-/// What a piece of equipment is called.
+/// Returns the display name of a type of equipment.
 #[must_use]
 pub const fn item_word(item: Item, language: Language) -> &'static str {
     match item {
@@ -90,7 +91,7 @@ pub const fn item_word(item: Item, language: Language) -> &'static str {
     }
 }
 
-/// What an event of custody is called.
+/// Returns the display name of a custody event.
 #[must_use]
 pub const fn custody_word(event: CustodyEvent, language: Language) -> &'static str {
     match event {
@@ -126,7 +127,7 @@ fn figures(lines: &[LineValue], counts: &[u64], language: Language) -> String {
     text
 }
 
-/// Whether a line of [`record_in_words`] is the figure of a form's line or of a ballot's position.
+/// Returns whether a line from [`record_in_words`] holds the value of a form line or a ballot position.
 pub(crate) fn is_figure(line: &str, language: Language) -> bool {
     let names = [language.say("line"), language.say("position")];
     let figure = line.strip_prefix("  ").unwrap_or_default();
@@ -162,7 +163,7 @@ fn phase(body: &StationPhase, language: Language) -> String {
     text
 }
 
-/// What a member is called, by the number of the role.
+/// Returns the display name of a member's role, given its number.
 #[must_use]
 pub const fn role_word(role: u8, language: Language) -> &'static str {
     match role {
@@ -195,7 +196,7 @@ fn void(body: &IdentificationVoid, language: Language) -> String {
     format!("{ballot}\n  {} {}", language.say("identification"), body.target)
 }
 
-/// Counts that a record commits and does not show: papers by constituency, those without papers left out.
+/// Lists the number of ballots in each non-empty cell. The votes in a cell are committed to but not shown.
 fn hidden(cells: &[Cell], language: Language) -> String {
     let hidden = language.say("hidden, constituency");
     let papers = language.say("papers");
@@ -226,7 +227,7 @@ fn opening(body: &TotalOpening, scope: Scope, language: Language) -> String {
     };
     let papers = language.say("papers");
     let place = place_in_words(Scope::Constituency(body.constituency), language);
-    // Read by signers, so also of a draft that no ledger would take: its counts may be of any size.
+    // Saturate, because signers also read unvalidated drafts, whose counts can be arbitrarily large.
     let sum = body.counts.iter().fold(0, |sum: u64, count| sum.saturating_add(*count));
     format!("{what}\n  {place}, {basis}\n  {papers}: {sum}{}", figures(&[], &body.counts, language))
 }
@@ -297,7 +298,7 @@ fn custody(body: &Custody, language: Language) -> String {
     text
 }
 
-/// Who holds a key.
+/// Returns the display name of a key holder class.
 pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -> &'static str {
     match class {
         Some(HolderClass::Organisation) => language.say("organisation"),
@@ -312,7 +313,7 @@ pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -
     }
 }
 
-/// What a stage's seal is called.
+/// Returns the display name of a stage's seal.
 #[must_use]
 pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
     match stage {
@@ -323,7 +324,7 @@ pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
     }
 }
 
-/// What cannot be done any more once a stage is sealed.
+/// Describes what is no longer possible once a stage is sealed.
 #[must_use]
 pub const fn sealed_in_words(stage: Stage, language: Language) -> &'static str {
     match stage {
@@ -361,7 +362,7 @@ fn keys(body: &KeyRegistration, language: Language) -> String {
     text
 }
 
-/// Why keys were replaced or revoked.
+/// Describes the reason for replacing or revoking keys.
 #[must_use]
 pub const fn rotation_word(reason: Option<RotationReason>, language: Language) -> &'static str {
     match reason {

@@ -1,4 +1,5 @@
-//! What counts say, with the names that the election's definition gives: the bundle has it, and a judge has no ballot beside it.
+//! Labels counts with the names from the election definition. The bundle includes the definition, and a judge has no
+//! ballot to look positions up on.
 
 use crate::evidence::Language;
 use crate::words::{is_figure, record_in_words};
@@ -7,18 +8,19 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Body as _, Kind, Protocol, TotalOpening};
 use tamga_ledger::record::{Record, Scope};
 
-/// What a record says, a line for each figure; none for kinds that have no words.
+/// Describes a record with one line per figure. Returns `None` for kinds that have no description.
 pub(super) fn told(record: &Record, definition: &Definition, language: Language) -> Option<String> {
     let words = record_in_words(record, language).ok().flatten()?;
     let Some(figures) = figures(record, definition, language) else {
         return Some(words.replace("\n  ", "; "));
     };
-    // Before the figures stands whose count it is, and what it corrects.
+    // Keep the lines before the figures, which say whose count it is and what it corrects.
     let before = words.lines().take_while(|line| !is_figure(line, language)).map(|line| line.trim_start().to_owned());
     Some(before.chain(figures).collect::<Vec<_>>().join("\n"))
 }
 
-/// Lines by their titles and counts by candidates; none if the definition does not say whose they are.
+/// Labels form lines with their titles and counts with candidate names. Returns `None` if the definition has no
+/// matching labels.
 fn figures(record: &Record, definition: &Definition, language: Language) -> Option<Vec<String>> {
     let (constituency, counts, mut figures) = match Kind::from_number(record.kind)? {
         Kind::Protocol => {
@@ -40,8 +42,8 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
         _ => return None,
     };
     if !counts.is_empty() {
-        // A refused record can have more or fewer figures than the ballot has positions. Given to candidates in order, they
-        // would be the wrong ones.
+        // A refused record can have more or fewer counts than the ballot has positions. Assigning them in order would
+        // attribute votes to the wrong candidates.
         let constituency = definition.constituency(constituency).filter(|one| one.positions() == counts.len())?;
         let names = constituency.candidates.iter();
         let names = names.map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
@@ -51,7 +53,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
     Some(figures)
 }
 
-/// Where that is, as far as the definition says it.
+/// Describes the subject's location, if the definition has it.
 pub(super) fn place(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {
     let constituency = |number: u32| {
         let title = &definition.constituency(number)?.title;

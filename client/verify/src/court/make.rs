@@ -1,4 +1,4 @@
-//! Which entries a court's bundle has: everything about its subject, and what those entries' signatures and words depend on.
+//! Builds a court bundle: every entry about its subject, plus the entries needed to verify and interpret them.
 
 use crate::source::{Archive, SourceError, Tree};
 use crate::verify::{Opened, VerifyError, extends_of, first_covering, over_entries};
@@ -20,16 +20,16 @@ use tamga_ledger::tree::{
     TwinConsistencyProof,
 };
 
-/// Most entries: a constituency's.
+/// Maximum number of entries in a bundle, which is enough for a constituency.
 const ITEMS_MAX: usize = 1 << 20;
 
-/// What a bundle is to have.
+/// A request for a court bundle.
 pub struct Wanted<'a> {
-    /// What it is about.
+    /// The station, constituency or records that the bundle is about.
     pub subject: Subject,
-    /// The court's order by which confidential bodies are handed over; empty: none are.
+    /// The court order that authorises disclosing confidential bodies. If it is empty, none are included.
     pub order: String,
-    /// A body that somebody hands over, by leaf; where it gives nothing, the source is asked. Only with an order.
+    /// Supplies the confidential body for a leaf. If it returns `None`, the source is asked. Only used with an order.
     pub body: &'a dyn Fn(u64) -> Option<Vec<u8>>,
     /// Name and version of the program.
     pub tool: String,
@@ -39,16 +39,16 @@ pub struct Wanted<'a> {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MakeError {
-    /// The source, or what it shows.
+    /// The source could not be read, or its data failed verification.
     #[error(transparent)]
     Verify(#[from] VerifyError),
-    /// What was made does not verify: the source shows something false. Nothing is given out.
+    /// The assembled bundle does not verify, so the source served false data. No bundle is returned.
     #[error("what the source shows does not make a bundle that holds: {0}")]
     Court(#[from] CourtError),
-    /// Nothing is there.
+    /// The published ledger has no entries about the subject.
     #[error("the published checkpoint covers nothing about that")]
     Nothing,
-    /// Too much.
+    /// The subject has too many entries for one bundle.
     #[error("more than {ITEMS_MAX} entries are about that; ask for a station or for records")]
     TooMany,
 }
@@ -59,26 +59,27 @@ impl From<SourceError> for MakeError {
     }
 }
 
-/// An entry that may belong into the bundle.
+/// An entry that may belong in the bundle.
 struct Found {
     entry: Vec<u8>,
     asked: bool,
-    /// Keys that its signatures are verified with.
+    /// The keys needed to verify its signatures.
     signers: Vec<KeyId>,
     kind: Option<Kind>,
 }
 
-/// Reads every entry that the checkpoint covers and makes the bundle; it has been verified when it is given out. `progress` hears
-/// bundles of entries read and in all.
+/// Reads every entry that the checkpoint covers, builds the bundle, and verifies it before returning it. `progress`
+/// receives the number of entry bundles read and their total.
 ///
 /// # Errors
-/// [`MakeError`].
+/// Returns [`MakeError`] if the source is unreadable or fails verification, if there are no entries about the subject,
+/// or if the bundle would exceed a size limit.
 pub fn make(
     opened: &Opened<'_>,
     wanted: &Wanted<'_>,
     progress: impl FnMut(u64, u64),
 ) -> Result<CourtBundle, MakeError> {
-    // What is given out can be read again. The texts are looked at before a whole ledger is read for nothing.
+    // The bundle must stay within the reader's limits. Check the texts first, to avoid reading a whole ledger in vain.
     let unreadable = |error: CourtFileError| MakeError::Verify(error.into());
     if wanted.order.len().max(wanted.tool.len()) > TEXT_BYTES_MAX {
         return Err(unreadable(CourtFileError::Range("a text")));
@@ -88,7 +89,7 @@ pub fn make(
         Some(leaf) => as_of(opened, first_covering(opened, leaf)?),
         None => as_of(opened, opened.checkpoint.clone()),
     };
-    // What was decided about nodes and keys since then is covered by the latest checkpoint only.
+    // Decisions about nodes and keys made after the Archive seal are only covered by the latest checkpoint.
     let is_later = found.iter().any(|(leaf, found)| found.asked && *leaf >= sealed.size().get());
     let opened = if is_later { opened } else { &sealed };
     found.retain(|leaf, _| *leaf < opened.size().get());
@@ -122,21 +123,21 @@ pub fn make(
     Ok(bundle)
 }
 
-/// The same source, with an earlier checkpoint of it.
+/// Returns the same source as of an earlier checkpoint.
 fn as_of<'a>(opened: &Opened<'a>, checkpoint: VerifiedCheckpoint) -> Opened<'a> {
     let Opened { files, trust, history, genesis, .. } = opened;
     let (trust, history, genesis) = (trust.clone(), history.clone(), genesis.clone());
     Opened { files: files.having(opened.size()), trust, history, genesis, checkpoint, scratch: None }
 }
 
-/// What was found by leaf, and where the Archive seal is.
+/// The gathered entries by leaf, and the leaf of the Archive seal.
 struct Gathered {
     found: BTreeMap<u64, Found>,
     archived: Option<u64>,
 }
 
-/// What may belong into it: entries about the subject, keys, revocations, equipment, the definition, seals. An entry that the source
-/// hides or has lost would be missing in court, so all of them are held against the checkpoint.
+/// Gathers the entries that may belong in the bundle: those about the subject, keys, revocations, equipment, the
+/// definition and seals. All entries are verified against the checkpoint, so that a source cannot silently omit one.
 fn gather(opened: &Opened<'_>, subject: &Subject, progress: impl FnMut(u64, u64)) -> Result<Gathered, MakeError> {
     over_entries(opened, progress, |entries| gather_of(entries, subject))?
 }
@@ -151,7 +152,8 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
             None => subject.names(&id),
         };
         let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
-        // Anybody with a key can have such a record refused. Nothing rests on it, and the bundle may lack the key.
+        // Only accepted records are context. Any key holder can get one refused, nothing depends on a refused one, and
+        // the bundle may not have its key.
         let accepted = kind.filter(|_| entry.verdict.is_accepted());
         let context = matches!(
             accepted,
@@ -160,7 +162,7 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::DefinitionPart))
             && let Ok(part) = DefinitionPart::from_bytes(&record.body)
         {
-            // As its verifier does: parts that lie further ahead may be missing.
+            // Ignore errors as the bundle's verifier does, since earlier parts may be missing.
             drop(definition.add(&part));
         }
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::Seal))
@@ -179,8 +181,11 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
     Ok(Gathered { found, archived })
 }
 
-/// Of keys and revocations only those that concern signers of what is asked for (and the registry's, whose attestations stand in
-/// bodies), and signers of the rest; of the equipment the whole life of the pieces concerned; the definition and the seals whole.
+/// Narrows the gathered entries down to those that the requested entries need:
+/// - registrations and revocations of the keys that signed them or the custody events below, and registrations of the
+///   registry's keys if confidential bodies, which hold its attestations, are included;
+/// - the full custody history of the equipment involved;
+/// - the whole definition and all seals.
 fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, Found> {
     let asked = found.values().filter(|found| found.asked);
     let mut needed: BTreeSet<KeyId> = asked.flat_map(|found| found.signers.iter().copied()).collect();
@@ -202,8 +207,9 @@ fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, F
     found
 }
 
-/// Serial numbers of the equipment that what is asked for speaks of (its custody, its phases), or that holds a key which signed it:
-/// where a piece was before it came to the station, and that its key was revoked because it was lost, stands under other places.
+/// Returns the serial numbers of equipment that the requested entries name in custody events or phase reports, or that
+/// holds a key which signed one of them. A piece's earlier history, or its loss, is recorded under other places and
+/// would otherwise be missed.
 fn pieces(found: &BTreeMap<u64, Found>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
     let mut serials = BTreeSet::new();
     for found in found.values() {
@@ -219,7 +225,7 @@ fn pieces(found: &BTreeMap<u64, Found>, signers: &BTreeSet<KeyId>) -> BTreeSet<S
 }
 
 fn body<B: Body>(found: &Found, kind: Kind) -> Option<B> {
-    // Asked of every entry gathered: only those of the kind are read again.
+    // This is called for every gathered entry, so only decode those of the right kind.
     if found.kind != Some(kind) {
         return None;
     }
@@ -227,7 +233,7 @@ fn body<B: Body>(found: &Found, kind: Kind) -> Option<B> {
     B::from_bytes(&record_of(&entry)?.body).ok()
 }
 
-/// Bodies that are handed over.
+/// Looks up the confidential bodies to disclose.
 struct Bodies<'a> {
     opened: &'a Opened<'a>,
     wanted: &'a Wanted<'a>,
@@ -247,8 +253,10 @@ impl Bodies<'_> {
     }
 }
 
-/// The checkpoints that first covered what is asked for (of single records each, otherwise of the last entry), as far as the source
-/// shows an archive, and the latest; each with the proof that it extends the one before.
+/// Returns a chain of checkpoints, each with a proof that it extends the previous one.
+///
+/// The chain ends with the latest checkpoint. If the source has an archive, it also has the first checkpoint to cover
+/// each requested record (up to 32) or, for a station or constituency, the last requested entry.
 fn checkpoints(opened: &Opened<'_>, subject: &Subject, asked: &[u64]) -> Result<Vec<Link>, MakeError> {
     let leaves: Vec<u64> = match subject {
         Subject::Records(_) => asked.iter().copied().take(32).collect(),

@@ -1,10 +1,10 @@
-//! A court's bundle: made out of a ledger, and told in plain words.
+//! Builds court bundles from a ledger and describes them in plain language.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `make` | [`make()`]: which entries, which checkpoints, which bodies |
-//! | `figures` | counts with the names of candidates and of a form's lines |
-//! | `words` | what it proves and what it does not, in Kyrgyz, Russian, English, as text and as a page |
+//! | `make` | [`make()`]: selects the entries, checkpoints and confidential bodies |
+//! | `figures` | labels counts with candidate names and form lines with their titles |
+//! | `words` | what a bundle does and does not prove, in Kyrgyz, Russian and English, as text or HTML |
 
 mod figures;
 mod make;

@@ -1,4 +1,4 @@
-//! What a court's bundle says, in sentences. Facts only: what follows from them is for the court.
+//! Describes a court bundle in plain language. It states only facts and leaves the conclusions to the court.
 
 use super::figures::{place, told};
 use crate::evidence::Language;
@@ -18,7 +18,7 @@ use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
-/// As text.
+/// Renders a verified bundle as plain text.
 #[must_use]
 pub fn tell_court(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> String {
     let mut text = format!("{}\n", subject(&bundle.subject, language));
@@ -43,7 +43,7 @@ pub fn tell_court(bundle: &CourtBundle, verified: &VerifiedCourt, language: Lang
     text
 }
 
-/// As one HTML page without scripts, pictures or addresses, the same in three languages.
+/// Renders a verified bundle as one HTML page in three languages, without scripts, images or external resources.
 #[must_use]
 pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
     sheet(&subject(&bundle.subject, Language::Ky), |language| section(bundle, verified, language))
@@ -51,7 +51,7 @@ pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
 
 fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Markup {
     let (election, signers) = (verified.trust.election(), Signers::of(verified));
-    // Hundreds of voters came to a station: they are counted, and listed at the end.
+    // A station has hundreds of identifications, so count them here and list them at the end.
     let is_voter = |item: &&VerifiedItem| {
         item.record.as_ref().is_some_and(|record| record.kind == Kind::Identification as u16) && !item.body
     };
@@ -105,10 +105,10 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
     }
 }
 
-/// So many identifications stand among the other records.
+/// Up to this many identifications are shown in the main table with the other records.
 const VOTERS_IN_TABLE: usize = 20;
 
-/// Entry and time of each identification, by verdict.
+/// Lists the entry number and time of each identification, grouped by verdict.
 fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language) -> BTreeMap<String, Vec<String>> {
     let mut voters: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for item in items {
@@ -119,7 +119,7 @@ fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language)
     voters
 }
 
-/// Whose keys the bundle's own records have registered.
+/// Resolves keys to their holders, using the registrations in the bundle.
 struct Signers<'a> {
     trust: &'a Trust,
     granted: BTreeMap<KeyId, KeyGrant>,
@@ -127,7 +127,7 @@ struct Signers<'a> {
 
 impl<'a> Signers<'a> {
     fn of(verified: &'a VerifiedCourt) -> Self {
-        // Only an accepted registration says whose a key is. A refused one could name a stranger as the signer.
+        // Use only accepted registrations. A refused one could attribute a key to the wrong holder.
         let accepted = verified.items.iter().filter(|item| item.entry.verdict.is_accepted());
         let records = accepted.filter_map(|item| item.record.as_ref());
         let registrations = records.filter(|record| record.kind == Kind::Key as u16);
@@ -136,7 +136,7 @@ impl<'a> Signers<'a> {
         Self { trust: &verified.trust, granted }
     }
 
-    /// Each kind of signer once, with how many there are: `member of station 7 (2)`.
+    /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
     fn in_words(&self, record: &Record, language: Language) -> String {
         let mut counted: Vec<(String, usize)> = Vec::new();
         for key in &record.signers {
@@ -170,7 +170,7 @@ impl<'a> Signers<'a> {
     }
 }
 
-/// Leaf and time, what the record says, who signed it, verdict.
+/// Returns a row of the claims table: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
     let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let words = item.record.as_ref().and_then(|record| told(record, &verified.definition, language));
@@ -253,7 +253,7 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
     facts
 }
 
-/// What a judge has to know beside the subject's own entries, as far as there is something.
+/// Returns the non-empty background sections for a judge: equipment history and revoked keys.
 fn happened(
     verified: &VerifiedCourt,
     time: fn(u64) -> String,
@@ -263,7 +263,7 @@ fn happened(
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
 }
 
-/// Revocations in force of keys that signed what is asked for, with those keys.
+/// Returns the accepted revocations of keys that signed a requested entry, each reduced to those keys.
 fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> {
     let asked = verified.items.iter().filter(|item| item.asked).filter_map(|item| item.record.as_ref());
     let signed: BTreeSet<KeyId> = asked.flat_map(|record| record.signers.iter().copied()).collect();
@@ -276,7 +276,7 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
     verified.items.iter().filter_map(|item| Some((item, of_signers(item)?))).collect()
 }
 
-/// Leaf, time as the text around it writes it, whose keys and why.
+/// Returns a row per revocation: leaf, time (formatted by `time`), and the key holders and reason.
 fn revoked(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let signers = Signers::of(verified);
     let told = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
@@ -288,8 +288,8 @@ fn revoked(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language
     revocations(verified).into_iter().map(told).collect()
 }
 
-/// Where pieces that the subject's entries speak of, or were signed by, were before and afterwards: leaf, time as the text
-/// around it writes it, what happened.
+/// Returns a row per custody event elsewhere for the equipment that the requested entries name or were signed by: leaf,
+/// time (formatted by `time`) and description.
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let told = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
@@ -299,7 +299,7 @@ fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Langua
     verified.items.iter().filter_map(told).collect()
 }
 
-/// Leaf, time, kind, place, verdict, what was handed over.
+/// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
 fn row(item: &VerifiedItem, language: Language) -> Vec<String> {
     let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let place = match item.record.as_ref().map(|record| record.scope) {
@@ -322,7 +322,7 @@ fn row(item: &VerifiedItem, language: Language) -> Vec<String> {
     cells
 }
 
-/// What was handed over by a court's order, if anything.
+/// Describes the confidential body that was disclosed under a court order, if any.
 fn body_in_words(item: &VerifiedItem, language: Language) -> Option<String> {
     if !item.body {
         return None;
@@ -336,7 +336,7 @@ fn body_in_words(item: &VerifiedItem, language: Language) -> Option<String> {
     Some(format!("{body}; {attested}"))
 }
 
-/// A verdict, with what its codes mean.
+/// Describes a verdict, explaining its refusal or flag codes.
 #[must_use]
 pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
     match verdict {
@@ -354,7 +354,7 @@ pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
     }
 }
 
-/// What a kind of record is called.
+/// Returns the display name of a record kind.
 #[must_use]
 pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
     match kind {
@@ -385,7 +385,7 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
 }
 
 fn proven(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
-    // Of counts that may not be shown, the ledger has neither the record's content nor its signatures.
+    // If a record has counts that must not be shown, the ledger has neither its contents nor its signatures.
     let signed = if verified.items.iter().all(|item| item.record.is_some()) {
         language.say("Each record was signed by those whom it names, and not a character of it was changed since.")
     } else {

@@ -1,18 +1,19 @@
-//! Entries of a ledger from a source, for evidence that refers to a copy. Nothing of it is believed: the checkpoint decides.
+//! Supplies ledger entries from a source, for evidence that refers to a copy of the ledger. The entries are untrusted
+//! and are verified against the checkpoint.
 
 use crate::source::Files;
 use tamga_ledger::evidence::LedgerCopy;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
 
-/// A source with so many entries.
+/// A source, read as a ledger of a fixed size.
 pub struct SourceCopy<'a> {
     files: Files<'a>,
     size: TreeSize,
 }
 
 impl<'a> SourceCopy<'a> {
-    /// The first `size` entries of a source.
+    /// Creates a copy that consists of the first `size` entries of a source.
     #[must_use]
     pub const fn new(files: Files<'a>, size: TreeSize) -> Self {
         Self { files, size }
@@ -22,7 +23,7 @@ impl<'a> SourceCopy<'a> {
 impl LedgerCopy for SourceCopy<'_> {
     fn entries(&mut self, from: u64) -> Result<Vec<Vec<u8>>, String> {
         let read = |files: Files<'_>| files.entries(from / TILE_WIDTH, self.size);
-        // A copy that is newer than the claim has its last entries in a longer file, which begins with them.
+        // If the source has grown since the claim, its last entries are at the start of a longer file.
         let bundle = read(self.files).or_else(|error| match latest(self.files) {
             Some(latest) => read(self.files.having(latest)),
             None => Err(error),
@@ -35,7 +36,7 @@ impl LedgerCopy for SourceCopy<'_> {
     }
 }
 
-/// How many entries a source says that it has.
+/// Returns the ledger size that the source claims, without verifying it.
 fn latest(files: Files<'_>) -> Option<TreeSize> {
     let note = files.checkpoint().ok()?;
     Some(UnverifiedCheckpoint::from_bytes(&note).ok()?.claimed().size)

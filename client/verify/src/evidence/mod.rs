@@ -1,9 +1,9 @@
-//! Evidence files for people: reading them with a copy of the ledger at hand, and saying in plain words what they prove.
+//! Reads evidence files, using a copy of the ledger where needed, and explains in plain language what they prove.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
 //! | `copy` | [`SourceCopy`]: entries for claims that refer to a whole ledger |
-//! | `words` | [`tell`]: who signed what, what follows and what does not, in Kyrgyz, Russian, English |
+//! | `words` | [`tell`]: who signed what, and what that does and does not prove, in Kyrgyz, Russian and English |
 
 mod copy;
 mod words;

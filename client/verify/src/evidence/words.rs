@@ -1,4 +1,4 @@
-//! What evidence says, in sentences.
+//! Describes evidence in plain language.
 
 use crate::words::rotation_word;
 use std::fmt::Write as _;
@@ -7,7 +7,7 @@ use tamga_platform::calendar::iso_utc;
 pub use tamga_words::Language;
 use tamga_words::say;
 
-/// Tells what verified evidence proves and what it does not.
+/// Describes what verified evidence does and does not prove.
 #[must_use]
 pub fn tell(evidence: &VerifiedEvidence, language: Language) -> String {
     let mut text = format!("{}\n\n", finding(evidence.kind(), language));
@@ -159,7 +159,7 @@ fn follows(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
         Consequence::Convicts { keys, .. } if evidence.kind() == EvidenceKind::BrokenPromise => {
             named(language.say("has not kept what it promised, as a node without power or line cannot:"), keys)
         }
-        // An honest node has done so too, if a recovery has given the place to another record.
+        // This can also happen to an honest node, if a recovery gave the leaf to another record.
         Consequence::Convicts { keys, .. } if evidence.kind() == EvidenceKind::FalsePromise => {
             named(language.say("has signed what contradicts the published ledger:"), keys)
         }
@@ -177,7 +177,7 @@ fn follows(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
     }
 }
 
-/// Where another key has taken the place of one that was named: it may have been in other hands.
+/// Lists the keys in the evidence that were later replaced, since they may have been compromised.
 fn replaced(evidence: &VerifiedEvidence, language: Language) -> impl Iterator<Item = String> {
     evidence.replaced().iter().map(move |ReplacedKey { key, leaf, reason }| {
         let reason = rotation_word(*reason, language);

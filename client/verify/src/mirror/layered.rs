@@ -1,11 +1,13 @@
-//! The copy as it will be once it is published.
+//! A view of the mirror as it will be once the update is published.
 
 use crate::source::{DirectorySource, Fetched, Resource, Source, SourceError};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
 
-/// What never changes is read from the verified folder where it is there, because that is what will stay there; what a new
-/// checkpoint brings is read from the folder of what came.
+/// A source that combines the published folder (`verified`) with the newly downloaded files (`came`).
+///
+/// Immutable files are read from the published folder if it has them, because those are the copies that will remain.
+/// Files that change with each checkpoint are read from the download first.
 pub(super) struct Layered<'a> {
     pub(super) verified: &'a DirectorySource,
     pub(super) came: &'a DirectorySource,

@@ -1,19 +1,23 @@
-//! A verified static copy that any web server can publish: everything is judged before anybody sees it, and the checkpoint comes last.
+//! A verified static copy of a ledger that any web server can serve. Everything is audited before it is published, and
+//! the checkpoint is published last.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `mod` | an update, step by step |
-//! | `layered` | the copy as it will be: verified files first, then those that just came |
-//! | `publish` | moving files into place; clearing up |
-//! | `site` | [`Site`]: who makes the pages for people. The program `tamga` writes the site that nodes show |
-//! | `pages` | plain pages, for programs that have no other |
+//! | `mod` | the steps of an update |
+//! | `layered` | a view of the published files together with the newly downloaded ones |
+//! | `publish` | moves files into place and cleans up |
+//! | `site` | [`Site`]: generates the HTML pages. The `tamga` program uses it to write the same site as nodes |
+//! | `pages` | simple default pages, for programs without a site of their own |
 //!
 //! ```text
-//! fetched into WORK/incoming ─► genesis, decisions, checkpoint verified ─► extends what is published ─► audited ─► files into place ─► checkpoint
-//!       crash, or refused, anywhere before the last arrow: what is published is the earlier copy, whole
+//! download into WORK/incoming ─► verify genesis, decisions and checkpoint ─► check that it extends the mirror
+//!     ─► audit ─► move files into place ─► publish the checkpoint
 //! ```
-//! Files in the published folder were all verified, also those that an interrupted update left; each address of a tile or bundle is
-//! written once and never again. What a source showed that does not hold is thrown away, but for its checkpoint.
+//!
+//! A crash or failure before the last step leaves the previous copy published and intact.
+//!
+//! Every file in the published folder has been verified, including those left by an interrupted update. A tile or
+//! bundle is never overwritten. Downloaded data that fails verification is discarded, except for its checkpoint.
 
 mod layered;
 mod pages;
@@ -43,34 +47,34 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::workbook;
 
-/// What an update is doing.
+/// The current stage of an update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
     /// Fetching files.
     Fetching,
-    /// Judging entries.
+    /// Auditing entries.
     Auditing,
     /// Moving files into place.
     Publishing,
 }
 
-/// Why a mirror was not updated. What is published stays as it was.
+/// The reason a mirror was not updated. The published copy is unchanged.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MirrorError {
-    /// The source, or what it shows.
+    /// The source could not be read, or its data failed verification.
     #[error(transparent)]
     Verify(#[from] VerifyError),
-    /// The audit found something; the source is not published.
+    /// The audit found violations, so the source's data was not published.
     #[error("the audit found {} things that do not hold; the mirror stays as it was. The first: {}", .0.findings_total, first(.0))]
     Refuted(Box<Report>),
-    /// Files of the source are missing or are more than they should be; nothing that was signed is contradicted.
+    /// The source's files are missing or have extra data, but nothing contradicts what was signed.
     #[error("not all could be checked, the mirror stays as it was. The first: {}", first(.0))]
     Incomplete(Box<Report>),
-    /// A file of the source does not continue the one that is published.
+    /// One of the source's files does not extend the published version of that file.
     #[error("{0} of the source does not begin with what is published; the mirror stays as it was")]
     Rewritten(String),
-    /// The source has less than the mirror: it lags.
+    /// The source has fewer entries than the mirror.
     #[error("the source has {there} entries, the mirror {here}: the source lags, nothing was changed")]
     Behind {
         /// Entries published by the mirror.
@@ -78,18 +82,18 @@ pub enum MirrorError {
         /// Entries at the source.
         there: TreeSize,
     },
-    /// Another process updates the same mirror.
+    /// Another process is updating the same mirror.
     #[error("another process is updating this mirror ({0} is locked)")]
     Busy(PathBuf),
     /// A folder cannot be read or written.
     #[error("{path}: {error}")]
     Disk {
-        /// Which file.
+        /// The file or folder involved.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
-    /// Tables cannot be made.
+    /// The results tables could not be generated.
     #[error("the tables cannot be written: {0}")]
     Tables(String),
 }
@@ -99,7 +103,7 @@ fn first(report: &Report) -> &str {
 }
 
 impl MirrorError {
-    /// What this says about the source.
+    /// Returns what this error implies about the source.
     #[must_use]
     pub const fn weight(&self) -> Weight {
         match self {
@@ -111,7 +115,7 @@ impl MirrorError {
         }
     }
 
-    /// Whether what came is of no use, so that it has to be fetched again.
+    /// Returns whether the downloaded files are unusable and must be fetched again.
     const fn is_of_content(&self) -> bool {
         match self {
             Self::Verify(error) => !error.is_out_of_reach(),
@@ -127,7 +131,7 @@ impl From<SourceError> for MirrorError {
     }
 }
 
-/// Judges what `memory` does not know yet. What does not hold ends the update.
+/// Audits the entries that are not yet in the audit cache. Any finding fails the update.
 fn judged(
     opened: &Opened<'_>,
     memory: &mut Memory,
@@ -141,29 +145,29 @@ fn judged(
     Err(if refutes { MirrorError::Refuted(report) } else { MirrorError::Incomplete(report) })
 }
 
-/// What an update did.
+/// The result of an update.
 #[derive(Debug)]
 pub struct Update {
     /// The checkpoint that the mirror shows now.
     pub checkpoint: VerifiedCheckpoint,
-    /// What is trusted at that size.
+    /// The trust state at that checkpoint.
     pub trust: Trust,
-    /// Entries that the mirror had before; none if there was no mirror.
+    /// The mirror's previous size, or `None` if it is new.
     pub before: Option<TreeSize>,
     /// Whether anything was written: false if the source had nothing new.
     pub changed: bool,
-    /// Files fetched, and their bytes.
+    /// The number of files fetched, and their total size in bytes.
     pub fetched: (u64, u64),
-    /// Whether confidential bodies are in it (only after the Voting seal).
+    /// Whether the update included confidential bodies, which only happens after the Voting seal.
     pub confidential: bool,
-    /// Pages for people and tables, in all.
+    /// The total number of pages and tables written.
     pub pages: u64,
-    /// Why the audit read everything again, in a sentence; none if it did not have to.
+    /// A human-readable reason why the audit cache could not be used, if the audit had to start over.
     pub memory_unused: Option<String>,
 }
 
-/// A mirror in a folder, with a folder of its own for what is under way. The second must not be published, and must be nobody
-/// else's: the audit's memory lies in it.
+/// A mirror in a folder, with a separate work folder for updates in progress. The work folder holds the audit cache, so
+/// it must not be published or shared with anyone else.
 #[derive(Debug)]
 pub struct Mirror {
     disk: Arc<dyn Disk>,
@@ -173,16 +177,17 @@ pub struct Mirror {
 }
 
 impl Mirror {
-    /// The mirror of the pinned election in `folder`; neither folder need exist yet.
+    /// Creates a handle to the mirror of the pinned election in `folder`. Neither folder has to exist yet.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path, work: &Path, pinned: ElectionId) -> Self {
         Self { disk, folder: folder.to_owned(), work: work.to_owned(), pinned }
     }
 
-    /// Brings the mirror to the source's checkpoint. `progress` hears the step, how much of it is done, and how much there is.
+    /// Updates the mirror to the source's checkpoint. `progress` receives the stage, the work done and the total work.
     ///
     /// # Errors
-    /// [`MirrorError`]; the mirror then shows what it showed before.
+    /// Returns [`MirrorError`] if the source is unreadable, lags or fails verification, or if the mirror is locked or
+    /// cannot be written. The mirror then still shows its previous contents.
     pub fn update(
         &self,
         source: &dyn Source,
@@ -191,10 +196,10 @@ impl Mirror {
         self.update_with(source, &mut Plain, progress)
     }
 
-    /// As [`Mirror::update`], with pages by `site`.
+    /// Like [`Mirror::update`], but generates the pages with `site`.
     ///
     /// # Errors
-    /// As [`Mirror::update`].
+    /// Fails in the same cases as [`Mirror::update`].
     pub fn update_with(
         &self,
         source: &dyn Source,
@@ -206,7 +211,7 @@ impl Mirror {
         let lock = self.work.join("lock");
         let _lock = match self.disk.lock(&lock) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(MirrorError::Busy(lock)),
-            // A disk in memory has nothing to lock.
+            // In-memory disks do not support locking and do not need it.
             Err(error) if error.kind() != io::ErrorKind::Unsupported => {
                 return Err(MirrorError::Disk { path: lock, error });
             }
@@ -243,7 +248,7 @@ impl Mirror {
         if let Some(here) = here.filter(|here| *here > opened.size()) {
             return Err(MirrorError::Behind { here, there: opened.size() });
         }
-        // Other nodes show the same checkpoint with fewer signature lines: only lines that are not there yet are new.
+        // Different nodes may serve the same checkpoint with different signatures. Only new signatures are an update.
         let adds_nothing = |checkpoint: &VerifiedCheckpoint| {
             let [known, shown] = [checkpoint, &opened.checkpoint].map(|checkpoint| checkpoint.note().to_string());
             let is_same = checkpoint.checkpoint() == opened.checkpoint.checkpoint();
@@ -262,7 +267,7 @@ impl Mirror {
             });
         }
         let mut memory = Memory::new(Arc::clone(&self.disk), &self.work.join("memory"));
-        // Entries that were judged and never published are not on this disk for sure: what came in their place has to be judged.
+        // Entries that were audited but never published may not be on disk, so their new download must be audited.
         if memory.entries() > here.map(TreeSize::get) {
             memory.discard().map_err(self.fault(&self.work.join("memory")))?;
         }
@@ -279,7 +284,7 @@ impl Mirror {
             check_extends(&opened, earlier)?;
             erased = self.continues(&opened, earlier.checkpoint().size)?;
         }
-        // Pages show the past, too: there the audit stops for a moment.
+        // The site also shows past states, so audit up to each of those checkpoints in turn.
         let moments = site.moments(&opened, here, &self.archived()?)?;
         let known = memory.entries().unwrap_or(0);
         for size in moments.into_iter().filter(|size| size.get() > known && *size < opened.size()) {
@@ -289,7 +294,7 @@ impl Mirror {
         }
         let audited = judged(&opened, &mut memory, progress)?;
         if let Some(bodies) = erased.filter(|_| audited.state.seal(Stage::Archive).is_none()) {
-            // No node erases before this seal, and the mirror would lose bodies that it has.
+            // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
             return Err(MirrorError::Rewritten(bodies.to_string()));
         }
         let tables = self.tables(&opened, &audited.state)?;
@@ -312,9 +317,11 @@ impl Mirror {
         })
     }
 
-    /// The audit goes on behind the entries that it knows. Where they end within a bundle, the bundle that takes its place has to
-    /// begin with the same entries; and the checkpoint of that size may come again with more cosignatures, but not another one.
-    /// Returns the file in which bodies that the mirror has are erased, if there is one.
+    /// Checks that the download extends what is published, since the audit skips entries it has already seen.
+    ///
+    /// If the mirror ends partway through a bundle, the new bundle must start with the same entries. An archived
+    /// checkpoint may gain cosignatures but must not otherwise change. Returns the file, if any, in which confidential
+    /// bodies that the mirror has were erased.
     fn continues(&self, opened: &Opened<'_>, here: TreeSize) -> Result<Option<Resource>, MirrorError> {
         let (last, mut erased) = (here.get() / TILE_WIDTH, None);
         if let Some(path) = TilePath::in_tree(TileKind::Entries, last, here) {
@@ -329,7 +336,8 @@ impl Mirror {
                     let (place, what) = (of(wider).to_string(), "it is cut off".to_owned());
                     return Err(SourceError::Malformed { place, what }.into());
                 }
-                // Each node's operator erases its bodies at another time. Those that are there have to be the ones that were signed for.
+                // Operators erase bodies at different times, so the files may differ. Remaining bodies must match their
+                // signed digests.
                 let goes_on = new.starts_with(&old)
                     || (matches!(of(wider), Resource::Confidential(_))
                         && bodies_belong(&opened.files.required(Resource::Entries(wider))?, &new));
@@ -344,7 +352,8 @@ impl Mirror {
         Ok(erased)
     }
 
-    /// An archived checkpoint that was published may come again with other signature lines, but not with another text.
+    /// Checks an archived checkpoint that was downloaded again. Its signatures may differ, but its text must still
+    /// match the ledger.
     fn is_the_same_checkpoint(&self, opened: &Opened<'_>, size: TreeSize) -> Result<(), MirrorError> {
         let resource = Resource::Archived(size);
         let Some(came) = self.came(&resource)? else { return Ok(()) };
@@ -361,7 +370,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// Tables: addresses and bytes.
+    /// Generates the results tables, as pairs of path and contents.
     fn tables(
         &self,
         opened: &Opened<'_>,

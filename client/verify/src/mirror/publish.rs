@@ -1,4 +1,4 @@
-//! Files into their places, in an order in which a reader never finds a checkpoint without what it covers.
+//! Moves files into place in an order that ensures readers never see a checkpoint before the files it covers.
 
 use super::{Mirror, MirrorError};
 use crate::source::{Resource, Tree, archive_sizes, bundle_count, drop_narrower, joined, place_narrower, tile_paths};
@@ -9,7 +9,7 @@ use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 
 impl Mirror {
-    /// Everything that the audited checkpoint covers and that is not there yet; then what names it.
+    /// Publishes the missing files that the audited checkpoint covers, and then the files that refer to them.
     pub(super) fn place_all(
         &self,
         opened: &Opened<'_>,
@@ -23,7 +23,7 @@ impl Mirror {
             done += 1;
             progress(done, all);
         }
-        // Before the checkpoints that need them.
+        // Write the partial tiles before the archived checkpoints that need them.
         place_narrower(&*self.disk, &self.folder, &archived, opened.size()).map_err(VerifyError::from)?;
         for size in archived {
             self.place(&Resource::Archived(size), &opened.trust)?;
@@ -31,7 +31,7 @@ impl Mirror {
             progress(done, all);
         }
         self.put("genesis", &opened.genesis)?;
-        // Where the verification page of a node's site asks for it.
+        // The site's verification page fetches the genesis record from this path.
         self.put("api/v1/genesis", &opened.genesis)?;
         for name in [Resource::History, Resource::ArchiveIndex] {
             if let Some(bytes) = self.came(&name)? {
@@ -41,24 +41,24 @@ impl Mirror {
         Ok(())
     }
 
-    /// The checkpoint, when all that it covers and all pages are in place.
+    /// Publishes the checkpoint. Call this only after all the files it covers and all pages are in place.
     pub(super) fn show(&self, opened: &Opened<'_>, before: Option<TreeSize>) -> Result<(), MirrorError> {
         self.put(&Resource::Checkpoint.to_string(), &self.newest(opened))?;
-        // Crash before this: the next update finds everything there and clears up. Nothing below is needed for a true mirror.
+        // The rest is only cleanup. After a crash here the mirror is valid, and the next update cleans up.
         if let Some(before) = before {
             drop_narrower(&*self.disk, &self.folder, before, opened.size());
         }
         self.clear(&self.work.join("incoming"))
     }
 
-    /// The sizes of published checkpoints, as the index that was fetched names them.
+    /// Returns the sizes of the archived checkpoints listed in the downloaded index.
     pub(super) fn archived(&self) -> Result<Vec<TreeSize>, MirrorError> {
         let index = self.came(&Resource::ArchiveIndex)?.unwrap_or_default();
         Ok(archive_sizes(&index).unwrap_or_default())
     }
 
-    /// A file that never changes: written where it is absent. An archived checkpoint may come again with more cosignatures, which join
-    /// those that are there.
+    /// Writes an immutable file if it is missing. If an archived checkpoint already exists, new cosignatures are merged
+    /// into it.
     fn place(&self, resource: &Resource, trust: &Trust) -> Result<(), MirrorError> {
         let Some(bytes) = self.came(resource)? else { return Ok(()) };
         let there = self.folder.join(resource.to_string());
@@ -73,7 +73,7 @@ impl Mirror {
         }
     }
 
-    /// The checkpoint that the source shows, with the signature lines that the mirror has from other nodes.
+    /// Returns the source's checkpoint, merged with the signatures that the mirror already has from other nodes.
     fn newest(&self, opened: &Opened<'_>) -> Vec<u8> {
         let note = opened.checkpoint.note().to_string().into_bytes();
         let there = self.folder.join(Resource::Checkpoint.to_string());
@@ -96,7 +96,7 @@ impl Mirror {
         self.disk.replace(&path, bytes).map_err(self.fault(&path))
     }
 
-    /// Throws away what a source showed that does not hold, but for its checkpoint, which may be evidence.
+    /// Discards a download that failed verification, and the audit cache. Keeps the checkpoint, which may be evidence.
     pub(super) fn refuse(&self) -> Result<(), MirrorError> {
         if let Some(note) = self.came(&Resource::Checkpoint)? {
             let path = self.work.join("refused-checkpoint");
@@ -116,7 +116,7 @@ impl Mirror {
         };
         for name in names {
             let path = folder.join(name);
-            // A folder is not removed like a file; its own files are.
+            // If the path cannot be removed as a file, treat it as a folder and clear its contents.
             if self.disk.remove(&path).is_err() {
                 self.clear(&path)?;
             }
@@ -125,7 +125,7 @@ impl Mirror {
     }
 }
 
-/// What a ledger of that size consists of, beside its checkpoints.
+/// Lists the tiles and bundles of a ledger of this size.
 fn due(size: TreeSize) -> Vec<Resource> {
     let mut due = Vec::new();
     for path in tile_paths(size) {

@@ -1,20 +1,21 @@
-//! Who makes the pages of a mirror.
+//! The interface for generating a mirror's pages.
 
 use super::{About, MirrorError, pages};
 use crate::verify::{Opened, cited, results};
 use tamga_ledger::state::State;
 use tamga_ledger::tree::TreeSize;
 
-/// Writes a file of the mirror, by its address below the mirror's.
+/// A callback that writes one file, given its path relative to the mirror's root.
 pub type Put<'a> = dyn FnMut(&str, &[u8]) -> Result<(), MirrorError> + 'a;
 
-/// Makes the pages for people out of what was audited.
+/// Generates a mirror's human-readable pages from audited data.
 pub trait Site {
-    /// Sizes of `published` checkpoints at which it wants the state on the way, ascending. `opened` is not audited yet; `before`
-    /// is what the mirror shows now, none if it is new.
+    /// Selects the `published` checkpoint sizes at which the site needs the state, in ascending order.
+    ///
+    /// `opened` has not been audited yet. `before` is the mirror's current size, or `None` for a new mirror.
     ///
     /// # Errors
-    /// When `opened` cannot be read.
+    /// Fails if `opened` cannot be read.
     fn moments(
         &mut self,
         opened: &Opened<'_>,
@@ -25,22 +26,23 @@ pub trait Site {
         Ok(Vec::new())
     }
 
-    /// The state at one of them, audited.
+    /// Receives the audited state at one of the sizes selected by `moments`.
     fn moment(&mut self, opened: &Opened<'_>, state: &State) {
         let _ = (opened, state);
     }
 
-    /// Writes the pages, with everything that they lead to in place. How many there are.
+    /// Writes the pages and returns how many there are. The files they link to are already in place.
     ///
     /// # Errors
-    /// Those of `put`, and when `opened` cannot be read.
+    /// Fails if `put` fails or `opened` cannot be read.
     fn write(&mut self, opened: &Opened<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError>;
 
-    /// The update has failed: what was seen since the last one may be false.
+    /// Called when an update fails. Discard everything received since the last successful update, since it may be
+    /// false.
     fn forget(&mut self) {}
 }
 
-/// Plain pages.
+/// The default site, which has only simple pages.
 pub(super) struct Plain;
 
 impl Site for Plain {

@@ -1,9 +1,9 @@
-//! What a monitor says.
+//! The alarms and events that a monitor reports.
 
 use serde::Serialize;
 use std::path::PathBuf;
 
-/// What is wrong.
+/// The kind of problem that an alarm reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AlarmKind {
@@ -11,30 +11,31 @@ pub enum AlarmKind {
     SplitView,
     /// A source shows a smaller checkpoint than it has shown before.
     Regress,
-    /// Nothing larger was published for a long time.
+    /// No new checkpoint has been published for a long time.
     Stall,
     /// A source shows an older checkpoint than others.
     Behind,
-    /// An organisation does not cosign.
+    /// An organisation has stopped cosigning.
     MissingCosigner,
-    /// Times stated by cosigners or entries cannot be right.
+    /// The timestamps of cosignatures or entries are implausible.
     StaleTime,
     /// A promise was not kept.
     BrokenPromise,
     /// A source shows a checkpoint that does not verify.
     Invalid,
-    /// A source's tiles or entries are not those of its checkpoint.
+    /// A source's tiles or entries do not match its checkpoint.
     FalseFiles,
-    /// The rules give something else than the ledger has.
+    /// Judging the entries again gives a different result from the one recorded in the ledger.
     Finding,
-    /// An author has used a number twice. No longer told: it happens to honest authors, and the ledger refuses the second record.
+    /// An author used a sequence number twice. This is no longer reported, because it also happens to honest authors
+    /// and the ledger refuses the second record.
     NumberTwice,
     /// A source cannot be read.
     Unreachable,
 }
 
 impl AlarmKind {
-    /// Its name, as in JSON.
+    /// Returns the name used in JSON.
     #[must_use]
     pub const fn slug(self) -> &'static str {
         match self {
@@ -53,8 +54,8 @@ impl AlarmKind {
         }
     }
 
-    /// Whether something false was shown, rather than that something is late, old or missing. An old checkpoint is a true one: a server
-    /// behind the same address may lag.
+    /// Returns whether the alarm means that false data was served, as opposed to data that is late, old or missing. An
+    /// old checkpoint is not false, since one of several servers behind an address may lag.
     #[must_use]
     pub const fn is_lie(self) -> bool {
         matches!(self, Self::SplitView | Self::BrokenPromise | Self::Invalid | Self::FalseFiles | Self::Finding)
@@ -64,44 +65,44 @@ impl AlarmKind {
 /// An alarm.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Alarm {
-    /// What is wrong.
+    /// The kind of problem.
     #[serde(rename = "alarm")]
     pub kind: AlarmKind,
-    /// With which source or organisation.
+    /// The source or organisation concerned.
     pub about: String,
-    /// A sentence for people.
+    /// A human-readable description.
     pub text: String,
-    /// The file that convicts, where there is one.
+    /// The evidence file that proves the problem, if there is one.
     pub evidence: Option<PathBuf>,
-    /// When, by the monitor's clock, ms UTC.
+    /// The time on the monitor's clock, in milliseconds (UTC).
     pub at_ms: u64,
 }
 
-/// What a round gives.
+/// An event reported by a polling round.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "event", rename_all = "kebab-case")]
 pub enum Event {
-    /// Something is wrong.
+    /// An alarm was raised.
     Alarm(Alarm),
-    /// Something is right again.
+    /// An earlier alarm has cleared.
     Over {
-        /// What was wrong.
+        /// The kind of alarm that cleared.
         #[serde(rename = "alarm")]
         kind: AlarmKind,
-        /// With which source or organisation.
+        /// The source or organisation concerned.
         about: String,
-        /// When, ms UTC.
+        /// The time on the monitor's clock, in milliseconds (UTC).
         at_ms: u64,
     },
     /// A larger checkpoint was verified.
     Checkpoint {
         /// Its size.
         size: u64,
-        /// Who cosigned.
+        /// The organisations that cosigned it.
         organisations: Vec<String>,
-        /// Which source showed it first.
+        /// The source that served it first.
         source: String,
-        /// When, ms UTC.
+        /// The time on the monitor's clock, in milliseconds (UTC).
         at_ms: u64,
     },
 }

@@ -1,5 +1,7 @@
-//! Checkpoints against each other. From tiles a proof is made and verified; a root that it starts from and that is not the
-//! signed one is a contradiction, a proof that fails is only a source with false files.
+//! Checks two checkpoints for consistency, using a proof built from a source's tiles.
+//!
+//! If the proof leads to the larger checkpoint but starts from a root other than the smaller one's, the checkpoints
+//! contradict each other. If the proof fails, that only shows that the source served false files.
 
 use crate::source::{Files, Source, SourceError, Tree};
 use crate::verify::{VerifyError, rooted};
@@ -7,21 +9,21 @@ use tamga_ledger::evidence::{Claim, Link, WhichTree};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::{Blake3Tree, Hash, Sha256Tree, TreeHash, TreeSize};
 
-/// What comparing two checkpoints gave.
+/// The result of comparing two checkpoints.
 #[derive(Debug)]
 pub(super) enum Compared {
     /// The larger one extends the smaller one, in both trees.
     Extends,
     /// They cannot both be true.
     Contradicts(Claim),
-    /// The source's tiles do not lead to the larger checkpoint.
+    /// The source's tiles do not match the larger checkpoint.
     FalseFiles(String),
 }
 
-/// Compares two signed checkpoints of any sizes, with tiles of a source that has the larger one's.
+/// Compares two signed checkpoints of any sizes. `source` must have the tiles of the larger one.
 ///
 /// # Errors
-/// What the source cannot give: nothing was learnt.
+/// Fails if the source cannot supply the tiles, which says nothing about the checkpoints.
 pub(super) fn compare(
     one: &UnverifiedCheckpoint,
     other: &UnverifiedCheckpoint,
@@ -48,7 +50,8 @@ pub(super) fn compare(
     }
 }
 
-/// None if the larger tree begins with the smaller one's root; otherwise the proof that it begins with another.
+/// Returns `None` if the larger tree has `old_root` at the smaller size, or else a proof that it has a different root
+/// there.
 fn linked<H: TreeHash>(
     files: Files<'_>,
     tree: Tree,

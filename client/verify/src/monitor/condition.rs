@@ -1,18 +1,20 @@
-//! What stands rather than happens: nothing is published, a source lags, an organisation does not cosign, clocks disagree.
+//! Alarms for ongoing conditions: stalled publishing, a lagging source, an organisation that does not cosign, and clock
+//! skew.
 
 use super::{AlarmKind, Event, Monitor, SourceView};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 
-/// How many times the allowed skew an entry may be older than the first cosignature over it: sequencing, cutting and cosigning
-/// take their time, and cosigners withhold at the skew itself.
+/// The last entry may precede its first cosignature by this multiple of the allowed skew. Sequencing, cutting and
+/// cosigning take time, and cosigners already refuse to sign at the skew itself.
 const LATE_FACTOR: u64 = 2;
 
-/// A longer time between two rounds than this, and than a few usual ones, is a pause: the machine slept.
+/// A gap between rounds that exceeds both this and `PAUSE_FACTOR` times the previous gap means that the machine was
+/// asleep.
 const PAUSE_MS: u64 = 900_000;
 const PAUSE_FACTOR: u64 = 3;
 
 impl Monitor {
-    /// Time in which nothing was looked at says nothing about sources and organisations.
+    /// Resets the alarm timers after a pause, since time without polling says nothing about sources or organisations.
     pub(super) fn forget_pause(&mut self, now_ms: u64) {
         let (before_ms, usual_ms) = self.looked;
         let passed_ms = now_ms.saturating_sub(before_ms);
@@ -23,12 +25,13 @@ impl Monitor {
         self.looked = (now_ms, passed_ms);
     }
 
-    /// Sources that show less than others, for too long.
+    /// Raises an alarm for each source that has lagged behind the others for too long.
     pub(super) fn look_behind(&mut self, views: &[SourceView], now_ms: u64, events: &mut Vec<Event>) {
         let newest = self.size();
         for view in views {
             let Some(size) = view.size else { continue };
-            // A mirror is always a little smaller than the nodes. It lags if it does not reach what they had a while ago.
+            // A mirror is always slightly behind the nodes. It only lags if it has not reached the size they had a
+            // while ago.
             let due = self.due.entry(view.name.clone()).or_insert(newest);
             if size >= *due {
                 *due = newest;
@@ -41,7 +44,7 @@ impl Monitor {
         }
     }
 
-    /// Whether publishing goes on, who does not cosign, and what the cosigners' clocks say.
+    /// Checks the newest checkpoint for stalled publishing, missing cosigners and cosignatures dated in the future.
     pub(super) fn look_at_newest(&mut self, newest: &VerifiedCheckpoint, now_ms: u64, events: &mut Vec<Event>) {
         let still_ms = now_ms.saturating_sub(self.newest_seen_ms);
         let stalled = still_ms >= self.options.stall_ms;
@@ -84,7 +87,7 @@ impl Monitor {
         self.set(AlarmKind::StaleTime, "cosigners", text, now_ms, events);
     }
 
-    /// Sequenced times against the times of cosignatures.
+    /// Compares the last entry's sequenced time with the time of the first cosignature.
     pub(super) fn look_at_times(
         &mut self,
         newest: &VerifiedCheckpoint,

@@ -1,4 +1,5 @@
-//! Every entry judged again, as it comes. After a start from leaf 0: what a monitor has judged it keeps in memory only.
+//! Audits new entries as they are published. The audit state is only kept in memory, so it restarts from leaf 0
+//! whenever the monitor does.
 
 use crate::source::{Bundle, Files, Source, SourceError};
 use std::collections::BTreeSet;
@@ -11,15 +12,15 @@ use tamga_ledger::trust::Trust;
 pub(super) struct Follower {
     auditor: Auditor,
     told: usize,
-    /// Who has shown the entries that no checkpoint has confirmed yet.
+    /// The sources that supplied the entries that no checkpoint has confirmed yet.
     shown_by: BTreeSet<String>,
 }
 
-/// What following gave.
+/// The result of auditing new entries.
 #[derive(Default)]
 pub(super) struct Followed {
     pub(super) findings: Vec<Finding>,
-    /// Sequenced time of the last entry, ms.
+    /// The last entry's sequenced time, in milliseconds.
     pub(super) last_ms: Option<u64>,
 }
 
@@ -36,10 +37,10 @@ impl Follower {
         self.auditor.state().size().get()
     }
 
-    /// Judges the entries up to a checkpoint.
+    /// Audits the entries up to a checkpoint.
     ///
     /// # Errors
-    /// What the source cannot give; what was read before stays judged.
+    /// Fails if the source cannot supply the entries. Progress made before the failure is kept.
     pub(super) fn follow(
         &mut self,
         checkpoint: &VerifiedCheckpoint,
@@ -55,7 +56,7 @@ impl Follower {
         while self.size() < size.get() {
             let at = self.size();
             let Bundle { entries, whole, fault } = files.entries(at / TILE_WIDTH, size)?;
-            // Cut off: what is not there is not false.
+            // A truncated bundle is a read error, not false data.
             if let Some(fault) = fault.filter(|_| whole < entries.len()) {
                 return Err(fault);
             }
@@ -73,12 +74,12 @@ impl Follower {
         Ok(followed)
     }
 
-    /// Whether one source alone has shown what no checkpoint had confirmed before: then it answers for it.
+    /// Returns whether all previously unconfirmed entries came from one source, which can then be blamed for them.
     pub(super) fn is_of_one_source(&self) -> bool {
         self.shown_by.len() == 1
     }
 
-    /// Whether the entries are another ledger than the checkpoint's: then this follower is of no use any more.
+    /// Returns whether the entries do not match the checkpoint's root. If so, this follower must be discarded.
     pub(super) fn has_left_the_ledger(&self) -> bool {
         self.auditor.findings().iter().any(|finding| finding.check == Check::RootDiffers)
     }

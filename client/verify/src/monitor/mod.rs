@@ -1,23 +1,24 @@
-//! The monitor: looks at all nodes and mirrors again and again, and believes none of them.
+//! The monitor, which repeatedly polls all nodes and mirrors without trusting any of them.
 //!
 //! ```text
-//! round: checkpoints of all sources ─► verified? ─► smaller than before? other roots? ─► extends the last one? (tiles, proof)
-//!                                        │ no                │                               │ yes: durable, then entries judged
-//!                                        └──► alarm ◄────────┴── evidence file ◄─────────────┘ promises looked for
+//! fetch each checkpoint ─► valid? ─► not smaller than before? ─► consistent? ─► save ─► audit entries, check promises
+//!                            │ no              │ no                  │ no
+//!                            └────► alarm ◄────┴─── evidence file ◄──┘
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `alarm` | what is said, and how bad it is |
-//! | `saved` | what must survive: the last checkpoint of each source, durable before it is relied on |
-//! | `compare` | checkpoints against each other; a contradiction becomes a file |
-//! | `follow` | every entry judged again, incrementally |
-//! | `promises` | promises in a folder: kept, pending, broken |
-//! | `round` | one look at everybody |
-//! | `condition` | what lasts: nothing is published, a node lags, an organisation does not cosign, clocks |
+//! | `alarm` | alarms, events and their severity |
+//! | `saved` | persistent state: each source's last checkpoint, made durable before it is relied on |
+//! | `compare` | consistency checks between checkpoints; a contradiction becomes an evidence file |
+//! | `follow` | the incremental audit of every entry |
+//! | `promises` | checks whether the promises in a folder are kept, pending or broken |
+//! | `round` | one poll of all sources |
+//! | `condition` | ongoing conditions: stalled publishing, a lagging node, a missing cosigner, clock skew |
 //!
-//! Architecture invariants: no clock, no randomness, no sockets in here (time comes with each round, sources are given); what
-//! was verified once is never forgotten, so that nobody can show this monitor a second history after a restart.
+//! Architecture invariants: this module uses no clock, randomness or sockets. The caller supplies the sources and the
+//! time of each round. A verified history is never forgotten, so nobody can show the monitor a different one after a
+//! restart.
 
 mod alarm;
 mod compare;
@@ -47,22 +48,22 @@ use tamga_platform::disk::{Disk, Open};
 
 use crate::source::{Files, Source};
 
-/// When to alarm. Times in milliseconds.
+/// A monitor's settings and alarm thresholds. Times are in milliseconds.
 #[derive(Debug, Clone)]
 pub struct MonitorOptions {
-    /// Nothing larger was published for this long.
+    /// Raise an alarm if no new checkpoint is published for this long.
     pub stall_ms: u64,
-    /// A source shows an older checkpoint than another one for this long.
+    /// Raise an alarm if a source lags behind another for this long.
     pub behind_ms: u64,
-    /// An organisation of the policy has not cosigned for this long.
+    /// Raise an alarm if an organisation in the policy does not cosign for this long.
     pub missing_ms: u64,
-    /// Clocks may differ by this much.
+    /// The maximum tolerated clock skew.
     pub skew_ms: u64,
-    /// Judge every entry again.
+    /// Whether to audit every entry.
     pub follow: bool,
-    /// The folder with promises (the signed bytes, one a file), if there is one.
+    /// A folder of promises to check, with one signed promise per file.
     pub promises: Option<PathBuf>,
-    /// A policy of the watcher's own, which every checkpoint has to satisfy beside the election's.
+    /// The operator's own policy, which every checkpoint must satisfy in addition to the election's.
     pub policy: Option<Policy>,
 }
 
@@ -82,9 +83,9 @@ impl Default for MonitorOptions {
 
 /// A monitor of one election.
 pub struct Monitor {
-    /// From the pinned digest through every decision that a source has proven.
+    /// The trust state, derived from the pinned digest and every decision that a source has proven.
     trust: Trust,
-    /// Those decisions, as they stand in the folder.
+    /// Those decisions, as saved in the monitor's folder.
     history: History,
     /// Signed genesis record, for evidence.
     genesis: Vec<u8>,
@@ -93,19 +94,19 @@ pub struct Monitor {
     options: MonitorOptions,
     saved: Saved,
     follower: Option<Follower>,
-    /// The source whose entries could not be followed last time: others are asked first.
+    /// The source whose entries could not be audited last time. Other sources are tried first.
     failed: Option<String>,
-    /// Alarms that stand, so that each is told once: by source or organisation.
+    /// The active alarms by kind and subject, so that each is only reported once.
     standing: BTreeMap<(AlarmKind, String), u64>,
-    /// Since when a source lags, an organisation is missing.
+    /// When each condition, such as a lagging source or a missing cosigner, was first seen.
     since_ms: BTreeMap<(AlarmKind, String), u64>,
-    /// By source: what others showed when it was last level with that.
+    /// The size that each source must reach to count as caught up: the newest size when it last caught up.
     due: BTreeMap<String, u64>,
-    /// When the last round was, and how long after the one before.
+    /// The time of the last round, and the gap between it and the round before.
     looked: (u64, u64),
-    /// Contradictions told, by the two notes' texts.
+    /// The contradictions already reported, as hashes of the two notes' texts.
     accused: BTreeSet<[u8; 32]>,
-    /// Files written by this process.
+    /// The number of evidence files written by this process.
     files: u32,
     /// Checkpoints that were compared with the newest, by size.
     known: BTreeMap<u64, UnverifiedCheckpoint>,
@@ -114,10 +115,12 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    /// Opens the monitor's folder; of a new one the genesis record is read from a source and must be the pinned one.
+    /// Opens the monitor's folder. For a new folder, fetches the genesis record from a source and checks it against
+    /// `pinned`.
     ///
     /// # Errors
-    /// [`MonitorError`]. A folder that cannot be read is never replaced by a new beginning.
+    /// Returns [`MonitorError`] if the folder is unreadable or belongs to another election, or if no source has the
+    /// pinned genesis record. An unreadable folder is never reset.
     pub fn open(
         disk: Arc<dyn Disk>,
         folder: &Path,
@@ -152,7 +155,7 @@ impl Monitor {
         })
     }
 
-    /// What it trusts by now.
+    /// Returns the current trust state.
     #[must_use]
     pub const fn trust(&self) -> &Trust {
         &self.trust
@@ -164,19 +167,19 @@ impl Monitor {
         self.saved.newest().map_or(0, |newest| newest.checkpoint().size.get())
     }
 
-    /// Entries it has judged.
+    /// Returns the number of entries audited.
     #[must_use]
     pub fn followed(&self) -> u64 {
         self.follower.as_ref().map_or(0, Follower::size)
     }
 
-    /// Alarms that stand.
+    /// Returns the active alarms.
     #[must_use]
     pub fn standing(&self) -> Vec<(AlarmKind, String)> {
         self.standing.keys().cloned().collect()
     }
 
-    /// Takes over the organisations' decisions that a source proves beyond those known. Whether there was anything new.
+    /// Adopts any new governance decisions that a source can prove. Returns whether there were any.
     fn learn(&mut self, source: &dyn Source, now_ms: u64, events: &mut Vec<Event>) -> bool {
         let Ok(Some(bytes)) = Files::new(source).history() else { return false };
         let walked = History::from_bytes(&bytes).and_then(|history| Ok((self.trust.follow(&history)?, history)));
@@ -191,7 +194,8 @@ impl Monitor {
         if trust.registry().leaves().last() <= self.trust.registry().leaves().last() {
             return false;
         }
-        // Crash before this: it is learned again. What is saved later verifies under it, hence the order.
+        // Save the history first, because checkpoints saved later need it to verify. After an earlier crash it is
+        // simply fetched again.
         if let Err(error) = saved::write_history(&*self.disk, &self.folder, &history) {
             let text = format!("the organisations' decisions cannot be kept: {error}");
             self.set(AlarmKind::Unreachable, &self.folder.display().to_string(), Some(text), now_ms, events);
@@ -204,11 +208,12 @@ impl Monitor {
         true
     }
 
-    /// Writes a claim as an evidence file if it convinces a stranger. The path, or why there is none.
+    /// Writes a claim to an evidence file that a third party can verify. Returns the path, or the reason it was not
+    /// written.
     fn write(&mut self, claim: Claim, receipts: Vec<Vec<u8>>, now_ms: u64) -> Result<PathBuf, String> {
         let slug = claim.slug();
         let mut file = Evidence::new(*self.trust.election_id(), self.genesis.clone(), claim);
-        // Its reader starts from the genesis record, and needs the decisions since.
+        // A verifier starts from the genesis record and needs all later decisions.
         file.receipts = self.history.receipts();
         file.receipts.extend(receipts);
         let large = matches!(file.claim, Claim::Promise { entries: tamga_ledger::evidence::Entries::Copy, .. });
@@ -219,7 +224,7 @@ impl Monitor {
         let folder = self.folder.join("evidence");
         let path = folder.join(format!("{now_ms}-{:03}-{slug}.evidence", self.files));
         let bytes = file.to_bytes();
-        // A file that exceeds a limit could be opened by nobody.
+        // Check that the file decodes, since nobody could open one that exceeds a limit.
         Evidence::from_bytes(&bytes).map_err(|error| error.to_string())?;
         self.files += 1;
         let write = || {
@@ -233,7 +238,7 @@ impl Monitor {
         Ok(path)
     }
 
-    /// An alarm that is told when it begins to stand, and an event when it stands no more.
+    /// Raises (`Some`) or clears (`None`) an alarm for an ongoing condition. Only emits an event if its state changes.
     fn set(&mut self, kind: AlarmKind, about: &str, text: Option<String>, now_ms: u64, events: &mut Vec<Event>) {
         let key = (kind, about.to_owned());
         match text {
@@ -256,7 +261,7 @@ impl Monitor {
         }
     }
 
-    /// Since when something holds: none if it does not.
+    /// Tracks a condition and returns when it began, or `None` if it does not hold now.
     fn since(&mut self, kind: AlarmKind, about: &str, holds: bool, now_ms: u64) -> Option<u64> {
         let key = (kind, about.to_owned());
         if holds {
@@ -267,7 +272,7 @@ impl Monitor {
     }
 }
 
-/// An alarm about something that happened, told each time it happens.
+/// Creates an alarm for a one-off incident, which is reported every time it occurs.
 fn happened(kind: AlarmKind, about: &str, text: String, evidence: Option<PathBuf>, at_ms: u64) -> Event {
     Event::Alarm(Alarm { kind, about: about.to_owned(), text, evidence, at_ms })
 }

@@ -1,4 +1,4 @@
-//! One look at everybody.
+//! One round of polling all sources.
 
 use super::compare::{Compared, compare};
 use super::follow::Follower;
@@ -8,45 +8,45 @@ use serde::Serialize;
 use tamga_ledger::evidence::{Claim, signers_of};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 
-/// Most checkpoints kept for comparison; older sizes are compared by proofs.
+/// Maximum number of checkpoints kept for direct comparison. Older sizes are checked with consistency proofs.
 const KNOWN_MAX: usize = 4_096;
-/// Most contradictions told by one process: a liar can sign without end.
+/// Maximum number of contradictions reported per process, since a malicious signer can produce any number of them.
 const ACCUSED_MAX: usize = 64;
 
-/// What a round saw.
+/// The result of one polling round.
 #[derive(Debug, Clone, Serialize)]
 pub struct Round {
-    /// What there is to say.
+    /// The events raised in this round.
     pub events: Vec<Event>,
-    /// Each source, in the order given.
+    /// The status of each source, in the order given.
     pub sources: Vec<SourceView>,
     /// Size of the largest checkpoint verified so far.
     pub size: u64,
-    /// Entries judged.
+    /// The number of entries audited.
     pub followed: u64,
     /// Organisations that cosigned the largest checkpoint.
     pub organisations: Vec<String>,
-    /// How many there are.
+    /// The number of organisations in the trust policy.
     pub organisations_of: usize,
-    /// Time that its latest cosignature states, seconds since 1970.
+    /// The time of that checkpoint's latest cosignature, in seconds since the Unix epoch.
     pub cosigned_s: Option<u64>,
-    /// When, ms UTC.
+    /// The time of the round, in milliseconds (UTC).
     pub at_ms: u64,
 }
 
-/// One source.
+/// One source's status in a round.
 #[derive(Debug, Clone, Serialize)]
 pub struct SourceView {
     /// Its name.
     pub name: String,
     /// Size of the checkpoint that it shows, if that verifies.
     pub size: Option<u64>,
-    /// What is wrong with it.
+    /// A description of the problem with this source, if any.
     pub problem: Option<String>,
 }
 
 impl Round {
-    /// Whether somebody has shown something false.
+    /// Returns whether any source served false data.
     #[must_use]
     pub fn has_lie(&self) -> bool {
         self.events.iter().filter_map(Event::alarm).any(|alarm| alarm.kind.is_lie())
@@ -54,10 +54,11 @@ impl Round {
 }
 
 impl Monitor {
-    /// Asks all sources, in the order given (which the caller shuffles), and compares. `now_ms` is the caller's clock.
+    /// Fetches every source's checkpoint and checks them in the order given, which the caller should shuffle. `now_ms`
+    /// is the caller's clock.
     ///
     /// # Errors
-    /// [`MonitorError::Disk`]: what was seen cannot be kept, so the monitor must stop.
+    /// Returns [`MonitorError::Disk`] if the state cannot be saved. The monitor must then stop.
     pub fn round(&mut self, sources: &[Box<dyn Source>], now_ms: u64) -> Result<Round, MonitorError> {
         self.forget_pause(now_ms);
         let mut events = Vec::new();
@@ -70,10 +71,10 @@ impl Monitor {
             };
             views.push(SourceView { name: source.name().to_owned(), size, problem });
         }
-        // Durable before anything is built on it: a killed monitor compares with this again.
+        // Save before relying on these checkpoints, so that a restarted monitor still compares against them.
         self.saved.write(&*self.disk, &self.folder, &self.trust)?;
         self.look_behind(&views, now_ms, &mut events);
-        // Where no source answers, nothing is known of what was published meanwhile.
+        // If no source answered, we cannot tell what has been published in the meantime.
         let is_heard = views.iter().any(|view| view.size.is_some());
         if let Some(newest) = self.saved.newest().cloned().filter(|_| is_heard) {
             self.look_at_newest(&newest, now_ms, &mut events);
@@ -102,7 +103,8 @@ impl Monitor {
         }
     }
 
-    /// A source that shows the newest checkpoint: first the one that showed it first, last the one whose entries have just failed.
+    /// Picks a source that serves the newest checkpoint. Prefers the one that served it first, and avoids the one whose
+    /// entries have just failed.
     fn source_of_newest<'a>(&self, sources: &'a [Box<dyn Source>], views: &[SourceView]) -> Option<&'a dyn Source> {
         let size = Some(self.size());
         let mut fitting: Vec<&Box<dyn Source>> =
@@ -113,7 +115,7 @@ impl Monitor {
         fitting.first().map(|source| &***source)
     }
 
-    /// One source's checkpoint against everything known.
+    /// Verifies one source's checkpoint and compares it with the known ones.
     fn look(
         &mut self,
         source: &dyn Source,
@@ -135,13 +137,13 @@ impl Monitor {
             }
         };
         let mut verified = self.trust.verify_checkpoint(&note);
-        // An old policy may still be satisfied: an organisation that seems to be missing may have another key by now.
+        // If an organisation seems to be missing, it may have changed its key, even though the old policy is satisfied.
         let all = self.trust.policy().organisations().len();
         let is_whole = verified.as_ref().is_ok_and(|verified| verified.organisations().len() >= all);
         if !is_whole && self.learn(source, now_ms, events) {
             verified = self.trust.verify_checkpoint(&note);
         }
-        // Its own file of decisions may be old, as in a cache. What another source proves holds for all.
+        // This source's history may be stale, for example in a cache, so also try decisions proven by other sources.
         for other in sources.iter().filter(|other| other.name() != name) {
             let is_silent = self.standing.contains_key(&(AlarmKind::Unreachable, other.name().to_owned()));
             if verified.is_err() && !is_silent && self.learn(&**other, now_ms, events) {
@@ -195,7 +197,8 @@ impl Monitor {
         }
     }
 
-    /// Against the newest checkpoint known, or another of its size; an error keeps this one from being taken over.
+    /// Compares a checkpoint with a known one of the same size, or else with the newest. It must not be adopted if this
+    /// fails.
     fn compare_with(
         &mut self,
         newest: &VerifiedCheckpoint,
@@ -207,7 +210,7 @@ impl Monitor {
     ) -> Result<(), String> {
         let size = theirs.claimed().size;
         let ours = self.known.get(&size.get()).cloned().unwrap_or_else(|| signed(newest));
-        // A proof between two sizes comes from the tiles of the larger tree.
+        // The consistency proof needs the tiles of the larger tree.
         let has_tiles = if size < ours.claimed().size {
             let by_name = sources.iter().find(|one| one.name() == self.saved.newest_from);
             let any_other = || sources.iter().find(|one| one.name() != source.name());
@@ -231,7 +234,8 @@ impl Monitor {
         }
     }
 
-    /// Signed by somebody of the election, though not by a quorum: still a contradiction, if it is one.
+    /// Checks a checkpoint that lacks a quorum. If any of the election's keys signed it, it can still prove a
+    /// contradiction.
     fn accuse_unpublished(
         &mut self,
         note: &[u8],
@@ -244,12 +248,12 @@ impl Monitor {
         let ours =
             theirs.claimed().origin == *self.trust.origin() && !signers_of(&self.trust, theirs.note()).is_empty();
         if let Some(newest) = self.saved.newest().cloned().filter(|_| ours) {
-            // Whatever it is, it is not taken over.
+            // Ignore the result, because this checkpoint is never adopted.
             let _ = self.compare_with(&newest, &theirs, source, sources, now_ms, events);
         }
     }
 
-    /// Writes the evidence of a contradiction and tells of it, once for a pair of texts.
+    /// Writes the evidence for a contradiction and raises an alarm, once per pair of checkpoints.
     fn contradiction(&mut self, claim: Claim, name: &str, now_ms: u64, events: &mut Vec<Event>) -> String {
         let text = format!("{name} shows a checkpoint that contradicts one that was published");
         let Claim::Notes { first, second, .. } = &claim else { return text };
@@ -269,7 +273,7 @@ impl Monitor {
         }
     }
 
-    /// Judges the entries that the newest checkpoint covers.
+    /// Audits the entries that the newest checkpoint covers.
     fn follow(&mut self, newest: &VerifiedCheckpoint, source: &dyn Source, now_ms: u64, events: &mut Vec<Event>) {
         let Some(mut follower) = self.follower.take() else { return };
         let name = source.name();
@@ -282,10 +286,10 @@ impl Monitor {
             }
         };
         if follower.has_left_the_ledger() {
-            // Its tiles lead to the checkpoint and its entries do not: begin anew, with another source if there is one.
+            // The tiles match the checkpoint but the entries do not. Start over, with another source if possible.
             self.follower = Some(Follower::new(self.trust.clone()));
             if !follower.is_of_one_source() {
-                // One source has broken off and another went on. Which of them was false is seen when one shows all.
+                // The entries came from several sources, so we cannot tell which lied until one supplies them all.
                 return;
             }
             self.failed = Some(name.to_owned());
@@ -307,7 +311,7 @@ fn signed(verified: &VerifiedCheckpoint) -> UnverifiedCheckpoint {
     verified.clone().into_unverified()
 }
 
-/// The checkpoints of all sources, asked at once: one that hangs does not hold up the others' answers.
+/// Fetches all sources' checkpoints concurrently, so that a hung source does not delay the other requests.
 fn checkpoints(sources: &[Box<dyn Source>]) -> Vec<Result<Vec<u8>, SourceError>> {
     std::thread::scope(|scope| {
         let asked: Vec<_> = sources.iter().map(|source| scope.spawn(|| Files::new(&**source).checkpoint())).collect();

@@ -1,7 +1,7 @@
-//! What a monitor must not forget: the genesis record, and the last checkpoint that it has seen from each source.
+//! The monitor's persistent state: the genesis record and the last checkpoint seen from each source.
 //!
-//! `genesis` is entry 0, `state` a JSON object; both are replaced atomically and synced. Crash before `state` is replaced: the
-//! monitor knows the checkpoint before, against which everything later is compared all the same.
+//! The file `genesis` holds entry 0, and `state.json` holds the checkpoints. Both are replaced atomically and synced. A
+//! crash before `state.json` is replaced leaves the previous checkpoint, and later ones are still compared with that.
 
 use crate::source::{Files, Source, SourceError};
 use serde::{Deserialize, Serialize};
@@ -15,32 +15,32 @@ use tamga_ledger::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::disk::Disk;
 
-/// Longest state file: some sources with a note each, and promises that were kept.
+/// Maximum size of the state file, which holds a note per source and the settled promises.
 const STATE_BYTES_MAX: u64 = 16 << 20;
-/// The decisions that the monitor has learned, beside its state.
+/// The file that holds the governance decisions which the monitor has verified.
 const HISTORY_FILE: &str = "history";
 
-/// Why a monitor cannot work.
+/// An error that stops the monitor.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MonitorError {
-    /// A file of its own.
+    /// One of the monitor's own files cannot be read or written.
     #[error("{path}: {error}; the monitor's memory is not replaced by itself")]
     Disk {
-        /// Which.
+        /// The file involved.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
-    /// The state file cannot be understood.
+    /// A saved file is invalid.
     #[error("{path}: {what}; keep the file, and begin in another folder only if you know why it is damaged")]
     State {
-        /// Which.
+        /// The invalid file.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// No source gives the pinned genesis record.
+    /// No source supplied the pinned genesis record.
     #[error("no source gives the pinned genesis record; the last one says: {0}")]
     NoGenesis(String),
     /// The genesis record in the folder is not the pinned one.
@@ -48,15 +48,15 @@ pub enum MonitorError {
     Trust(#[from] TrustError),
 }
 
-/// What was verified. Notes are verified again when they are read back.
+/// The verified state. Checkpoints are verified again when they are loaded.
 #[derive(Debug, Default)]
 pub(super) struct Saved {
     newest: Option<VerifiedCheckpoint>,
-    /// The source that showed it, by name: it has its tiles.
+    /// The name of the source that served `newest`, and so has its tiles.
     pub(super) newest_from: String,
-    /// By source.
+    /// The last checkpoint from each source, by source name.
     pub(super) last: BTreeMap<String, VerifiedCheckpoint>,
-    /// Promises that were found to be kept, or reported, by digest of their bytes.
+    /// Promises that were kept or have already been reported, by the digest of their bytes.
     pub(super) settled: BTreeMap<String, String>,
 }
 
@@ -109,7 +109,7 @@ impl Saved {
         })
     }
 
-    /// Durable when this returns.
+    /// Saves the state durably.
     pub(super) fn write(&self, disk: &dyn Disk, folder: &Path, trust: &Trust) -> Result<(), MonitorError> {
         let note = |checkpoint: &VerifiedCheckpoint| checkpoint.note().to_string();
         let file = StateFile {
@@ -127,7 +127,7 @@ impl Saved {
     }
 }
 
-/// The organisations' decisions in the folder, and what is trusted after them.
+/// Loads the saved governance decisions, and returns them with the resulting trust state.
 pub(super) fn history(disk: &dyn Disk, folder: &Path, genesis: &Trust) -> Result<(History, Trust), MonitorError> {
     let path = folder.join(HISTORY_FILE);
     let history = match disk.read(&path, HISTORY_BYTES_MAX as u64) {
@@ -140,12 +140,12 @@ pub(super) fn history(disk: &dyn Disk, folder: &Path, genesis: &Trust) -> Result
     Ok((history, trust))
 }
 
-/// Durable when this returns.
+/// Saves the governance decisions durably.
 pub(super) fn write_history(disk: &dyn Disk, folder: &Path, history: &History) -> io::Result<()> {
     disk.replace(&folder.join(HISTORY_FILE), &history.to_bytes())
 }
 
-/// Entry 0 and the trust it gives: from the folder, or at first from a source.
+/// Loads entry 0 and the trust state it establishes. On the first run, fetches it from a source and saves it.
 pub(super) fn genesis(
     disk: &dyn Disk,
     folder: &Path,

@@ -1,4 +1,5 @@
-//! Equipment: the inventory against what units say they use, the readiness of each unit, the history of one serial number.
+//! Equipment reports: the inventory compared with what units say they use, readiness checks, and the history of a
+//! serial number.
 
 use crate::evidence::Language;
 use crate::words::place_in_words;
@@ -11,70 +12,70 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Piece, Stand, State};
 use tamga_ledger::submission::record_of;
 
-/// A piece of the inventory.
+/// One piece of equipment in the inventory report.
 #[derive(Debug, Clone, Serialize)]
 pub struct PieceLine {
     /// Serial number.
     pub serial: String,
-    /// What it is.
+    /// The type of equipment.
     pub item: Item,
-    /// Where it stands in its life.
+    /// Its custody status.
     pub stand: Stand,
     /// Where it is.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
-    /// Which store, in words.
+    /// The name of the store.
     pub place: String,
-    /// Who answers for it.
+    /// The key of the person responsible for it.
     pub holder: KeyId,
-    /// There are seals on it.
+    /// Whether it carries seals.
     pub sealed: bool,
-    /// The key in it, and whether it can still sign.
+    /// The key that it holds, and whether that key is still unrevoked.
     pub key: Option<(KeyId, bool)>,
-    /// Points of the checklist that do not hold, or were not checked since it was last deployed.
+    /// The checklist items that failed or have not been checked since it was last deployed.
     pub missing: Vec<&'static str>,
     /// Leaf of its last event.
     pub leaf: u64,
 }
 
-/// All equipment at one size.
+/// The equipment inventory at one ledger size.
 #[derive(Debug, Clone, Serialize)]
 pub struct Inventory {
-    /// How many pieces stand where.
+    /// The number of pieces in each custody status.
     pub counts: BTreeMap<String, u64>,
-    /// Ascending by serial number.
+    /// All pieces, sorted by serial number.
     pub pieces: Vec<PieceLine>,
-    /// Lost pieces whose key can still sign: to be revoked.
+    /// Lost pieces whose keys are still valid and should be revoked.
     pub lost_and_valid: Vec<String>,
-    /// Deployed in a unit which does not say that it uses them.
+    /// Pieces deployed in a unit that does not report using them.
     pub unused: Vec<String>,
-    /// Used by a unit, and not deployed there: unit and serial number.
+    /// Pieces that a unit reports using but that are not deployed there, as (unit, serial number).
     pub unknown: Vec<(UnitId, String)>,
 }
 
-/// One event of a piece.
+/// One event in a piece's history.
 #[derive(Debug, Clone, Serialize)]
 pub struct Event {
     /// Its leaf.
     pub leaf: u64,
-    /// Sequenced time, ms UTC.
+    /// The sequenced time, in milliseconds (UTC).
     pub time_ms: u64,
-    /// What happened; none for a unit that opened with the piece, or replaced it.
+    /// The custody event, or `None` if this is a phase report that names the piece.
     pub event: Option<CustodyEvent>,
-    /// The unit's phase that names it.
+    /// The phase, if this is a phase report.
     pub phase: Option<Phase>,
-    /// Where.
+    /// The record's scope.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
-    /// Which store.
+    /// The name of the store.
     pub place: String,
-    /// Who gave it, who took it.
+    /// For a handover, the previous and the new holder.
     pub handed: Option<(KeyId, KeyId)>,
-    /// Seals put on, or found.
+    /// The seals that were applied or found.
     pub seals: Vec<String>,
-    /// Who signed.
+    /// The record's signers.
     pub signers: Vec<KeyId>,
-    /// What the ledger objected to; names of flags.
+    /// The codes of the flags in the record's verdict.
     pub flags: Vec<u16>,
 }
 
@@ -105,7 +106,7 @@ fn accepted(bytes: &[u8]) -> Option<(Entry, tamga_ledger::record::Record)> {
     Some((entry, record))
 }
 
-/// The inventory, compared with what units report. Out of all entries, in order.
+/// Builds the inventory and compares it with what units report. `entries` must be all entries, in order.
 pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item = (u64, E)>) -> Inventory {
     let mut used: BTreeMap<UnitId, Vec<String>> = BTreeMap::new();
     for (_, bytes) in entries {
@@ -159,7 +160,7 @@ pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item 
     }
 }
 
-/// Everything that the ledger has about one serial number: custody, and phases of units that name it.
+/// Returns the history of one serial number: its custody events and the phase reports that name it.
 pub fn history<E: AsRef<[u8]>>(serial: &str, entries: impl IntoIterator<Item = (u64, E)>) -> Vec<Event> {
     let mut events = Vec::new();
     for (leaf, bytes) in entries {

@@ -1,11 +1,12 @@
-//! Why a seat that needs a majority is given or not, in a sentence.
+//! Explains the outcome of a majority contest in one sentence.
 
 use crate::evidence::Language;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{ConstituencyResult, SecondRound};
 use tamga_words::say;
 
-/// Who goes on to a second round and why, or why the elected has the seat; none where no majority is needed or nobody can be named.
+/// Says who advances to a second round and why, or why the winner is elected. Returns `None` if the outcome is
+/// undetermined. Only call this for elections that require a majority.
 #[must_use]
 pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, language: Language) -> Option<String> {
     let took_part = row.took_part();

@@ -1,9 +1,11 @@
-//! Results as NIST SP 1500-100 version 2 (Election Results Reporting Common Data Format), JSON.
+//! Exports results as JSON in NIST SP 1500-100 version 2 (Election Results Reporting Common Data Format).
 //!
-//! Of the format's classes only those are used that these results fill: a report with one election, its constituencies (contests),
-//! candidates, and the reporting units: the nation, constituencies, stations, units. What the mapping cannot say stands in
-//! docs/EXPORTS.md: machine counts have a `DeviceClass`, the hand count is the one without; papers cast elsewhere count at the
-//! constituency as `other`, and a unit whose counts are not shown is marked `IsSuppressedForPrivacy` and has no figure that means anything.
+//! Only the classes that these results need are used: a report with one election, its contests (constituencies),
+//! candidates and reporting units (the nation, constituencies, stations and units). docs/EXPORTS.md describes the
+//! conventions for what the format cannot express:
+//! - Machine counts have a `DeviceClass`, and hand counts do not.
+//! - Remote ballots are reported for the constituency with the type `other`.
+//! - A unit whose counts are withheld is marked `IsSuppressedForPrivacy`, and its count is a placeholder.
 
 use super::Stamp;
 use crate::verify::ResultsView;
@@ -14,7 +16,7 @@ use tamga_ledger::tally::{ConstituencyResult, SecondRound, UnitResult, UnitWithh
 use tamga_platform::calendar::iso_utc;
 use tamga_words::Language;
 
-/// What the file is called.
+/// The export's file name.
 pub const NIST_FILE: &str = "nist-sp-1500-100.json";
 
 fn typed(class: &str, fields: Value) -> Value {
@@ -41,7 +43,7 @@ fn title(title: &Title) -> Value {
     text(&[("ky", &title.ky), ("ru", &title.ru), ("en", &title.en)])
 }
 
-/// A name that is written in one language, or in none: the ledger does not say which.
+/// Tags a name with an undetermined language, because the ledger does not record which one it is in.
 fn plain(name: &str) -> Value {
     text(&[("und", name)])
 }
@@ -62,7 +64,7 @@ fn unit(unit: &UnitResult) -> String {
     format!("gp-unit-{}-{}", unit.unit.station, unit.unit.unit)
 }
 
-/// The report. `made_ms` is the sequenced time of the last entry that the figures are of.
+/// Builds the report. `made_ms` is the sequenced time of the last entry that the results cover.
 #[must_use]
 pub fn nist_report(
     results: &ResultsView,
@@ -124,12 +126,13 @@ pub fn nist_report(
     )
 }
 
-/// Every count by hand is in, and none is made again.
+/// Returns whether all hand counts are in and no recount is pending.
 fn is_complete(row: &ConstituencyResult) -> bool {
     row.hand.is_complete() && row.recounts().is_empty()
 }
 
-/// The UTC date on which the first ordinary station opens; of any station if there is none.
+/// Returns the UTC date on which the first ordinary station opens, or the first station of any kind if there are no
+/// ordinary ones.
 fn voting_day(definition: &Definition) -> String {
     let opens = |ordinary: bool| {
         let stations = definition.stations().values();
@@ -138,7 +141,7 @@ fn voting_day(definition: &Definition) -> String {
     instant(opens(true).or_else(|| opens(false)).unwrap_or(0)).chars().take(10).collect()
 }
 
-/// A time as ISO 8601 has it, UTC, to the second.
+/// Formats a time as ISO 8601 in UTC, truncated to seconds.
 pub(crate) fn instant(ms: u64) -> String {
     iso_utc(ms / 1_000 * 1_000).replace(".000Z", "Z")
 }
@@ -186,7 +189,7 @@ fn reporting_units(results: &ResultsView, definition: &Definition) -> Vec<Value>
     units
 }
 
-/// Papers: of each constituency by hand, of each unit as its scanner counted them.
+/// Returns the ballot totals: the hand count for each constituency and the scanner's count for each unit.
 fn ballot_counts(results: &ResultsView) -> Vec<Value> {
     let of_constituency = |row: &ConstituencyResult| {
         json!({
@@ -270,7 +273,8 @@ fn contest(constituency: &Constituency, row: &ConstituencyResult, results: &Resu
     )
 }
 
-/// By hand and by machine, of the constituency and of each unit. Nothing is written where the ledger shows nothing.
+/// Returns one position's hand and machine counts, for the constituency and each unit. Counts that the ledger does not
+/// show are omitted or marked as suppressed.
 fn vote_counts(number: u32, place: usize, row: &ConstituencyResult, units: &[&UnitResult]) -> Vec<Value> {
     let count = |fields: Value| typed("VoteCounts", fields);
     let at = |counts: &[u64]| counts.get(place).copied();

@@ -1,10 +1,10 @@
-//! With what program the nodes judge, as they state it themselves, held against the releases that the organisations have decided.
+//! Compares the software that nodes report running with the releases that the organisations have approved.
 
 use serde::Serialize;
 use tamga_ledger::kinds::Topic;
 use tamga_ledger::state::State;
 
-/// What a node says about its program. Nothing proves it: the node's organisation answers for it.
+/// The software that a node reports running. This cannot be proven; the node's organisation is accountable for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Program {
@@ -12,15 +12,16 @@ pub struct Program {
     pub node: u32,
     /// Its organisation.
     pub organisation: String,
-    /// SHA-256 of the executable, hexadecimal; none if the node has stated nothing.
+    /// The executable's SHA-256 digest in hex, or `None` if the node has made no statement.
     pub sha256: Option<String>,
-    /// Version of the release that has this executable; none if no release has it.
+    /// The version of the release that contains this executable, or `None` if no release does.
     pub release: Option<String>,
     /// Leaf of the statement.
     pub leaf: Option<u64>,
 }
 
-/// Every node in force. Empty under version 1 of the rules, which has neither statements nor releases.
+/// Returns the reported software of every current node. Empty under rules version 1, which has no statements or
+/// releases.
 #[must_use]
 pub fn programs(state: &State) -> Vec<Program> {
     if state.election().is_none_or(|election| election.rules_version < 2) {
@@ -30,7 +31,7 @@ pub fn programs(state: &State) -> Vec<Program> {
         let stated = state.statements().get(&(entry.keys.promise_key.id(), Topic::Program as u8));
         let digest = stated.and_then(|stated| stated.statement.subject.0);
         let release = digest.and_then(|digest| {
-            // The newest that names it.
+            // Use the newest release that lists the digest.
             state.releases().iter().rev().find(|release| release.digests.contains(&digest))
         });
         Program {

@@ -1,4 +1,4 @@
-//! What a verified receipt says, as one page for people.
+//! Renders a verified receipt as a human-readable page.
 
 use super::sheet::{again, clock, details, facts, head, list, local_time, sheet, signed, without_ids};
 use crate::court::{kind_name, verdict_in_words};
@@ -10,7 +10,7 @@ use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
 
-/// Makes the page of a receipt that was verified under `trust`.
+/// Renders the HTML page for a receipt that was verified under `trust`.
 #[must_use]
 pub fn receipt_page(receipt: &VerifiedReceipt, trust: &Trust) -> String {
     sheet(&trust.election().title.ky, |language| section(receipt, trust, language))

@@ -1,8 +1,8 @@
-//! What all pages for people have in common: one HTML file that fetches nothing, the same in three languages, for a screen, a
-//! telephone and paper (A4). Everything that others have written stands in it as text.
+//! The shared layout of human-readable reports. Each is a self-contained HTML file in three languages that works on a
+//! desktop, a phone and A4 paper. All third-party text is escaped.
 //!
-//! Each page answers the same questions in the same order: what it is about, what came out, what is claimed, what was
-//! checked, who signed, what is not proven; last what an expert needs.
+//! Every page has the same sections in the same order: the subject, the outcome, what is claimed, what was checked, who
+//! signed, what is not proven, and details for experts.
 
 use crate::evidence::Language;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
@@ -11,7 +11,7 @@ use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::trust::Trust;
 use tamga_platform::calendar::iso_utc;
 
-/// Readable on paper and on a telephone; nothing is fetched.
+/// The inline stylesheet, for print and for screens of any size. It loads no external resources.
 pub const STYLE: &str = "\
 *{box-sizing:border-box}\
 body{font:16px/1.5 'PT Serif','Noto Serif','DejaVu Serif',Georgia,serif;max-width:50rem;margin:0 auto;padding:1rem;color:#111;\
@@ -47,7 +47,7 @@ section:first-of-type{break-before:auto}.facts tr,li,.yes,.no,.trial{break-insid
 const LANGUAGES: [(Language, &str, &str); 3] =
     [(Language::Ky, "ky", "Кыргызча"), (Language::Ru, "ru", "Русский"), (Language::En, "en", "English")];
 
-/// A page with one section a language.
+/// Renders a page with one section per language.
 pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> String {
     let markup = html! {
         (DOCTYPE)
@@ -67,7 +67,7 @@ pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> String
     markup.into_string()
 }
 
-/// A page of plain text, for answers that are a few sentences. `said` begins with what the page is called.
+/// Renders a plain-text page, for answers of a few sentences. `said` returns the page's heading and its text.
 #[must_use]
 pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (String, String)) -> String {
     sheet(&title.ky, |language| {
@@ -76,7 +76,7 @@ pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (Str
     })
 }
 
-/// What the page is about, and of which election.
+/// Renders the heading, the election's title and, for a rehearsal, a warning.
 pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Language) -> Markup {
     html! {
         h1 { (what) }
@@ -87,12 +87,12 @@ pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Languag
     }
 }
 
-/// Names and values.
+/// Renders a table of labels and values.
 pub(crate) fn facts(rows: &[(&str, String)]) -> Markup {
     html! { table.facts { @for (what, value) in rows { tr { th { (what) } td { (value) } } } } }
 }
 
-/// Names and values that only programs and experts compare.
+/// Renders a table of technical values, such as digests, in monospace.
 pub(crate) fn details(rows: &[(&str, String)]) -> Markup {
     html! { table.facts.detail { @for (what, value) in rows { tr { th { (what) } td { code { (value) } } } } } }
 }
@@ -113,7 +113,7 @@ pub(crate) fn list(lines: &[&str]) -> Markup {
     html! { ul { @for line in lines { li { (line) } } } }
 }
 
-/// The same with the ids of keys cut to what people compare by eye.
+/// Shortens the long hex ids in `text` to a prefix that people can compare by eye.
 pub(crate) fn without_ids(text: &str) -> String {
     const SHOWN: usize = 8;
     let is_id = |word: &str| word.len() >= 32 && word.bytes().all(|digit| digit.is_ascii_hexdigit());
@@ -127,7 +127,7 @@ pub(crate) fn without_ids(text: &str) -> String {
     text.split_inclusive(' ').map(short).collect()
 }
 
-/// `30.11.2025, 14:05:12`, by the clock of Bishkek.
+/// Formats a time in Bishkek local time, such as `30.11.2025, 14:05:12`.
 pub(crate) fn local_time(ms: u64) -> String {
     const AHEAD_MS: u64 = 6 * 3_600_000;
     let iso = iso_utc(ms.saturating_add(AHEAD_MS));
@@ -135,12 +135,12 @@ pub(crate) fn local_time(ms: u64) -> String {
     format!("{}.{}.{}, {}", part(8, 10), part(5, 7), part(0, 4), part(11, 19))
 }
 
-/// Whose clock that is.
+/// Returns the note that names the time zone.
 pub(crate) const fn clock(language: Language) -> &'static str {
     language.say("Times are by the clock of Bishkek.")
 }
 
-/// Which organisations have signed a state of the ledger, by their full names, and when.
+/// Renders the full names of the organisations that signed a checkpoint, and when each did.
 pub(crate) fn signed(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: Language) -> Markup {
     let (head, organisations) = (checkpoint.checkpoint(), checkpoint.organisations());
     let all = trust.policy_at(head.size).organisations().len();
@@ -160,7 +160,7 @@ pub(crate) fn signed(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: L
     }
 }
 
-/// How anybody repeats what the page says.
+/// Renders the command with which anyone can repeat the verification.
 pub(crate) fn again(command: &str, language: Language) -> Markup {
     html! {
         p { (language.say("Anybody can check this again with this command; take the digest from the gazette:")) " " code { (command) } }

@@ -1,5 +1,5 @@
-//! One unit in full: its balance, its protocols with every version and what each changed, what observers say. And summary tables,
-//! checked against what they sum now.
+//! A full report on one unit: its counters, every version of its protocols with their changes, and observers' reports.
+//! Also checks summary tables against their current sources.
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -15,43 +15,43 @@ use tamga_ledger::state::{Collision, State, UnitStatus};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::{TableCheck, check_table, paper_code, paper_qr};
 
-/// A unit at one size.
+/// A report on one unit at one ledger size.
 #[derive(Debug, Clone, Serialize)]
 pub struct UnitReport {
-    /// Which.
+    /// The unit's id.
     pub unit: String,
-    /// Where it stands.
+    /// The voting status.
     pub status: UnitStatus,
-    /// In a declared offline phase.
+    /// Whether the unit has declared itself offline.
     pub offline: bool,
-    /// The mobile box is out.
+    /// Whether the mobile box is out.
     pub box_out: bool,
-    /// Voters admitted with the own constituency's ballot.
+    /// Voters admitted with a ballot for the station's own constituency.
     pub identified_local: u32,
     /// Voters admitted with another constituency's ballot.
     pub identified_remote: u32,
-    /// Of these, who got no ballot.
+    /// Admitted voters who got no ballot.
     pub without_ballot: usize,
-    /// Papers in the ballot batches.
+    /// The number of ballots in the unit's batches.
     pub papers: u64,
     /// Counters of the last balance or final report.
     pub reported: Option<Counters>,
-    /// What does not add up in them.
+    /// The reconciliation checks that those counters fail.
     pub discrepancies: Vec<Discrepancy>,
-    /// Which of them are explained by voters whom another unit had identified already: leaves of the second
-    /// identifications.
+    /// The discrepancies explained by voters whom another unit had already identified, each with the leaves of the
+    /// second identifications.
     pub explained: BTreeMap<Term, Vec<u64>>,
     /// Voters whom this unit and another one identified.
     pub collisions: Vec<Collision>,
-    /// Phases in the order of recording.
+    /// Phase reports, in the order they were recorded.
     pub phases: Vec<PhaseLine>,
-    /// Protocols in the order of recording, corrected ones included.
+    /// Protocols, including superseded ones, in the order they were recorded.
     pub protocols: Vec<Version>,
-    /// What observers, organisations and members said of them.
+    /// Countersignatures on the protocols by observers, organisations and members.
     pub countersigned: Vec<Word>,
 }
 
-/// A member named by a phase.
+/// A member listed as present in a phase report.
 #[derive(Debug, Clone, Serialize)]
 pub struct PresentMember {
     /// The member's key.
@@ -60,22 +60,22 @@ pub struct PresentMember {
     pub role: u8,
 }
 
-/// A phase.
+/// A recorded phase report.
 #[derive(Debug, Clone, Serialize)]
 pub struct PhaseLine {
     /// Its leaf.
     pub leaf: u64,
-    /// Sequenced time, ms UTC.
+    /// The sequenced time, in milliseconds (UTC).
     pub time_ms: u64,
-    /// Which.
+    /// The reported phase.
     pub phase: Phase,
-    /// Seals it names.
+    /// The seal numbers that it lists.
     pub seals: Vec<String>,
-    /// Equipment it names.
+    /// The serial numbers that it lists.
     pub equipment: Vec<String>,
     /// Members present.
     pub roles: Vec<PresentMember>,
-    /// What the ledger objected to.
+    /// The codes of the flags in the record's verdict.
     pub flags: Vec<u16>,
 }
 
@@ -84,25 +84,26 @@ pub struct PhaseLine {
 pub struct Version {
     /// Its leaf.
     pub leaf: u64,
-    /// Sequenced time, ms UTC.
+    /// The sequenced time, in milliseconds (UTC).
     pub time_ms: u64,
-    /// Its record.
+    /// Its record id.
     pub id: String,
-    /// Short code on the paper.
+    /// The short code printed on the paper protocol.
     pub code: String,
-    /// What the QR code on the paper says.
+    /// The contents of the paper protocol's QR code.
     pub qr: String,
-    /// What it rests on.
+    /// The count that the protocol is based on.
     pub basis: Option<ProtocolBasis>,
-    /// It counts (or, by machine, is shown) unless acts say otherwise.
+    /// Whether this is the current version. It then counts (or, for a machine protocol, is shown) unless an act says
+    /// otherwise.
     pub in_force: bool,
-    /// Why it replaces another (FORMAT.md §5); 0 for nothing said.
+    /// The code for why it replaces an earlier version (FORMAT.md §5), or 0 if no reason was given.
     pub explanation: u32,
-    /// How many signed.
+    /// The number of signers.
     pub signed: usize,
-    /// How many hold another opinion.
+    /// The number of dissenting members.
     pub dissenting: usize,
-    /// What the ledger objected to.
+    /// The codes of the flags in the record's verdict.
     pub flags: Vec<u16>,
     /// Leaf of the version that it replaces.
     pub replaces: Option<u64>,
@@ -110,14 +111,15 @@ pub struct Version {
     pub changes: Vec<Change>,
 }
 
-/// Which figure of a protocol. As text, in JSON too: `line CODE`, `position N`, `papers for constituency N`.
+/// Identifies one figure in a protocol. It is written as `line CODE`, `position N` or `papers for constituency N`, both
+/// in text and in JSON.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Figure {
     /// A line, by its code.
     Line(String),
-    /// A position of the own counts, from 1.
+    /// A position in the own-constituency counts, starting at 1.
     Position(u32),
-    /// Papers of a constituency whose counts are not shown.
+    /// The number of ballots for a constituency whose counts are not shown.
     Papers(u32),
 }
 
@@ -140,32 +142,33 @@ impl Serialize for Figure {
 /// A figure that a correction changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Change {
-    /// Which.
+    /// The figure that changed.
     pub figure: Figure,
-    /// In the version replaced; none if it was not shown there.
+    /// The old value, or `None` if the replaced version did not show it.
     pub before: Option<u64>,
-    /// In this one; none if it is not shown any more.
+    /// The new value, or `None` if it is no longer shown.
     pub after: Option<u64>,
 }
 
-/// What somebody said of a protocol.
+/// A countersignature on a protocol.
 #[derive(Debug, Clone, Serialize)]
 pub struct Word {
     /// Its leaf.
     pub leaf: u64,
-    /// Leaf of the protocol it was about, if that was in force.
+    /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
     pub protocol: Option<u64>,
-    /// Who said it.
+    /// The author's key class.
     pub by: HolderClass,
-    /// What was said.
+    /// What the author reported.
     pub finding: Finding,
-    /// There was a protocol to compare the copy with.
+    /// Whether the copy was compared with a protocol.
     pub compared: bool,
-    /// Figures of the copy that differ.
+    /// The number of figures on the copy that differ from the protocol.
     pub differing: u64,
 }
 
-/// What a correction changes. Both in the order of the form, the ballot, the constituencies.
+/// Returns the figures that a correction changes: form lines, then ballot positions, then constituencies. Figures that
+/// it removes come last.
 #[must_use]
 pub fn changes(before: &Protocol, after: &Protocol) -> Vec<Change> {
     let figures = |protocol: &Protocol| {
@@ -186,7 +189,7 @@ pub fn changes(before: &Protocol, after: &Protocol) -> Vec<Change> {
     all.filter(|change| change.before != change.after).collect()
 }
 
-/// Reads a unit out of a state and the entries it was made from.
+/// Builds a unit's report from a state and the entries that produced it. Returns `None` if the unit does not exist.
 pub fn unit_report<E: AsRef<[u8]>>(
     state: &State,
     unit: UnitId,
@@ -267,24 +270,24 @@ fn word(one: &tamga_ledger::state::Countersigned) -> Word {
     }
 }
 
-/// A summary table with what is wrong with it now.
+/// The result of checking a summary table against its current sources.
 #[derive(Debug, Clone, Serialize)]
 pub struct TableReport {
     /// Its leaf.
     pub leaf: u64,
-    /// Its record.
+    /// Its record id.
     pub id: String,
-    /// The constituency; none for the nation's.
+    /// The constituency, or `None` for a nationwide table.
     pub constituency: Option<u32>,
-    /// Protocols and tables that it names.
+    /// The number of protocols and tables that it sums.
     pub sources: usize,
-    /// Every figure is the sum, every source in force, every unit covered.
+    /// Whether every figure matches its sum, every source is in force and every unit is covered.
     pub holds: bool,
-    /// What does not hold.
+    /// The details of any mismatches.
     pub check: TableCheck,
 }
 
-/// Every summary table in force, in the order of recording.
+/// Checks every summary table in force, in the order they were recorded.
 #[must_use]
 pub fn table_reports(state: &State) -> Vec<TableReport> {
     let legal = state.legal();

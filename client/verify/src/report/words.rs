@@ -1,4 +1,5 @@
-//! What results call things, in Kyrgyz, Russian and English. The matches are whole: what is new does not compile without its words.
+//! The terms used in results, in Kyrgyz, Russian and English. Matches on enums are exhaustive, so a new variant does
+//! not compile until it has a text.
 
 use crate::evidence::Language;
 use crate::verify::About;
@@ -6,7 +7,7 @@ use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};
 
-/// Who issued an act.
+/// Returns the display name of an act's issuer.
 #[must_use]
 pub const fn issuer_word(issuer: Issuer, language: Language) -> &'static str {
     match issuer {
@@ -20,7 +21,7 @@ pub const fn issuer_word(issuer: Issuer, language: Language) -> &'static str {
     }
 }
 
-/// What an act does, by the name of its effect (docs/RULES.md); the name itself where this program does not know it.
+/// Describes an act's effect, given its machine-readable name (docs/RULES.md). Unknown names are returned unchanged.
 #[must_use]
 pub fn effect_word(effect: &str, language: Language) -> &str {
     match effect {
@@ -38,7 +39,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
     }
 }
 
-/// What an act is about.
+/// Describes an act's subject.
 #[must_use]
 pub fn about_word(about: About, language: Language) -> String {
     match about {
@@ -52,7 +53,7 @@ pub fn about_word(about: About, language: Language) -> String {
     }
 }
 
-/// Why counts are not shown.
+/// Explains why a unit's counts are withheld.
 #[must_use]
 pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static str {
     match why {
@@ -64,7 +65,7 @@ pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static st
     }
 }
 
-/// What a constituency's result is: its name for programs, and its words.
+/// Returns a constituency's outcome as (machine-readable name, translated description).
 pub(super) const fn outcome(row: &ConstituencyResult, language: Language) -> (&'static str, &'static str) {
     if row.standing.second_round.is_some() {
         return ("second-round", language.say("a second round is needed"));

@@ -1,30 +1,30 @@
-//! Every published checkpoint that a source shows, page by page: from a node's list, or by the index of a static copy.
+//! Reads a source's archive of published checkpoints page by page, using a node's listing or a static copy's index.
 
 use super::{Fetched, Files, Resource, SourceError};
 use tamga_ledger::tree::TreeSize;
 
-/// Checkpoints of one page of a static copy.
+/// Checkpoints per page when reading a static copy.
 const PAGE: usize = 256;
 
-/// A page as a source lists it. Nothing is verified.
+/// An unverified page of checkpoints, as listed by a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
     /// Sizes and notes, ascending by size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
-    /// Where the next page begins; none after the last.
+    /// The size at which the next page starts, or `None` if this is the last page.
     pub next: Option<TreeSize>,
 }
 
-/// A page of an archive. Nothing is verified.
+/// An unverified page of archived checkpoints.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ArchivePage {
     /// Sizes and notes, ascending by size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
-    /// Sizes that the index names and that are not there.
+    /// Sizes that the index lists but whose checkpoints are missing.
     pub missing: Vec<TreeSize>,
 }
 
-/// An archive, read in order. Memory: one page, and the index of a static copy.
+/// A cursor over an archive. It keeps one page in memory, plus the index if the source is a static copy.
 pub struct Archive<'a> {
     files: Files<'a>,
     upto: TreeSize,
@@ -38,10 +38,11 @@ enum At {
 }
 
 impl<'a> Archive<'a> {
-    /// The checkpoints of more than `after` and at most `upto` entries; `None` if the source shows no archive.
+    /// Opens the archive for sizes greater than `after` and at most `upto`, and reads the first page. Returns `None` if
+    /// the source has no archive.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the source cannot be read, or if its listing or index is malformed.
     pub fn open(files: Files<'a>, after: TreeSize, upto: TreeSize) -> Result<Option<(Self, ArchivePage)>, SourceError> {
         let Ok(from) = TreeSize::new(after.get() + 1) else { return Ok(None) };
         if let Some(listed) = files.source().archive(from)? {
@@ -56,10 +57,10 @@ impl<'a> Archive<'a> {
         Ok(Some((archive, page)))
     }
 
-    /// The next page; `None` after the last.
+    /// Returns the next page, or `None` after the last.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the source cannot be read or its listing is malformed.
     pub fn next_page(&mut self) -> Result<Option<ArchivePage>, SourceError> {
         match &mut self.at {
             At::End => Ok(None),
@@ -86,7 +87,8 @@ impl<'a> Archive<'a> {
         }
     }
 
-    /// A page that has to begin where it was asked to, and to lead on.
+    /// Validates a listed page and advances the cursor. Sizes must ascend from `from`, and the next page must start
+    /// after them.
     fn listed(&mut self, from: TreeSize, listed: Listed) -> Result<ArchivePage, SourceError> {
         let Listed { mut notes, next } = listed;
         let ascending =
@@ -105,22 +107,22 @@ fn malformed(files: Files<'_>, what: &str) -> SourceError {
     SourceError::Malformed { place: format!("{}/checkpoints", files.source().name()), what: what.to_owned() }
 }
 
-/// The sizes that a static copy names.
+/// Fetches and parses a static copy's index of checkpoint sizes.
 fn index(files: Files<'_>) -> Result<Option<Vec<TreeSize>>, SourceError> {
     let Fetched::Found(bytes) = files.fetch(&Resource::ArchiveIndex)? else { return Ok(None) };
     let fault = || malformed(files, "the index is not a list of ascending sizes, one a line");
     sizes(&bytes).map(Some).ok_or_else(fault)
 }
 
-/// The sizes of an index; none if it is not a list of ascending sizes, one a line.
+/// Parses an index. Returns `None` unless it is a list of ascending sizes, one per line.
 pub(crate) fn sizes(bytes: &[u8]) -> Option<Vec<TreeSize>> {
-    // As written, and no other way: a zero in front could hide which size is meant.
+    // Accept only the canonical form. A leading zero could disguise which size is meant.
     let line = |line: &str| {
         let size: u64 = line.parse().ok().filter(|size: &u64| *size > 0 && size.to_string() == line)?;
         TreeSize::new(size).ok()
     };
     let text = std::str::from_utf8(bytes).ok()?;
-    // Not `lines`, which takes a last line that was cut and carriage returns as well.
+    // Avoid `lines`, which would accept a truncated last line and carriage returns.
     let lines = if text.is_empty() { None } else { Some(text.strip_suffix('\n')?.split('\n')) };
     let sizes: Vec<TreeSize> = lines.into_iter().flatten().map(line).collect::<Option<_>>()?;
     sizes.is_sorted_by(|a, b| a < b).then_some(sizes)
@@ -132,7 +134,7 @@ mod tests {
 
     use super::*;
 
-    /// The same cases as every other implementation has (FORMAT.md §15).
+    /// Uses the test vectors shared by all implementations (FORMAT.md §15).
     #[test]
     fn an_index_is_read_as_the_vectors_say() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ledger/tests/vectors/json/copies.json");

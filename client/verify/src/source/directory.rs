@@ -8,7 +8,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::{Disk, Open};
 
-/// A folder with the static layout.
+/// A source that reads a static copy of a ledger from a folder.
 #[derive(Debug)]
 pub struct DirectorySource {
     disk: Arc<dyn Disk>,
@@ -17,7 +17,7 @@ pub struct DirectorySource {
 }
 
 impl DirectorySource {
-    /// The copy in `folder`.
+    /// Creates a source for the copy in `folder`.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path) -> Self {
         Self { disk, folder: folder.to_owned(), name: folder.display().to_string() }
@@ -39,7 +39,7 @@ impl Source for DirectorySource {
             Ok(bytes) => Ok(Fetched::Found(bytes)),
             Err(error) => match error.kind() {
                 io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => Ok(Fetched::Absent),
-                // A page that was saved in place of a file may be longer than the file.
+                // The file is too long, but it may be an HTML page that was saved in place of the real file.
                 io::ErrorKind::InvalidData => match self.beginning(&path) {
                     Some(page) if is_page(&page) => Ok(Fetched::Found(page)),
                     _ => Err(SourceError::TooLarge { place: place(), max: resource.bytes_max() }),

@@ -1,9 +1,8 @@
-//! Makes a copy of a ledger: everything that the checkpoint it carries covers, partial tiles included.
+//! Downloads a copy of a ledger: a checkpoint and everything it covers, including partial tiles.
 //!
-//! Several files are under way at once. Each is synced, the checkpoint last: a copy with a checkpoint is whole. An
-//! interrupted download goes on where it stopped (`kept`). What is copied is not judged here; that is the audit's work. A
-//! mirror ([`crate::mirror`]) lets new files be written beside those that were verified earlier, and has them judged before
-//! anybody sees them.
+//! Several files are fetched concurrently. Each is synced, and the checkpoint is written last, so a copy that has a
+//! checkpoint is complete. An interrupted download resumes where it stopped (`kept`). The files are not audited here. A
+//! mirror ([`crate::mirror`]) downloads new files into a separate folder and audits them before publishing them.
 
 use super::files::bundle_count;
 use super::kept::{archive_there, bodies_fit, entries_fit, joined};
@@ -20,11 +19,11 @@ use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, Open};
 
-/// Why a copy could not be made.
+/// The reason a download failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DownloadError {
-    /// The source.
+    /// The source could not be read.
     #[error(transparent)]
     Source(#[from] SourceError),
     /// The source's checkpoint does not verify: nothing was copied.
@@ -33,9 +32,9 @@ pub enum DownloadError {
     /// The folder cannot be written.
     #[error("{path}: {error}")]
     Disk {
-        /// Which file.
+        /// The file involved.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
     /// The folder holds a copy with more entries.
@@ -48,27 +47,28 @@ pub enum DownloadError {
     },
 }
 
-/// What was copied.
+/// A summary of a completed download.
 #[derive(Debug, Clone)]
 pub struct Downloaded {
-    /// The checkpoint the copy carries.
+    /// The copy's checkpoint.
     pub checkpoint: VerifiedCheckpoint,
     /// Files written.
     pub files: u64,
-    /// Files that were there already.
+    /// Files that were already present.
     pub kept: u64,
     /// Bytes written.
     pub bytes: u64,
-    /// Whether confidential bodies are in it (only after the Voting seal).
+    /// Whether the copy has confidential bodies, which are only available after the Voting seal.
     pub confidential: bool,
-    /// Earlier published checkpoints in it; none where the source shows no archive.
+    /// The number of archived checkpoints in the copy, or `None` if the source has no archive.
     pub archived: Option<u64>,
 }
 
-/// Copies a ledger into `folder`. `progress` hears files done and files in all.
+/// Copies a ledger into `folder`. `progress` receives the number of files done and their total.
 ///
 /// # Errors
-/// [`DownloadError`].
+/// Returns [`DownloadError`] if the source cannot be read, its checkpoint does not verify, the folder cannot be
+/// written, or the folder already holds a larger copy.
 pub fn download(
     source: &dyn Source,
     trust: &Trust,
@@ -79,15 +79,15 @@ pub fn download(
     download_beside(source, trust, disk, folder, None, progress)
 }
 
-/// A verified copy that a download continues without touching it.
+/// An existing verified copy that a download builds on without modifying it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Base<'a> {
     /// Its folder.
     pub(crate) folder: &'a Path,
 }
 
-/// As [`download`]; files that never change are not fetched where `base` has them, or where `folder` does from a download that
-/// was interrupted. The index of archived checkpoints names those of `base` too.
+/// Like [`download`], but skips immutable files that `base` has, as well as those left in `folder` by an interrupted
+/// download. The new archive index also lists the checkpoints in `base`.
 pub(crate) fn download_beside(
     source: &dyn Source,
     trust: &Trust,
@@ -117,7 +117,7 @@ pub(crate) fn download_beside(
     }
     let bundles: Vec<_> = (0..bundles).filter_map(|index| TilePath::in_tree(TileKind::Entries, index, size)).collect();
     sum.add(each(&bundles, |path| copy.take_entries(*path), &mut step)?);
-    // A node that withholds the first is not asked for the others.
+    // If the source withholds the first confidential bundle, do not ask for the others.
     let (first, others) = bundles.split_at(bundles.len().min(1));
     let take = |path: &TilePath| copy.take_if_public(Resource::Confidential(*path));
     sum.add(each(first, take, &mut step)?);
@@ -129,7 +129,7 @@ pub(crate) fn download_beside(
         sum.add(copy.write(&Resource::History, &history)?);
     }
     let archived = copy.archive(size, &mut sum)?;
-    // Crash before this: the copy has no checkpoint, or the earlier, smaller one, whose files are all still there.
+    // A crash before this write leaves no checkpoint, or the previous one, whose files are all still present.
     sum.add(copy.write(&Resource::Checkpoint, &note)?);
     if let Some(before) = before {
         drop_narrower(disk, folder, before, size);
@@ -140,10 +140,11 @@ pub(crate) fn download_beside(
     Ok(Downloaded { checkpoint, files, kept, bytes, confidential, archived })
 }
 
-/// Files that are under way at once. Over a long line each answer takes its time, and a national ledger has 26,000 files.
+/// The number of concurrent requests. A national ledger has 26,000 files, which is slow to fetch one by one over a
+/// high-latency connection.
 pub(super) const AT_ONCE: usize = 8;
 
-/// Does `work` with each item, several at a time, and calls `done` after each. After a failure nothing more is begun.
+/// Runs `work` on the items concurrently, and calls `done` after each. No new items are started after a failure.
 fn each<T: Sync>(
     items: &[T],
     work: impl Fn(&T) -> Result<Taken, DownloadError> + Sync,
@@ -157,7 +158,7 @@ fn each<T: Sync>(
             let (send, begin, work) = (send.clone(), &begin, &work);
             scope.spawn(move || {
                 while let Some(item) = begin() {
-                    // The other end listens until all threads have ended.
+                    // This cannot fail, because the receiver lives until all threads have finished.
                     let _ = send.send(work(item));
                 }
             });
@@ -178,7 +179,7 @@ fn each<T: Sync>(
     })
 }
 
-/// All hash tiles of a tree of that size.
+/// Lists all hash tiles of a tree of this size.
 pub(crate) fn tile_paths(size: TreeSize) -> Vec<TilePath> {
     let mut paths = Vec::new();
     for level in 0..8 {
@@ -191,7 +192,7 @@ pub(crate) fn tile_paths(size: TreeSize) -> Vec<TilePath> {
     paths
 }
 
-/// So many of the newest published checkpoints are read again: their last signature lines come late.
+/// How many of the newest archived checkpoints are fetched again, since signatures can arrive after publication.
 const READ_AGAIN: usize = 16;
 
 struct Copy<'a> {
@@ -202,15 +203,15 @@ struct Copy<'a> {
     base: Option<Base<'a>>,
 }
 
-/// What became of files.
+/// Counters for the files handled so far.
 #[derive(Debug, Clone, Copy, Default)]
 struct Taken {
-    /// Files written, and their bytes.
+    /// The number of files written. `bytes` is their total size.
     written: u64,
     bytes: u64,
-    /// Files that were there already.
+    /// Files that were already present.
     kept: u64,
-    /// Files that the source does not give (yet).
+    /// Files that the source does not provide, at least not yet.
     withheld: u64,
 }
 
@@ -227,7 +228,7 @@ impl Taken {
 }
 
 impl Copy<'_> {
-    /// The size of the copy that is there already; none if there is none.
+    /// Returns the size of the existing copy, if any. Fails if it is larger than the source's size, `there`.
     fn refuse_shrinking(&self, there: TreeSize) -> Result<Option<TreeSize>, DownloadError> {
         let path = self.folder.join(Resource::Checkpoint.to_string());
         let Ok(note) = self.disk.read(&path, Resource::Checkpoint.bytes_max() as u64) else { return Ok(None) };
@@ -237,7 +238,8 @@ impl Copy<'_> {
         }
     }
 
-    /// A bundle; where it does not fit the hashes beside it in a plain copy, those are fetched again too: one of them was damaged.
+    /// Fetches a bundle. In a standalone copy, also fetches its hash tiles again if they do not match, since one side
+    /// must be damaged.
     fn take_entries(&self, path: TilePath) -> Result<Taken, DownloadError> {
         let mut taken = self.take(Resource::Entries(path))?;
         let is_plain = self.base.is_none() && path.width() == TileWidth::Full;
@@ -267,9 +269,11 @@ impl Copy<'_> {
         }
     }
 
-    /// Every published checkpoint up to the copy's own, and the index that names them: it comes last, so that it names only what is
-    /// there. The newest of those that are there are read again. Their partial tiles are a mirror's affair: an audit of a copy reads
-    /// every byte of it, and needs those of the newest checkpoint only.
+    /// Copies every published checkpoint up to `size`, fetching the newest existing ones again. The index is written
+    /// last, so that it only lists files that exist.
+    ///
+    /// The partial tiles for those sizes are only written by mirrors. An audit of a copy reads every byte in it, and
+    /// only needs the tiles of the newest checkpoint.
     fn archive(&self, size: TreeSize, sum: &mut Taken) -> Result<Option<BTreeSet<TreeSize>>, DownloadError> {
         let mut sizes = self.archived_before()?;
         let after = sizes.iter().rev().nth(READ_AGAIN).copied().unwrap_or(TreeSize::ZERO);
@@ -292,13 +296,14 @@ impl Copy<'_> {
         Ok(Some(sizes))
     }
 
-    /// The sizes of which checkpoints are there: those that the base's index names, or that an earlier download has left.
+    /// Returns the sizes of the checkpoints already present: those in the base's index, or those left by an earlier
+    /// download.
     fn archived_before(&self) -> Result<BTreeSet<TreeSize>, DownloadError> {
         let Some(base) = self.base else { return Ok(archive_there(self.disk, self.folder, self.trust)) };
         let path = base.folder.join(Resource::ArchiveIndex.to_string());
         let bytes = match self.disk.read(&path, Resource::ArchiveIndex.bytes_max() as u64) {
             Ok(bytes) => bytes,
-            // The source showed no archive when the base was made.
+            // The source had no archive when the base was created.
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
             Err(error) => return Err(DownloadError::Disk { path, error }),
         };
@@ -306,7 +311,7 @@ impl Copy<'_> {
         Ok(archive::sizes(&bytes).ok_or_else(damaged)?.into_iter().collect())
     }
 
-    /// An archived checkpoint: new, or with signature lines that it did not have.
+    /// Writes an archived checkpoint if it is new or adds signatures.
     fn write_note(&self, resource: &Resource, bytes: &[u8]) -> Result<Taken, DownloadError> {
         let there = self.disk.read(&self.folder.join(resource.to_string()), resource.bytes_max() as u64);
         match there.ok().filter(|there| !there.is_empty()) {
@@ -318,8 +323,10 @@ impl Copy<'_> {
         }
     }
 
-    /// Full hash tiles of the right length never change. In a plain copy full bundles are kept if they fit those, so that a damaged copy
-    /// is mended by the next download; beside a base everything is judged behind this.
+    /// Returns whether a file is already present and need not be fetched.
+    ///
+    /// Full hash tiles never change, so the right length is enough. In a standalone copy, a full bundle must also match
+    /// its hashes, so that the next download repairs damage. With a base, the audit that follows checks everything.
     fn has(&self, resource: &Resource) -> bool {
         let length_of = |folder: &Path| {
             let file = self.disk.open(&folder.join(resource.to_string()), Open::Read);

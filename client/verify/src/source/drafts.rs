@@ -1,4 +1,5 @@
-//! What a node says to a program that drafts a record: which number is free, and what the ledger would say.
+//! Requests and responses for checking a draft record with a node, which returns a free sequence number and the
+//! expected verdict.
 
 use crate::evidence::Language;
 use base64::Engine as _;
@@ -7,33 +8,35 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::Record;
 
-/// A node's answer about a draft. It is this node's word; the ledger judges the record when it comes.
+/// A node's response to a draft. It is only this node's prediction: the ledger judges the record when it is submitted.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct DraftAnswer {
-    /// The number for the record; of a list, for its first one.
+    /// The sequence number to use for the record, or for the first record of a series.
     pub sequence: u64,
-    /// Why the ledger would refuse the record now; none if it would not, or if the node does not say it for this kind.
+    /// Why the ledger would refuse the record now. `None` if it would not, or if the node does not predict refusals for
+    /// this kind.
     pub refusal: Option<Objection>,
-    /// Rules that the record would break, and be recorded with.
+    /// The flags that the record would be recorded with.
     #[serde(default, deserialize_with = "or_none")]
     pub flags: Vec<Objection>,
-    /// For a Voting seal that lacks nothing else: the root over admitted voters, told to the commission's key.
+    /// For an otherwise complete Voting seal, the root over the admitted voters. Only disclosed for the commission's
+    /// key.
     #[serde(default)]
     pub admitted_root: Option<Digest>,
 }
 
-/// A rule that a record breaks, as a node names it.
+/// A refusal or flag, as reported by a node.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Objection {
-    /// Its number (docs/RULES.md §15).
+    /// Its numeric code (docs/RULES.md §15).
     pub code: u16,
-    /// Its name for programs.
+    /// Its machine-readable name.
     #[serde(default)]
     pub name: Option<String>,
-    /// A sentence, in English.
+    /// A description in English.
     #[serde(default)]
     pub text: Option<String>,
-    /// What a flag tells besides its code (docs/RULES.md); none for a refusal.
+    /// The flag's detail value (docs/RULES.md). `None` for a refusal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<u64>,
 }
@@ -42,22 +45,23 @@ fn or_none<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<Obje
     Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }
 
-/// What is asked about a record that is being drafted.
+/// A request to check and number a draft record.
 #[derive(Debug, Clone, Copy)]
 pub struct DraftQuestion<'a> {
     /// The record, without signatures.
     pub record: &'a Record,
-    /// How many records of its author follow each other, this one included; 0 if the record has its number.
+    /// How many consecutive sequence numbers the author needs, including this record's. 0 if the record is already
+    /// numbered.
     pub numbers: u32,
-    /// The request for these numbers, signed by one of the record's signers ([`tamga_ledger::reservation`]):
-    /// strangers, who ask unsigned, cannot use them up.
+    /// A reservation for these numbers, signed by one of the record's signers ([`tamga_ledger::reservation`]). It draws
+    /// on a reserve that unauthenticated callers cannot exhaust.
     pub reservation: Option<&'a [u8]>,
-    /// In which language objections are told.
+    /// The language for the descriptions of objections.
     pub language: Language,
 }
 
 impl DraftQuestion<'_> {
-    /// Address below a node, and body.
+    /// Returns the request's path, relative to the node's URL, and its JSON body.
     pub(super) fn to_request(self) -> Option<(String, serde_json::Value)> {
         let mut body = serde_json::json!({ "record": BASE64.encode(self.record.to_bytes()), "numbers": self.numbers });
         if let Some(signed) = self.reservation {

@@ -1,4 +1,4 @@
-//! Typed reads on top of a [`Source`]: falls back from partial to full files, cuts bundles into entries.
+//! Typed reads on top of a [`Source`]. Falls back from partial to full files, and splits bundles into entries.
 
 use super::page::is_another;
 use super::{Fetched, Resource, Source, SourceError, Tree};
@@ -6,22 +6,22 @@ use tamga_ledger::tree::{
     Hash, LeafHashes, TILE_WIDTH, TileError, TileKind, TilePath, TreeSize, decode_bundle, tile_hashes,
 };
 
-/// Reads of one ledger.
+/// Typed access to one ledger's files.
 #[derive(Clone, Copy)]
 pub struct Files<'a> {
     source: &'a dyn Source,
-    /// How many entries the source has, where that is known.
+    /// The source's current size, if known.
     latest: Option<TreeSize>,
 }
 
-/// A bundle's entries, and whether all of them could be cut out.
+/// A bundle's entries, and any problem found while splitting it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bundle {
-    /// As many as are due. Where the bundle is damaged, those behind the damage are empty.
+    /// Always the expected number of entries. In a damaged bundle, those after the damage are empty.
     pub entries: Vec<Vec<u8>>,
-    /// How many of them were read: all, unless the bundle is damaged or short.
+    /// The number of entries that could be read. This is all of them unless the bundle is damaged or short.
     pub whole: usize,
-    /// What is wrong with the bundle as a whole.
+    /// The problem with the bundle, if any.
     pub fault: Option<SourceError>,
 }
 
@@ -32,8 +32,8 @@ impl<'a> Files<'a> {
         Self { source, latest: None }
     }
 
-    /// The same, knowing that the source has files for so many entries: where it lacks a partial file of an earlier size, the newest one
-    /// begins with it.
+    /// Records the source's current size. A missing partial file for an earlier size can then be cut from the newest
+    /// one.
     #[must_use]
     pub(crate) const fn having(self, latest: TreeSize) -> Self {
         Self { latest: Some(latest), ..self }
@@ -45,8 +45,8 @@ impl<'a> Files<'a> {
         self.source
     }
 
-    /// What the source has under this name. Where it gives a page or a text in place of the file, it has none: servers of web
-    /// applications do so, with status 200, for every address that they do not know.
+    /// Fetches a resource, treating an HTML page or unexpected text as absent. Some web servers answer every unknown
+    /// path that way, with status 200.
     pub(super) fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
         match self.source.fetch(resource)? {
             Fetched::Found(bytes) if is_another(resource, &bytes) => Ok(Fetched::Absent),
@@ -54,7 +54,7 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// That a file is not there, and whether something else is.
+    /// Builds the error for a missing file, noting if the server returned a page instead.
     fn absent(&self, resource: &Resource) -> SourceError {
         match self.source.fetch(resource) {
             Ok(Fetched::Found(_)) => SourceError::Page(self.place(resource)),
@@ -66,10 +66,10 @@ impl<'a> Files<'a> {
         format!("{}/{resource}", self.source.name())
     }
 
-    /// A file that has to be there. Where a partial tile or bundle is absent, the full one serves (C2SP tlog-tiles).
+    /// Fetches a file that must exist. If a partial tile or bundle is absent, the full one is used (C2SP tlog-tiles).
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the file is missing, withheld or unreadable.
     pub fn required(&self, resource: Resource) -> Result<Vec<u8>, SourceError> {
         match self.optional(resource)? {
             Fetched::Found(bytes) => Ok(bytes),
@@ -78,11 +78,13 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// A file that may be absent or withheld. Out of a full file that serves for a partial one comes what the partial one would have:
-    /// what is behind it belongs to a later checkpoint. A file under its own name is given as it is, with what may be wrong with it.
+    /// Fetches a file that may be absent or withheld.
+    ///
+    /// If a wider file stands in for a partial one, it is truncated, because the rest belongs to a later checkpoint. A
+    /// file found under its own name is returned unchanged, even if it is malformed.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the source cannot be read.
     pub fn optional(&self, resource: Resource) -> Result<Fetched, SourceError> {
         let found = self.fetch(&resource)?;
         if found != Fetched::Absent {
@@ -98,7 +100,7 @@ impl<'a> Files<'a> {
         Ok(Fetched::Absent)
     }
 
-    /// Files that begin with a partial one: the full one, and the newest.
+    /// Returns the files that have this partial file as a prefix: the full one and the newest one.
     fn wider(&self, resource: Resource) -> Vec<Resource> {
         let full = resource.to_full();
         if full == resource {
@@ -114,18 +116,19 @@ impl<'a> Files<'a> {
         [full].into_iter().chain(newest.filter(|newest| ![full, resource].contains(newest))).collect()
     }
 
-    /// The latest published checkpoint, unverified.
+    /// Fetches the latest published checkpoint without verifying it.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if it is missing or unreadable.
     pub fn checkpoint(&self) -> Result<Vec<u8>, SourceError> {
         self.required(Resource::Checkpoint)
     }
 
-    /// The organisations' decisions with their proofs, unverified; none where the source has no such file.
+    /// Fetches the governance decisions and their proofs without verifying them. Returns `None` if there is no such
+    /// file.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the source cannot be read.
     pub fn history(&self) -> Result<Option<Vec<u8>>, SourceError> {
         match self.fetch(&Resource::History)? {
             Fetched::Found(bytes) => Ok(Some(bytes)),
@@ -133,18 +136,19 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// An earlier published checkpoint of exactly that size, unverified.
+    /// Fetches the archived checkpoint of exactly this size without verifying it.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if it is missing or unreadable.
     pub fn archived(&self, size: TreeSize) -> Result<Vec<u8>, SourceError> {
         self.required(Resource::Archived(size))
     }
 
-    /// Entry 0, unverified: from its own file, or from the first bundle of a ledger of `size` entries.
+    /// Fetches entry 0 without verifying it, from its own file or else from the first bundle of a ledger of `size`
+    /// entries.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if it is missing or unreadable.
     pub fn genesis(&self, size: Option<TreeSize>) -> Result<Vec<u8>, SourceError> {
         match (self.fetch(&Resource::Genesis)?, size) {
             (Fetched::Found(bytes), _) => Ok(bytes),
@@ -156,10 +160,10 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// The bytes of a hash tile.
+    /// Fetches the bytes of a hash tile.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the tile is missing, unreadable or too long.
     pub fn tile(&self, tree: Tree, path: &TilePath) -> Result<Vec<u8>, SourceError> {
         let resource = Resource::Tile(tree, *path);
         let bytes = self.required(resource)?;
@@ -171,20 +175,21 @@ impl<'a> Files<'a> {
         Ok(bytes)
     }
 
-    /// The hashes of a hash tile.
+    /// Fetches a hash tile and splits it into hashes.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the tile is missing, unreadable or malformed.
     pub fn hashes(&self, tree: Tree, path: &TilePath) -> Result<Vec<Hash>, SourceError> {
         let bytes = self.tile(tree, path)?;
         let place = || self.place(&Resource::Tile(tree, *path));
         tile_hashes(path, &bytes).map_err(|error| SourceError::Tile { place: place(), error })
     }
 
-    /// The `index`-th bundle of a ledger of `size` entries, as many entries as are due.
+    /// Fetches bundle number `index` of a ledger of `size` entries.
     ///
     /// # Errors
-    /// [`SourceError`] when it cannot be read at all; damage is in the answer.
+    /// Returns [`SourceError`] if the bundle cannot be fetched. Damage inside it is reported in `Bundle::fault`
+    /// instead.
     pub fn entries(&self, index: u64, size: TreeSize) -> Result<Bundle, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Entries, index, size) else {
             return Ok(Bundle { entries: Vec::new(), whole: 0, fault: None });
@@ -194,10 +199,10 @@ impl<'a> Files<'a> {
         Ok(cut(&bytes, path.width().count(), &self.place(&resource)))
     }
 
-    /// The confidential bodies beside the `index`-th bundle; `None` where they are absent or not public.
+    /// Fetches the confidential bodies for bundle number `index`. Returns `None` if they are absent or not public.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// Returns [`SourceError`] if the source cannot be read.
     pub fn confidential(&self, index: u64, size: TreeSize) -> Result<Option<Bundle>, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Entries, index, size) else { return Ok(None) };
         let resource = Resource::Confidential(path);
@@ -208,7 +213,7 @@ impl<'a> Files<'a> {
     }
 }
 
-/// Cuts a bundle as far as it can be cut, and says what is wrong with the rest.
+/// Splits a bundle into as many entries as possible, and describes any problem with the rest.
 fn cut(bytes: &[u8], due: usize, place: &str) -> Bundle {
     let (place, mut entries) = (place.to_owned(), whole_entries(bytes, due));
     let cut: usize = entries.iter().map(|entry| entry.len() + 2).sum();
@@ -222,7 +227,7 @@ fn cut(bytes: &[u8], due: usize, place: &str) -> Bundle {
     Bundle { entries, whole, fault }
 }
 
-/// What a partial file would have, out of the full one.
+/// Truncates a wider file to the contents of the partial file `resource`.
 pub(super) fn front(resource: &Resource, mut bytes: Vec<u8>) -> Vec<u8> {
     match resource {
         Resource::Tile(_, path) => bytes.truncate(path.width().count() * 32),
@@ -235,7 +240,7 @@ pub(super) fn front(resource: &Resource, mut bytes: Vec<u8>) -> Vec<u8> {
     bytes
 }
 
-/// The entries in front of the place where a bundle cannot be read on.
+/// Returns up to `due` entries, stopping at the first incomplete one.
 fn whole_entries(bytes: &[u8], due: usize) -> Vec<Vec<u8>> {
     let (mut entries, mut rest) = (Vec::new(), bytes);
     while entries.len() < due
@@ -248,7 +253,7 @@ fn whole_entries(bytes: &[u8], due: usize) -> Vec<Vec<u8>> {
     entries
 }
 
-/// Leaf hashes of a bundle out of the level-0 tiles of both trees.
+/// Pairs up a bundle's leaf hashes from the level-0 tiles of the two trees.
 #[must_use]
 pub fn leaf_hashes(sha256: &[Hash], blake3: &[Hash]) -> Vec<LeafHashes> {
     sha256.iter().zip(blake3).map(|(sha256, blake3)| LeafHashes { sha256: *sha256, blake3: *blake3 }).collect()

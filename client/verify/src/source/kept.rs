@@ -1,4 +1,4 @@
-//! What of an earlier download is as it has to be, so that it is not fetched again.
+//! Checks which files from an earlier download are intact, so that they need not be fetched again.
 
 use super::{Resource, Tree, archive_sizes};
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ fn read(disk: &dyn Disk, folder: &Path, resource: Resource) -> Option<Vec<u8>> {
     disk.read(&folder.join(resource.to_string()), resource.bytes_max() as u64).ok()
 }
 
-/// Whether a full bundle's entries are those that the tile beside it has the hashes of.
+/// Returns whether a full bundle's entries match the hashes in its SHA-256 tile.
 pub(super) fn entries_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
     let tile = TilePath::new(TileKind::Hashes(0), path.index(), TileWidth::Full).ok();
     let tile = tile.and_then(|tile| read(disk, folder, Resource::Tile(Tree::Sha256, tile)));
@@ -26,7 +26,7 @@ pub(super) fn entries_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> boo
     hashes == tile
 }
 
-/// Whether the confidential bodies beside a full bundle are those that its records were signed with.
+/// Returns whether a full bundle's confidential bodies match the digests in its records.
 pub(super) fn bodies_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
     let bodies = read(disk, folder, Resource::Confidential(path));
     let Some((bodies, entries)) = bodies.zip(read(disk, folder, Resource::Entries(path))) else { return false };
@@ -35,13 +35,13 @@ pub(super) fn bodies_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool
     bodies.len() as u64 == TILE_WIDTH && entries.len() == bodies.len() && pairs.all(|(entry, body)| fits(entry, body))
 }
 
-/// Whether bodies belong to the entries beside them, as far as they are there: nodes erase them once the ledger is archived.
+/// Returns whether all non-empty bodies match their entries. Nodes erase bodies once the ledger is archived.
 pub(crate) fn bodies_belong(entries: &[u8], bodies: &[u8]) -> bool {
     let (Ok(bodies), Ok(entries)) = (decode_bundle(bodies), decode_bundle(entries)) else { return false };
     entries.iter().zip(&bodies).all(|(entry, body)| body.is_empty() || fits(entry, body))
 }
 
-/// Whether a body of the earlier bundle is blank in the later one.
+/// Returns whether any body in the earlier bundle is empty in the later one.
 pub(crate) fn bodies_are_erased(earlier: &[u8], later: &[u8]) -> bool {
     let (Ok(earlier), Ok(later)) = (decode_bundle(earlier), decode_bundle(later)) else { return false };
     earlier.iter().zip(&later).any(|(earlier, later)| !earlier.is_empty() && later.is_empty())
@@ -58,7 +58,8 @@ fn due(entry: &[u8]) -> Option<tamga_ledger::ids::Digest> {
     record_of(&Entry::from_bytes(entry).ok()?)?.confidential.0
 }
 
-/// The sizes of archived checkpoints that need not be fetched again: those in front of the first that is missing or has lost something.
+/// Returns the sizes of the archived checkpoints that need not be fetched again, up to the first missing or incomplete
+/// one.
 pub(super) fn archive_there(disk: &dyn Disk, folder: &Path, trust: &Trust) -> BTreeSet<TreeSize> {
     let index = read(disk, folder, Resource::ArchiveIndex).unwrap_or_default();
     let names = disk.list(&folder.join("checkpoints")).unwrap_or_default();
@@ -71,7 +72,7 @@ pub(super) fn archive_there(disk: &dyn Disk, folder: &Path, trust: &Trust) -> BT
     known.collect::<BTreeSet<_>>().into_iter().take_while(is_whole).collect()
 }
 
-/// Whether a checkpoint has the lines that it needs. Whether they verify, the audit says.
+/// Returns whether a checkpoint has the signature lines that its policy requires. The audit verifies them later.
 fn has_signatures(note: &[u8], size: TreeSize, trust: &Trust) -> bool {
     let Ok(note) = UnverifiedCheckpoint::from_bytes(note) else { return false };
     let policy = trust.policy_at(size);
@@ -80,8 +81,10 @@ fn has_signatures(note: &[u8], size: TreeSize, trust: &Trust) -> bool {
     note.claimed().size == size && logged && policy.evaluate(policy.keys().filter(has)).satisfied
 }
 
-/// A published checkpoint with the signature lines that came late: log signatures of other nodes, and witnesses' lines. None if the new
-/// note has none to add. Lines of keys that the policy knows are taken only if they verify. An old one that is damaged gives way.
+/// Merges signatures that arrived late, from other nodes' logs or from witnesses, into a published checkpoint.
+///
+/// Returns `None` if `new` adds nothing. Signatures by keys in the policy are only kept if they verify. If `old` is
+/// damaged, it is replaced by `new`.
 pub(crate) fn joined(old: &[u8], new: &[u8], trust: &Trust) -> Option<Vec<u8>> {
     let mut late = UnverifiedCheckpoint::from_bytes(new).ok()?;
     let Ok(mut note) = UnverifiedCheckpoint::from_bytes(old) else { return Some(new.to_vec()) };

@@ -1,9 +1,9 @@
-//! Partial tiles of earlier published sizes, for mirrors. C2SP tlog-tiles: a server of a log has each of them until the full
-//! tile is there. Every one is the beginning of the newest: they cost no request.
+//! Writes the partial tiles of earlier published sizes, for mirrors. C2SP tlog-tiles requires a log to serve them until
+//! the full tile exists. Each is a prefix of the newest tile, so no extra requests are needed.
 //!
-//! A tree has one partial tile a level at most, and a tile has 255 narrower ones: some megabytes in all, which go away when it is full.
-//! Bundles are as narrow as checkpoints were published within one: while a roll is imported, whose chunks have 54 KB each, that may be some
-//! hundred megabytes for a while.
+//! A tree has at most one partial tile per level, and each has at most 255 narrower versions. These take a few
+//! megabytes in total and are removed once the tile is full. A bundle has one narrower version per checkpoint published
+//! within it. While a roll is being imported in 54 KB chunks, they can temporarily take a few hundred megabytes.
 
 use super::download::DownloadError;
 use super::files::front;
@@ -13,7 +13,7 @@ use std::path::Path;
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 use tamga_platform::disk::Disk;
 
-/// The partial tile of each level, and the partial bundle, in a tree of that size.
+/// Returns the partial tile at each level, and the partial bundle, of a tree of this size.
 fn edge(size: TreeSize) -> impl Iterator<Item = TilePath> {
     let kinds = (0..8).map(TileKind::Hashes).chain([TileKind::Entries]);
     let last = move |kind| {
@@ -23,7 +23,8 @@ fn edge(size: TreeSize) -> impl Iterator<Item = TilePath> {
     kinds.filter_map(last)
 }
 
-/// Writes what published checkpoints of these sizes need, and what is not there yet, out of the newest files, which are there.
+/// Writes the missing partial files for checkpoints of these `sizes`, by truncating the files for size `now`. Those
+/// must already exist.
 pub(crate) fn place_narrower(
     disk: &dyn Disk,
     folder: &Path,
@@ -73,8 +74,8 @@ fn place(
     Ok(())
 }
 
-/// Removes partial tiles and bundles of a tree of `before` entries that are full in one of `now`: readers of an earlier checkpoint find
-/// the full one (C2SP tlog-tiles). What cannot be removed does no harm.
+/// Removes the tiles and bundles that were partial at size `before` and are full at size `now`. Readers of earlier
+/// checkpoints fall back to the full file (C2SP tlog-tiles). Errors are ignored, since leftover files are harmless.
 pub(crate) fn drop_narrower(disk: &dyn Disk, folder: &Path, before: TreeSize, now: TreeSize) {
     for path in edge(before) {
         let full =

@@ -1,11 +1,12 @@
-//! Web pages where a ledger's file is due: servers that answer for files that are not there with a page of their own, and status 200.
+//! Detects web pages served in place of ledger files. Some servers answer requests for missing files with an HTML page
+//! and status 200.
 
 use super::Resource;
 
-/// A page begins so, after blanks and a mark. Longer beginnings are not looked at.
+/// How many bytes at the start of a file are inspected, including any byte order mark and whitespace.
 const LOOKED_AT: usize = 512;
 
-/// Whether these bytes are a web page. Cut off or not: only the beginning counts.
+/// Returns whether `bytes` starts like an HTML page. The page may be truncated.
 #[must_use]
 pub fn is_page(bytes: &[u8]) -> bool {
     let head = bytes.get(..bytes.len().min(LOOKED_AT)).unwrap_or_default();
@@ -14,15 +15,15 @@ pub fn is_page(bytes: &[u8]) -> bool {
     [&b"<!doctype"[..], b"<html", b"<head", b"<!--"].into_iter().any(begins)
 }
 
-/// Whether these bytes cannot be the file, because they are a page, or text where hashes or entries are due: the server has no such
-/// file, whatever its status says.
+/// Returns whether `bytes` cannot be the requested file, because it is an HTML page, or text where binary data is
+/// expected. The file then counts as absent, whatever the HTTP status.
 pub(super) fn is_another(resource: &Resource, bytes: &[u8]) -> bool {
     let binary = matches!(resource, Resource::Tile(..) | Resource::Entries(_) | Resource::Confidential(_));
     is_page(bytes) || (binary && is_text(bytes))
 }
 
-/// Printable text with line ends. Hashes are none (one in 10^13 at the least), nor are bundles: lengths and heads are control
-/// characters.
+/// Returns whether `bytes` starts with printable ASCII text. A tile of hashes does so with a probability of at most one
+/// in 10^13. A bundle never does, because its length prefixes and headers contain control characters.
 fn is_text(bytes: &[u8]) -> bool {
     let head = bytes.get(..bytes.len().min(LOOKED_AT)).unwrap_or_default();
     !head.is_empty() && head.iter().all(|byte| matches!(byte, b'\t' | b'\n' | b'\r' | b' '..=b'~'))

@@ -1,15 +1,15 @@
-//! TLS for readers: whose certificate a server shows, and what may be asked of one that is not known.
+//! TLS certificate checks for readers, and which requests may be sent to an unknown server.
 //!
-//! | the certificate | reading | asking for what no signature proves |
+//! | the server's certificate | reading | requests with unsigned answers |
 //! |---|---|---|
 //! | has the pinned key (`https://HOST:PORT#KEY`) | yes | yes |
-//! | has the key that the organisations registered for a node | yes | yes |
-//! | is vouched for by this system's roots, for this name | yes | yes |
-//! | is any other one | yes, and it is said | no |
-//! | has another key than the pinned one | no | no |
+//! | has a key that the organisations registered for a node | yes | yes |
+//! | is valid for this name under the system's root certificates | yes | yes |
+//! | is unknown | yes, and this is reported | no |
+//! | has a key other than the pinned one | no | no |
 //!
-//! An unknown certificate does no harm to a reader: everything read is verified against the pinned genesis digest. What a
-//! node answers to a draft is not signed, and a person acts on it: there the server has to be known.
+//! An unknown certificate cannot harm a reader, because everything read is verified against the pinned genesis digest.
+//! A node's answer about a draft is unsigned and a person acts on it, so that server must be authenticated.
 
 use super::download::AT_ONCE;
 use rustls::client::WebPkiServerVerifier;
@@ -34,14 +34,14 @@ use ureq::unversioned::transport::{
     Transport, TransportAdapter,
 };
 
-/// What is known of one server's keys.
+/// The TLS keys that are trusted for one server.
 #[derive(Debug, Default)]
 pub(super) struct Known {
-    /// The only key that is accepted, if the reader has named one.
+    /// The only accepted key, if the user pinned one.
     pinned: Option<Digest>,
-    /// Keys that the organisations have registered for nodes, once the ledger has been verified that far.
+    /// The keys that the organisations registered for nodes. Filled in once the ledger has been verified far enough.
     registered: Mutex<BTreeSet<Digest>>,
-    /// The key of a certificate that neither the system nor the ledger knew when it was met.
+    /// The key of a certificate that was trusted by neither the system nor the ledger when it was presented.
     unknown: Mutex<Option<Digest>>,
 }
 
@@ -58,14 +58,15 @@ impl Known {
         self.registered.lock().unwrap_or_else(PoisonError::into_inner).contains(key)
     }
 
-    /// The key that the server has shown, if neither the system nor the ledger knows it.
+    /// Returns the key that the server presented, if it is still trusted by neither the system nor the ledger.
     pub(super) fn unknown(&self) -> Option<Digest> {
         let key = *self.unknown.lock().unwrap_or_else(PoisonError::into_inner);
         key.filter(|key| !self.is_registered(key))
     }
 }
 
-/// An agent that follows no redirects and takes every status as an answer. A strict one talks to known servers only.
+/// Creates an HTTP agent that follows no redirects and treats no status as an error. If `strict`, it rejects unknown
+/// servers.
 pub(super) fn agent(timeout: Duration, known: Arc<Known>, strict: bool) -> ureq::Agent {
     agent_with(timeout, known, strict, false)
 }
@@ -76,7 +77,7 @@ fn agent_with(timeout: Duration, known: Arc<Known>, strict: bool, status_as_erro
         .timeout_connect(Some(Duration::from_secs(10)))
         .timeout_global(Some(timeout))
         .max_redirects(0)
-        // As many as a download uses at once: another handshake for each file takes longer than the file.
+        // Keep one connection per concurrent download, since a handshake takes longer than fetching a file.
         .max_idle_connections_per_host(AT_ONCE)
         .user_agent(concat!("tamga/", env!("CARGO_PKG_VERSION")))
         .build();
@@ -85,17 +86,19 @@ fn agent_with(timeout: Duration, known: Arc<Known>, strict: bool, status_as_erro
     ureq::Agent::with_parts(config, connector, DefaultResolver::default())
 }
 
-/// For what is sent rather than read, such as alarms: `https://` only to servers that this system's roots vouch for, or
-/// whose key the address names (`https://HOST:PORT#KEY`). The address comes back without the key.
+/// Creates an HTTP agent for sending data, such as alarms, and returns it with `address` minus any pinned key.
+///
+/// Over `https://`, it only connects to a server that the system's root certificates trust, or whose key is pinned in
+/// the address (`https://HOST:PORT#KEY`).
 ///
 /// # Errors
-/// Why the address cannot be used.
+/// Returns a message if the pinned key is malformed or is attached to a non-HTTPS address.
 pub fn strict_agent(address: &str, timeout: Duration) -> Result<(ureq::Agent, String), String> {
     let (address, pinned) = split_pin(address)?;
     Ok((agent_with(timeout, Arc::new(Known::pinned_to(pinned)), true, true), address.to_owned()))
 }
 
-/// An address, and the key behind its `#`.
+/// Splits an address into its URL and the pinned key after `#`, if any.
 pub(super) fn split_pin(address: &str) -> Result<(&str, Option<Digest>), String> {
     let Some((address, key)) = address.split_once('#') else { return Ok((address, None)) };
     if !address.starts_with("https://") {
@@ -106,7 +109,7 @@ pub(super) fn split_pin(address: &str) -> Result<(&str, Option<Digest>), String>
     Ok((address, Some(key)))
 }
 
-/// Whether a connection failed because of whose certificate it was.
+/// Returns whether a connection failed because the server's certificate was rejected.
 pub(super) fn is_refused(error: &ureq::Error) -> bool {
     let ureq::Error::Io(error) = error else { return false };
     let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<Error>());
@@ -116,7 +119,8 @@ pub(super) fn is_refused(error: &ureq::Error) -> bool {
 struct TlsConnector {
     known: Arc<Known>,
     strict: bool,
-    /// Made at the first connection: reading the system's roots takes milliseconds that plain HTTP does not need.
+    /// Built on first use, because loading the system's root certificates takes milliseconds and plain HTTP does not
+    /// need them.
     config: OnceLock<Arc<ClientConfig>>,
 }
 
@@ -166,7 +170,7 @@ impl<In: Transport> Connector<In> for TlsConnector {
     }
 }
 
-/// A connection with TLS around it.
+/// A TLS connection.
 pub(super) struct TlsTransport {
     buffers: LazyBuffers,
     stream: StreamOwned<ClientConnection, TransportAdapter>,
@@ -205,12 +209,13 @@ impl Transport for TlsTransport {
     }
 }
 
-/// The table at the head of this module. The handshake's signature is verified in any case: the server has the key.
+/// Implements the table in the module docs. The handshake signature is always verified, which proves that the server
+/// holds the key.
 #[derive(Debug)]
 struct Verifier {
     known: Arc<Known>,
     strict: bool,
-    /// None where this system has no roots.
+    /// `None` if the system has no root certificates.
     system: Option<Arc<WebPkiServerVerifier>>,
     provider: Arc<CryptoProvider>,
 }

@@ -1,4 +1,5 @@
-//! One file that verifies offline: a receipt with the genesis entry, and the decisions that changed the trust policy in between.
+//! Proof bundles, which verify offline. One file holds a receipt, the genesis entry and the decisions that changed the
+//! trust policy in between.
 
 use minicbor::{Decode, Encode};
 use tamga_ledger::codec::{self, CodecError};
@@ -8,7 +9,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::receipt::{RECEIPT_BYTES_MAX, Receipt, ReceiptError, VerifiedReceipt};
 use tamga_ledger::trust::Trust;
 
-/// Longest bundle file.
+/// Maximum size of a proof bundle file, in bytes.
 pub const BUNDLE_BYTES_MAX: usize = RECEIPT_BYTES_MAX + ENTRY_BYTES_MAX + HISTORY_BYTES_MAX + 64;
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -40,37 +41,37 @@ struct BundleBytes2 {
     history: Vec<u8>,
 }
 
-/// A receipt and the genesis entry that its verification starts from. Nothing is verified.
+/// An unverified receipt, together with the genesis entry and the decisions needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProofBundle {
     /// Entry 0.
     pub genesis: Vec<u8>,
     /// The receipt.
     pub receipt: Receipt,
-    /// The organisations' decisions with their proofs; empty while nothing was decided.
+    /// The governance decisions with their proofs. Empty if there have been none.
     pub history: History,
 }
 
-/// Bytes that are no bundle.
+/// The reason a file is not a valid proof bundle.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BundleFileError {
-    /// Not canonical.
+    /// The encoding is not canonical.
     #[error("not a proof bundle: {0}")]
     Codec(#[from] CodecError),
-    /// A later version.
+    /// The bundle has an unknown version.
     #[error("proof bundle version {0} is not known here; this software reads versions 1 and 2")]
     Version(u64),
-    /// The receipt in it.
+    /// The receipt is malformed.
     #[error("the receipt in the bundle: {0}")]
     Receipt(#[from] ReceiptError),
-    /// The history in it.
+    /// The history is malformed.
     #[error("the history in the bundle: {0}")]
     History(#[from] HistoryError),
 }
 
 impl ProofBundle {
-    /// Canonical bytes.
+    /// Returns the canonical encoding.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let (genesis, receipt) = (self.genesis.clone(), self.receipt.to_bytes());
@@ -80,10 +81,10 @@ impl ProofBundle {
         codec::encode(&BundleBytes2 { version: 2, genesis, receipt, history: self.history.to_bytes() })
     }
 
-    /// Reads canonical bytes; verifies nothing.
+    /// Decodes a bundle without verifying it.
     ///
     /// # Errors
-    /// [`BundleFileError`].
+    /// Returns [`BundleFileError`] if the bytes are malformed or have an unknown version.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, BundleFileError> {
         if let Ok(raw) = codec::decode::<BundleBytes2>(bytes, BUNDLE_BYTES_MAX) {
             if raw.version != 2 {
@@ -100,18 +101,18 @@ impl ProofBundle {
         Ok(Self { genesis: raw.genesis, receipt, history: History::default() })
     }
 
-    /// The trust that the genesis entry gives, if it is the pinned one, and the history leads to.
+    /// Derives the trust state from the genesis entry and the history.
     ///
     /// # Errors
-    /// [`super::VerifyError`].
+    /// Returns [`super::VerifyError`] if the genesis entry is not the pinned one or the history does not verify.
     pub fn trust(&self, pinned: &ElectionId) -> Result<Trust, super::VerifyError> {
         Ok(super::trust_of(&self.genesis, pinned)?.follow(&self.history)?)
     }
 
-    /// Verifies everything from the pinned genesis digest on.
+    /// Verifies the receipt, starting from the pinned genesis digest.
     ///
     /// # Errors
-    /// [`super::VerifyError`].
+    /// Returns [`super::VerifyError`] if the genesis entry, the history or the receipt does not verify.
     pub fn verify(&self, pinned: &ElectionId) -> Result<VerifiedReceipt, super::VerifyError> {
         Ok(self.receipt.verify(&self.trust(pinned)?)?)
     }

@@ -1,7 +1,8 @@
-//! The checkpoint by which results and courts' bundles are cited.
+//! Selects the checkpoint that results and court bundles cite.
 //!
-//! After the Archive seal nodes and keys can still be replaced (version 2 of the rules), and refused records become entries too: the
-//! ledger grows while its results stay. What was printed and handed over keeps naming one size.
+//! The ledger keeps growing after the Archive seal, because nodes and keys can still be replaced (since rules version
+//! 2) and refused records also become entries. The results no longer change, so printed documents should keep citing
+//! the same size.
 
 use super::error::VerifyError;
 use super::extends::check_extends;
@@ -12,10 +13,11 @@ use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::TreeSize;
 
-/// The first published checkpoint that covers the Archive seal; the latest where there is no such seal, or the source shows no archive.
+/// Returns the first published checkpoint that covers the Archive seal. Returns the latest checkpoint if there is no
+/// such seal or the source has no archive.
 ///
 /// # Errors
-/// [`VerifyError`], also when that checkpoint and the latest contradict each other.
+/// Returns [`VerifyError`] if that checkpoint cannot be read, does not verify or contradicts the latest one.
 pub fn cited(opened: &Opened<'_>, state: &State) -> Result<VerifiedCheckpoint, VerifyError> {
     match state.seal(Stage::Archive) {
         Some(leaf) => first_covering(opened, leaf),
@@ -23,7 +25,7 @@ pub fn cited(opened: &Opened<'_>, state: &State) -> Result<VerifiedCheckpoint, V
     }
 }
 
-/// The first published checkpoint that covers a leaf, as far as the source shows an archive.
+/// Returns the first published checkpoint that covers a leaf, or the latest one if the source has no archive.
 pub(crate) fn first_covering(opened: &Opened<'_>, leaf: u64) -> Result<VerifiedCheckpoint, VerifyError> {
     let latest = || Ok(opened.checkpoint.clone());
     let Ok(after) = TreeSize::new(leaf) else { return latest() };

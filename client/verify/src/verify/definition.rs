@@ -1,4 +1,5 @@
-//! The election's definition out of a ledger's first entries, without an audit: genesis lists the digest of each part.
+//! Reads the election definition from a ledger's first entries. No audit is needed, because the genesis record lists
+//! each part's digest.
 
 use super::error::VerifyError;
 use super::open::Opened;
@@ -9,10 +10,11 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Body as _, DefinitionPart, Kind};
 use tamga_ledger::submission::record_of;
 
-/// The definition; none if the source does not have all parts yet, or they are not what genesis lists.
+/// Returns the definition, or `None` if the source does not yet have a valid copy of every part that the genesis record
+/// lists.
 ///
 /// # Errors
-/// [`VerifyError`]: entries cannot be read.
+/// Returns [`VerifyError`] if the entries cannot be read.
 pub fn definition(opened: &Opened<'_>) -> Result<Option<Definition>, VerifyError> {
     let due = &opened.trust.election().parts;
     let mut found: BTreeMap<usize, DefinitionPart> = BTreeMap::new();

@@ -1,16 +1,19 @@
-//! Every entry that a published checkpoint covers, held against its roots while it is read.
+//! Streams every entry that a published checkpoint covers, verifying them against its roots.
 
 use super::error::VerifyError;
 use super::open::Opened;
 use crate::source::bundle_count;
 use tamga_ledger::tree::{TILE_WIDTH, TwinFrontier};
 
-/// Lets `read` go through all entries with their leaves, in order, and gives out what it made of them only if they were those
-/// that the organisations cosigned: whatever a source showed at another time, to an audit for example, binds nothing that
-/// it shows now. One bundle is in memory at a time. `progress` hears bundles read and bundles in all.
+/// Passes all entries to `read` in order, with their leaf indexes. Returns its result only if the entries hash to the
+/// checkpoint's roots.
+///
+/// This check is needed even after an audit, because a source can serve different data each time. Only one bundle is in
+/// memory at a time. `progress` receives the number of bundles read and their total.
 ///
 /// # Errors
-/// [`VerifyError::OtherEntries`] if the entries do not hash to the checkpoint's roots; others if they cannot be read.
+/// Returns [`VerifyError::OtherEntries`] if the entries do not match the roots, and another error if they cannot be
+/// read.
 pub fn over_entries<T>(
     opened: &Opened<'_>,
     mut progress: impl FnMut(u64, u64),
@@ -26,7 +29,7 @@ pub fn over_entries<T>(
         })
         .flatten();
     let made = read(&mut in_order);
-    // A reader may have stopped early; the roots are those of all entries.
+    // `read` may have stopped early, but the roots cover all entries.
     in_order.by_ref().for_each(drop);
     drop(in_order);
     match failure {

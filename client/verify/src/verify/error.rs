@@ -1,4 +1,4 @@
-//! What went wrong, and how much it says: a lie was shown, or nothing could be checked.
+//! Verification errors, and whether each one proves that data is false or only that it could not be checked.
 
 use super::bundle::BundleFileError;
 use super::file::NoReceipt;
@@ -14,12 +14,12 @@ use tamga_ledger::receipt::ReceiptError;
 use tamga_ledger::tree::{LeafIndex, TileReadError, TreeSize};
 use tamga_ledger::trust::{Trust, TrustError};
 
-/// What an error says about the ledger.
+/// What an error implies about the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Weight {
-    /// Something shown is false.
+    /// The data is provably false.
     Refuted,
-    /// Nothing was learnt.
+    /// The check could not be completed, so nothing is proven either way.
     Unchecked,
 }
 
@@ -27,19 +27,19 @@ pub enum Weight {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum VerifyError {
-    /// The source.
+    /// The source could not be read, or a file is missing or malformed.
     #[error(transparent)]
     Source(#[from] SourceError),
-    /// Of another election than the pinned one, which its organisations have signed too.
+    /// The data belongs to a validly signed election other than the pinned one.
     #[error("this is of another election: {}, election id {found}; {pinned} was asked for", named(title, *rehearsal))]
     OtherElection {
         /// The election that was asked for.
         pinned: ElectionId,
-        /// The one that it is of.
+        /// The election that the data belongs to.
         found: ElectionId,
-        /// The name of that one.
+        /// That election's title.
         title: Box<Title>,
-        /// Whether that one was a rehearsal.
+        /// Whether that election is a rehearsal.
         rehearsal: bool,
     },
     /// Entry 0 is not the pinned genesis record.
@@ -48,53 +48,53 @@ pub enum VerifyError {
     /// The checkpoint does not satisfy the trust policy.
     #[error("checkpoint: {0}")]
     Checkpoint(#[from] CheckpointVerifyError),
-    /// The way from the genesis record to today's trust policy does not hold.
+    /// The chain of decisions from the genesis record to the current trust policy does not verify.
     #[error("the organisations' decisions: {0}")]
     History(#[from] HistoryError),
-    /// Two published checkpoints that contradict each other, as far as the source's tiles show.
+    /// The source's tiles show that two published checkpoints contradict each other.
     #[error("the checkpoint of size {to} does not extend the one of size {from}: {what}")]
     NotExtended {
         /// Size of the earlier one.
         from: TreeSize,
         /// Size of the later one.
         to: TreeSize,
-        /// What fails.
+        /// A description of the contradiction.
         what: String,
     },
-    /// A tile is not one.
+    /// A tile is malformed or does not match the checkpoint.
     #[error("tiles: {0}")]
     Tile(String),
-    /// The proof or the receipt does not hold.
+    /// The proof or the receipt does not verify.
     #[error(transparent)]
     Receipt(#[from] ReceiptError),
-    /// A file proves nothing to begin with.
+    /// The file is not a proof.
     #[error(transparent)]
     NoReceipt(#[from] NoReceipt),
     /// A file is neither a bundle nor a receipt.
     #[error(transparent)]
     BundleFile(#[from] BundleFileError),
-    /// Bytes that are no court's bundle.
+    /// The file is not a well-formed court bundle.
     #[error(transparent)]
     CourtFile(#[from] CourtFileError),
-    /// A court's bundle that does not hold.
+    /// A court bundle does not verify.
     #[error("the court's bundle: {0}")]
     Court(#[from] CourtError),
     /// An evidence file that proves nothing, or cannot be verified here.
     #[error("evidence: {0}")]
     Evidence(#[from] EvidenceError),
-    /// Entries were read that are not those of the checkpoint.
+    /// The source's entries do not match the checkpoint of this size.
     #[error(
         "the source's entries do not hash to the checkpoint of size {0}: they are not what the organisations cosigned; \
          `tamga audit` names the place"
     )]
     OtherEntries(TreeSize),
-    /// The file that an audit had for itself cannot be read again: what was judged since may be false.
+    /// The audit's temporary file could not be read back, so later verdicts may be wrong.
     #[error("the audit is given up: {0}; a disk that fails is no place to audit on")]
     Scratch(String),
-    /// The copy could not be made.
+    /// The ledger could not be downloaded.
     #[error(transparent)]
     Download(#[from] DownloadError),
-    /// The leaf is not covered.
+    /// The checkpoint does not cover the leaf.
     #[error("leaf {leaf} is not covered by the published checkpoint of size {size}")]
     NotCovered {
         /// The leaf asked for.
@@ -115,26 +115,27 @@ pub enum VerifyError {
     OtherRecord {
         /// The leaf.
         leaf: LeafIndex,
-        /// Its record.
+        /// The record found at that leaf.
         found: RecordId,
         /// The record asked for.
         asked: RecordId,
     },
 }
 
-/// `“A tiny election”, a rehearsal`.
+/// Formats an election's name, such as `“A tiny election”, a rehearsal`.
 fn named(title: &Title, rehearsal: bool) -> String {
     format!("“{}”, {}", title.en, if rehearsal { "a rehearsal" } else { "a real election" })
 }
 
 impl VerifyError {
-    /// What this says about the ledger.
+    /// Returns what this error implies about the ledger.
     #[must_use]
     pub const fn weight(&self) -> Weight {
         super::weight::of(self)
     }
 
-    /// The check of an audit (docs/AUDIT.md) that failed before entries were read, where it is one.
+    /// Returns the audit check (docs/AUDIT.md) that this error corresponds to, for checks that fail before any entry is
+    /// read.
     #[must_use]
     pub const fn check(&self) -> Option<Check> {
         match self {
@@ -145,7 +146,7 @@ impl VerifyError {
         }
     }
 
-    /// That something is of `other`, whose genesis record holds by itself.
+    /// Creates the error for data that belongs to the election `other`, whose genesis record is valid in itself.
     #[must_use]
     pub fn other_election(pinned: ElectionId, other: &Trust) -> Self {
         let election = other.election();
@@ -153,7 +154,7 @@ impl VerifyError {
         Self::OtherElection { pinned, found: *other.election_id(), title, rehearsal }
     }
 
-    /// Whether the source or the disk could not be read, so that nothing is known about what they hold.
+    /// Returns whether the source or the disk could not be read, so that nothing is known about its contents.
     #[must_use]
     pub const fn is_out_of_reach(&self) -> bool {
         match self {

@@ -1,7 +1,7 @@
-//! Whether one published checkpoint extends another, by a proof made from tiles.
+//! Checks that one published checkpoint extends another, using a consistency proof built from tiles.
 //!
-//! Tiles are believed only as far as they lead to the later checkpoint's roots: tiles that do not are false files, and say nothing
-//! about the earlier checkpoint.
+//! Tiles are only trusted if they hash to the later checkpoint's roots. If they do not, the source served false files,
+//! which says nothing about the earlier checkpoint.
 
 use super::error::VerifyError;
 use super::open::Opened;
@@ -12,26 +12,27 @@ use tamga_ledger::tree::{
     TreeHead, TreeSize, TwinConsistencyProof, prove_consistency, root_at,
 };
 
-/// Proves in both trees that the source's checkpoint extends `earlier`. Gives the proof, which has been verified.
+/// Proves in both trees that the source's checkpoint extends `earlier`, and returns the verified proof.
 ///
 /// # Errors
-/// [`VerifyError::NotExtended`] when the two contradict each other, [`VerifyError`] when nothing can be proven.
+/// Returns [`VerifyError::NotExtended`] if the checkpoints contradict each other, and another [`VerifyError`] if the
+/// tiles are unreadable or invalid.
 pub fn check_extends(opened: &Opened<'_>, earlier: &VerifiedCheckpoint) -> Result<TwinConsistencyProof, VerifyError> {
     extends_head(opened, &earlier.checkpoint().head())
 }
 
-/// As [`check_extends`], for a head that was computed.
+/// Like [`check_extends`], but takes a computed tree head.
 ///
 /// # Errors
-/// As [`check_extends`].
+/// Fails in the same cases as [`check_extends`].
 pub(super) fn extends_head(opened: &Opened<'_>, old: &TreeHead) -> Result<TwinConsistencyProof, VerifyError> {
     extends_of(opened, old, &opened.checkpoint.checkpoint().head())
 }
 
-/// As [`check_extends`], for two heads of which the source has the tiles of the later one.
+/// Like [`check_extends`], but for any two tree heads. The source must have the tiles for `new`.
 ///
 /// # Errors
-/// As [`check_extends`].
+/// Fails in the same cases as [`check_extends`].
 pub(crate) fn extends_of(
     opened: &Opened<'_>,
     old: &TreeHead,
@@ -56,10 +57,11 @@ pub(crate) fn extends_of(
     Ok(TwinConsistencyProof { sha256, blake3 })
 }
 
-/// The root that a tree of `new` entries had at `old`, by the source's tiles, with the proof that it leads to `new_root`.
+/// Computes the root at size `old` from the source's tiles, with a verified proof that it is consistent with `new_root`
+/// at size `new`.
 ///
 /// # Errors
-/// [`VerifyError::Tile`] where the tiles do not lead there.
+/// Returns [`VerifyError::Tile`] if the tiles do not lead to `new_root`.
 pub(crate) fn rooted<H: TreeHash>(
     files: Files<'_>,
     tree: Tree,

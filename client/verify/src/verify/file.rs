@@ -1,5 +1,7 @@
-//! What a file is that somebody hands in as a proof: read as it is, or put right where mail or an editor has changed it without
-//! doubt. What is no proof gets a cause, because only what speaks in an election's name can be refuted.
+//! Identifies a file that a user presents as a proof, undoing any unambiguous changes made by email or a text editor.
+//!
+//! A file that is not a proof gets a specific explanation. It is not reported as false, because it makes no claim about
+//! the election.
 
 use super::bundle::{BundleFileError, ProofBundle};
 use base64::Engine as _;
@@ -12,93 +14,93 @@ use tamga_ledger::evidence::Evidence;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::receipt::{Receipt, ReceiptError, TlogProof};
 
-/// How a text begins that an editor has marked as UTF-8.
+/// The UTF-8 byte order mark that some editors add.
 const MARK: &[u8] = b"\xef\xbb\xbf";
-/// What a program writes for each byte that is no text: where it stands, the byte is lost.
+/// U+FFFD in UTF-8. Programs substitute it for bytes that are not valid text, so the original byte is lost.
 const REPLACED: &[u8] = b"\xef\xbf\xbd";
 
-/// A file that proves something, if it verifies. Nothing is verified.
+/// A decoded but unverified proof.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ProofFile {
     /// A receipt with its genesis entry.
     Bundle(ProofBundle),
-    /// A receipt alone.
+    /// A receipt on its own.
     Receipt(Receipt),
-    /// Entries for a court.
+    /// A court bundle.
     Court(CourtBundle),
-    /// A proof for other people's tools; its entry lies in another file.
+    /// A proof in the format for third-party tools. Its entry is in a separate file.
     Tlog(TlogProof),
 }
 
-/// What was done to a file on its way, and undone here.
+/// A change that was made to a file in transit and has been undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Change {
-    /// A mark in front says that the file is UTF-8.
+    /// A UTF-8 byte order mark was prepended.
     Mark,
-    /// There is a carriage return before each line feed.
+    /// Line feeds were converted to CRLF.
     LineEnds,
-    /// The bytes are written as base64 text.
+    /// The file was encoded as base64.
     Base64,
 }
 
-/// Why a file proves nothing to begin with.
+/// The reason a file is not a proof.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum NoReceipt {
-    /// No bytes.
+    /// The file is empty.
     #[error("this is no receipt: the file is empty")]
     Empty,
-    /// The beginning of one.
+    /// The file is a truncated proof.
     #[error("the file is cut off: the rest of the receipt is missing. Copy it again, as a file, not as text")]
     CutOff,
-    /// A program has taken the bytes for text and replaced some.
+    /// A program treated the file as text and replaced some of its bytes.
     #[error("the file was sent or saved as text, which has destroyed bytes of it. Copy it again, as a file")]
     Replaced,
-    /// HTML.
+    /// The file is an HTML page.
     #[error("this is no receipt but a web page: the address has no such file")]
     Page,
-    /// Some text.
+    /// The file is ordinary text.
     #[error("this is no receipt but a text")]
     Text,
-    /// What people have on their computers beside receipts.
+    /// The file is of a common type, such as a PDF or a picture.
     #[error("this is no receipt but {0}")]
     Everyday(Everyday),
-    /// A signed checkpoint.
+    /// The file is a signed checkpoint.
     #[error("this is no receipt but a checkpoint: tamga checkpoint --since-file compares it with a ledger")]
     Checkpoint,
-    /// Evidence.
+    /// The file is an evidence file.
     #[error("this is no receipt but evidence: tamga evidence verify reads it")]
     Evidence,
-    /// A ledger's entry, most often the genesis record.
+    /// The file is a ledger entry, usually the genesis record.
     #[error("this is no receipt but an entry of a ledger: it is named by --genesis-file")]
     Entry,
-    /// A version that is not known here.
+    /// The file has a version that this program does not support.
     #[error("a newer program has made this file, and this one cannot read it: {0}")]
     Newer(String),
-    /// Anything else.
+    /// The file is damaged or of an unknown type.
     #[error("this is no receipt, or it was damaged: {0}")]
     Other(String),
 }
 
-/// A file of another kind, told by its first bytes.
+/// A common file type, recognised by its first bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Everyday {
-    /// A message, which may have the receipt attached.
+    /// An email, which may have the receipt attached.
     #[error("a mail: save the file that is attached to it, and verify that")]
     Mail,
     /// A PDF document.
     #[error("a PDF document: it can show a receipt, and proves nothing")]
     Pdf,
-    /// A photograph or a picture of a screen.
+    /// A photograph or a screenshot.
     #[error("a picture: it can show a receipt, and proves nothing")]
     Picture,
-    /// A document or a table of an office program.
+    /// An office document or spreadsheet.
     #[error("a document of an office program")]
     Office,
-    /// Files packed together, or one that is compressed.
+    /// An archive or a compressed file.
     #[error("a packed file: unpack it, and verify what is in it")]
     Packed,
 }
@@ -129,7 +131,7 @@ impl Everyday {
     }
 }
 
-/// A message's head: lines with names that mail programs write, before the first empty one.
+/// Recognises an email by finding at least three well-known headers before the first empty line.
 fn is_mail(bytes: &[u8]) -> bool {
     const NAMES: [&str; 9] =
         ["from", "received", "return-path", "delivered-to", "message-id", "mime-version", "subject", "date", "to"];
@@ -140,11 +142,11 @@ fn is_mail(bytes: &[u8]) -> bool {
     text.lines().take_while(|line| !line.is_empty()).filter(|line| known(line)).count() >= 3
 }
 
-/// Reads a file, undoing what changes a file on its way and leaves no doubt about what it was: the result is canonical, which no
-/// other guess would be.
+/// Decodes a proof file, and returns it with the changes that had to be undone. This is unambiguous because the
+/// encoding is canonical, so a wrong guess would fail to decode.
 ///
 /// # Errors
-/// [`NoReceipt`] with the cause.
+/// Returns [`NoReceipt`] if the file is not a proof, saying what it appears to be.
 pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<Change>), NoReceipt> {
     let mut cause = match parse(bytes) {
         Ok(file) => return Ok((file, Vec::new())),
@@ -160,7 +162,7 @@ pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<Change>), NoReceipt> {
     Err(cause)
 }
 
-/// What the file may have been, the likeliest first.
+/// Returns guesses at the file's original contents, most likely first.
 fn restored(bytes: &[u8]) -> Vec<(Vec<Change>, Vec<u8>)> {
     let (marked, rest) = bytes.strip_prefix(MARK).map_or((false, bytes), |rest| (true, rest));
     let mut found = Vec::new();
@@ -171,11 +173,11 @@ fn restored(bytes: &[u8]) -> Vec<(Vec<Change>, Vec<u8>)> {
     if let Cow::Owned(unix) = without_returns(rest) {
         found.push(([mark(), vec![Change::LineEnds]].concat(), unix));
     }
-    // A node's JSON answer has the receipt as text too.
+    // A node's JSON response also contains the receipt as base64.
     let json: Option<serde_json::Value> = rest.starts_with(b"{").then(|| serde_json::from_slice(rest).ok()).flatten();
     let written = json.as_ref().and_then(|answer| answer.get("cbor")?.as_str()).map_or(rest, str::as_bytes);
     let text: Vec<u8> = written.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect();
-    // What is left of a text that was cut within four characters says nothing.
+    // Drop an incomplete base64 group at the end of a truncated file.
     let whole = text.get(..text.len() - text.len() % 4).unwrap_or_default();
     if let Ok(decoded) = BASE64.decode(whole)
         && !decoded.is_empty()
@@ -230,7 +232,7 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
     }
 }
 
-/// An array of as many items as a receipt or a bundle has, and a version.
+/// Returns whether `bytes` starts like a receipt or a bundle: a CBOR array of the right length, then a known version.
 fn is_begun(bytes: &[u8]) -> bool {
     matches!(bytes, [0x83 | 0x84 | 0x86, 1 | 2, ..])
 }
@@ -253,7 +255,7 @@ fn of_text(text: &str) -> Result<ProofFile, NoReceipt> {
             Err(_) if !text.starts_with("c2sp.org/tlog-proof@v1") => {
                 Err(NoReceipt::Newer(text.lines().next().unwrap_or_default().to_owned()))
             }
-            // The notes' last line ends in a line feed.
+            // A complete proof has a blank line and ends with a line feed.
             Err(_) if !text.ends_with('\n') || !text.contains("\n\n") => Err(NoReceipt::CutOff),
             Err(error) => Err(NoReceipt::Other(error.to_string())),
         };

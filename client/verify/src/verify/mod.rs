@@ -1,20 +1,20 @@
-//! What anybody can check who has the genesis digest and nothing else.
+//! The checks that anyone can run with only the genesis digest.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `open` | [`Opened`]: a source, the trust pinned to it, its verified checkpoint |
-//! | `extends` | whether one published checkpoint extends another |
-//! | `prove` | receipts made from tiles, verified before they are given out; where a record is, an author's last number |
-//! | `bundle` | [`ProofBundle`]: receipt and genesis entry in one file, for checking offline |
-//! | `file` | [`read_proof`]: what a file is that somebody hands in, or why it is no proof |
-//! | `cited` | the checkpoint by which results are cited after the Archive seal |
-//! | `weight` | what an error says about the ledger: false, or not checked |
-//! | `tiles` | whether a copy's tiles hash up to the published roots |
-//! | `audit` | the ledger's audit over a source |
-//! | `entries` | all entries, held against the checkpoint's roots while they are read |
-//! | `definition` | the election's definition, without an audit |
-//! | `rolls` | the stations' rolls as the organisations cosigned them, without an audit |
-//! | `results` | turnout and results out of the audited state |
+//! | `open` | [`Opened`]: a source with its trust state and verified checkpoint |
+//! | `extends` | checks that one published checkpoint extends another |
+//! | `prove` | builds and verifies receipts from tiles; finds a record, or an author's last sequence number |
+//! | `bundle` | [`ProofBundle`]: a receipt and the genesis entry in one file, for offline verification |
+//! | `file` | [`read_proof`]: identifies a proof file, or explains why it is not one |
+//! | `cited` | the checkpoint that results cite after the Archive seal |
+//! | `weight` | whether an error proves that data is false or only that it could not be checked |
+//! | `tiles` | checks that a copy's tiles hash to the published roots |
+//! | `audit` | audits the ledger from a source |
+//! | `entries` | streams all entries, verifying them against the checkpoint's roots |
+//! | `definition` | reads the election definition without an audit |
+//! | `rolls` | reads the stations' cosigned rolls without an audit |
+//! | `results` | computes turnout and results from the audited state |
 
 mod audit;
 mod bundle;

@@ -9,11 +9,11 @@ use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::{Trust, TrustError};
 
-/// A source, what is trusted of it, and its verified checkpoint.
+/// A source, together with its trust state and verified checkpoint.
 pub struct Opened<'a> {
-    /// The files.
+    /// Access to the source's files.
     pub files: Files<'a>,
-    /// From the pinned digest, through every decision of the organisations that the source shows.
+    /// The trust state, derived from the pinned digest and every governance decision that the source provides.
     pub trust: Trust,
     /// Those decisions with their proofs.
     pub history: History,
@@ -21,14 +21,15 @@ pub struct Opened<'a> {
     pub genesis: Vec<u8>,
     /// The latest published checkpoint.
     pub checkpoint: VerifiedCheckpoint,
-    /// Where an audit may put what would take too much memory; none: in memory.
+    /// A folder where an audit can spill large data. If `None`, it stays in memory.
     pub scratch: Option<Scratch>,
 }
 
-/// What entry 0 lets one trust. Of another election's it says which that is, if that record holds by itself.
+/// Derives the trust state from entry 0, which must be the pinned genesis record.
 ///
 /// # Errors
-/// [`VerifyError::OtherElection`], [`VerifyError::Trust`].
+/// Returns [`VerifyError::OtherElection`] if the entry is the valid genesis record of another election, and
+/// [`VerifyError::Trust`] if it is invalid.
 pub fn trust_of(entry: &[u8], pinned: &ElectionId) -> Result<Trust, VerifyError> {
     let error = match Trust::from_entry(entry, pinned) {
         Ok(trust) => return Ok(trust),
@@ -43,17 +44,17 @@ pub fn trust_of(entry: &[u8], pinned: &ElectionId) -> Result<Trust, VerifyError>
 }
 
 impl<'a> Opened<'a> {
-    /// Reads genesis and checkpoint and verifies both.
+    /// Fetches and verifies the source's genesis record, history and checkpoint.
     ///
     /// # Errors
-    /// [`VerifyError`].
+    /// Returns [`VerifyError`] if any of them cannot be read or does not verify.
     pub fn open(source: &'a dyn Source, pinned: &ElectionId) -> Result<Self, VerifyError> {
         let files = Files::new(source);
         let note = files.checkpoint()?;
-        // The size is not believed yet: it only says where entry 0 may stand if it has no file of its own.
+        // The size is still unverified. It is only used to find entry 0 if that has no file of its own.
         let claimed = UnverifiedCheckpoint::from_bytes(&note)?.claimed().size;
         let genesis = files.genesis(Some(claimed))?;
-        // After the checkpoint: it leads at least that far.
+        // Fetch the history after the checkpoint, so that it is at least as new.
         let history = files.history()?.map(|bytes| History::from_bytes(&bytes)).transpose()?.unwrap_or_default();
         let trust = trust_of(&genesis, pinned)?.follow(&history)?;
         let checkpoint = trust.verify_checkpoint(&note)?;
@@ -61,23 +62,23 @@ impl<'a> Opened<'a> {
         Ok(Self { files, trust, history, genesis, checkpoint, scratch: None })
     }
 
-    /// The same with room on a disk for an audit.
+    /// Sets a folder for the audit's temporary files.
     #[must_use]
     pub fn with_scratch(self, scratch: Scratch) -> Self {
         Self { scratch: Some(scratch), ..self }
     }
 
-    /// The same source as of an earlier published checkpoint of exactly that size, which has to be a prefix of the latest.
+    /// Returns the same source as of the archived checkpoint of exactly this size.
     ///
     /// # Errors
-    /// [`VerifyError`].
+    /// Returns [`VerifyError`] if that checkpoint is missing, does not verify or is not a prefix of the latest one.
     pub fn as_of(self, size: TreeSize) -> Result<Self, VerifyError> {
         let earlier = self.trust.verify_checkpoint(&self.files.archived(size)?)?;
         super::check_extends(&self, &earlier)?;
         Ok(Self { files: self.files.having(self.size()), checkpoint: earlier, ..self })
     }
 
-    /// Entries that the checkpoint covers.
+    /// Returns the number of entries that the checkpoint covers.
     #[must_use]
     pub const fn size(&self) -> TreeSize {
         self.checkpoint.checkpoint().size

@@ -1,4 +1,4 @@
-//! Receipts out of static files.
+//! Builds receipts from a ledger's static files.
 
 use super::entries::over_entries;
 use super::error::VerifyError;
@@ -13,10 +13,10 @@ use tamga_ledger::tree::{
     TreeHash, TwinFrontier, TwinInclusionProof, prove_inclusion,
 };
 
-/// Makes the receipt of an entry from tiles and verifies it.
+/// Builds an entry's receipt from tiles and verifies it.
 ///
 /// # Errors
-/// [`VerifyError`]; a receipt that does not verify is never given out.
+/// Returns [`VerifyError`] if the leaf is not covered, the files cannot be read, or the receipt does not verify.
 pub fn prove(opened: &Opened<'_>, leaf: LeafIndex) -> Result<(Receipt, VerifiedReceipt), VerifyError> {
     let size = opened.size();
     leaf.within(size).map_err(|_| VerifyError::NotCovered { leaf, size })?;
@@ -49,12 +49,14 @@ fn inclusion<H: TreeHash>(opened: &Opened<'_>, tree: Tree, leaf: LeafIndex) -> R
     )
 }
 
-/// Where a record is: what the source says, checked; otherwise by reading the entries. `progress` hears bundles read and
-/// bundles in all.
+/// Finds a record's leaf. Asks the source and checks its answer, or else scans the entries. `progress` receives the
+/// number of bundles read and their total.
 ///
 /// # Errors
-/// [`VerifyError::NoSuchRecord`] only if the entries are those that the organisations cosigned, and the record is not among them;
-/// [`VerifyError::OtherEntries`], [`VerifyError::OtherRecord`], [`VerifyError::Source`].
+/// - [`VerifyError::NoSuchRecord`] only if the entries match the checkpoint and the record is not among them.
+/// - [`VerifyError::OtherEntries`] if the entries do not match the checkpoint.
+/// - [`VerifyError::OtherRecord`] if the source names a leaf that holds another record.
+/// - [`VerifyError::Source`] if the source cannot be read.
 pub fn find_record(
     opened: &Opened<'_>,
     record: &RecordId,
@@ -83,7 +85,7 @@ pub fn find_record(
         }
         progress(index + 1, bundles);
     }
-    // A source that hides or has lost an entry does not make its record absent.
+    // Report the record as absent only if all entries were verified, since the source could have hidden or lost it.
     match cut_off {
         Some(fault) => Err(fault.into()),
         None if seen.head() != opened.checkpoint.checkpoint().head() => Err(VerifyError::OtherEntries(size)),
@@ -95,11 +97,11 @@ fn record_in(entry: &[u8]) -> Option<RecordId> {
     Entry::from_bytes(entry).ok().map(|entry| entry.record_id())
 }
 
-/// The highest number that an author has used among the records that the checkpoint covers; 0 for none. Reads every entry.
-/// `progress` hears bundles read and bundles in all.
+/// Returns the highest sequence number that an author has used up to the checkpoint, or 0 if there is none. This reads
+/// every entry. `progress` receives the number of bundles read and their total.
 ///
 /// # Errors
-/// [`VerifyError`]: entries cannot be read, or are not those of the checkpoint.
+/// Returns [`VerifyError`] if the entries cannot be read or do not match the checkpoint.
 pub fn last_sequence(opened: &Opened<'_>, author: &KeyId, progress: impl FnMut(u64, u64)) -> Result<u64, VerifyError> {
     over_entries(opened, progress, |entries| {
         entries.filter_map(|(_, entry)| sequence_in(&entry, author)).max().unwrap_or(0)

@@ -1,4 +1,4 @@
-//! Turnout and results out of an audited state.
+//! Computes turnout and results from an audited state.
 
 use serde::Serialize;
 use std::fmt;
@@ -11,20 +11,20 @@ use tamga_ledger::tally::{
     shares, tally, unit_results, units_missing,
 };
 
-/// Turnout at one announced time, cumulative.
+/// Cumulative turnout at one official reporting time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct HourTurnout {
-    /// How the time is called; `final` for everything, also while voting goes on.
+    /// The time's label. The last row is always labelled `final` and has the total so far, even while polls are open.
     pub label: String,
-    /// The time is still to come, and the figures are those of now. Tables leave it out.
+    /// Whether this time is still in the future, in which case the figures are the current ones. Tables omit such rows.
     pub to_come: bool,
-    /// Admitted with their own constituency's ballot so far.
+    /// Voters admitted so far with a ballot for the station's own constituency.
     pub local: u64,
-    /// Admitted with another constituency's ballot so far.
+    /// Voters admitted so far with another constituency's ballot.
     pub remote: u64,
-    /// Of the voters on the roll, in tenths of a per cent; none where the inputs do not support a figure.
+    /// Turnout in tenths of a per cent of the roll, or `None` if it cannot be computed.
     pub permille: Option<u64>,
-    /// The same in hundredths of a per cent, as every page and table shows it.
+    /// Turnout in hundredths of a per cent, which is the precision that pages and tables show.
     pub hundredths: Option<u32>,
 }
 
@@ -33,92 +33,93 @@ pub struct HourTurnout {
 pub struct ResultsView {
     /// Voters on the roll.
     pub roll: u64,
-    /// Identifications refused because the voter was admitted before.
+    /// Identifications refused because the voter had already been admitted.
     pub second_attempts: u64,
-    /// Identifications refused at a wrong station.
+    /// Identifications refused because the voter was at the wrong station.
     pub wrong_station: u64,
-    /// Offline identifications that collide.
+    /// Offline identifications of voters who had already been admitted.
     pub conflicts: u64,
-    /// Papers in ballot batches.
+    /// The number of ballots in all batches.
     pub papers: u64,
-    /// By announced time.
+    /// Turnout at each official reporting time.
     pub turnout: Vec<HourTurnout>,
-    /// Whether the Results seal is in: before it everything is preliminary.
+    /// Whether the Results seal has been recorded. Until then, all results are preliminary.
     pub sealed: bool,
-    /// Results.
+    /// The vote counts and seats.
     pub tally: Tally,
-    /// What follows from them, by constituency.
+    /// Figures derived from the tally, by constituency.
     pub constituencies: Vec<ConstituencyView>,
-    /// Own results of each unit.
+    /// Each unit's result for its own constituency.
     pub units: Vec<UnitResult>,
-    /// Units where machine and hand differ, the largest difference first.
+    /// Units whose machine and hand counts differ, largest difference first.
     pub differences: Vec<Difference>,
-    /// Units whose two counts could be compared, of those with an own constituency.
+    /// How many units' counts could be compared, out of those that have their own constituency.
     pub compared: Coverage,
-    /// Legal acts in the order of recording.
+    /// Legal acts, in the order they were recorded.
     pub acts: Vec<ActView>,
-    /// Units whose protocol of the count by hand is not in, or in no sum.
+    /// Units whose hand protocol is missing or excluded from the totals.
     pub without_hand_protocol: Vec<UnitId>,
-    /// Units whose machine protocol is not in.
+    /// Units whose machine protocol is missing.
     pub without_machine_protocol: Vec<UnitId>,
 }
 
-/// What follows from one constituency's result.
+/// Figures derived from one constituency's result.
 #[derive(Debug, Clone, Serialize)]
 pub struct ConstituencyView {
     /// Its number.
     pub constituency: u32,
-    /// Shares of the valid votes that count, candidates and then against all; of so many units.
+    /// Shares of the valid votes: one per candidate, followed by "against all".
     pub shares: Shares,
-    /// Which units' counts the shares are of.
+    /// How many units the shares are based on.
     pub coverage: Coverage,
-    /// By how much each candidate has a seat, or misses one; none while nobody can be named.
+    /// By how many votes each candidate won or missed a seat, or `None` while the outcome is undetermined.
     pub margins: Option<Vec<Margin>>,
-    /// Places that would move a seat, or change who goes on to a second round.
+    /// The places whose annulment or reinstatement would change a seat or the second round.
     pub flips: Vec<Flip>,
-    /// Units whose own counts by hand are waited for.
+    /// Units whose own-constituency hand counts are outstanding.
     pub missing_by_hand: Vec<UnitId>,
-    /// Units whose own counts by machine are waited for.
+    /// Units whose own-constituency machine counts are outstanding.
     pub missing_by_machine: Vec<UnitId>,
 }
 
-/// A legal act, for people and programs.
+/// A legal act, prepared for display and for JSON.
 #[derive(Debug, Clone, Serialize)]
 pub struct ActView {
     /// Its leaf.
     pub leaf: u64,
     /// Its record's id.
     pub id: String,
-    /// Sequenced time of its leaf, ms UTC.
+    /// The leaf's sequenced time, in milliseconds (UTC).
     pub recorded_ms: u64,
-    /// Number as the issuer gave it.
+    /// The reference number assigned by the issuer.
     pub number: String,
-    /// Date as the issuer gave it.
+    /// The date given by the issuer.
     pub date: String,
     /// Who issued it.
     pub issuer: Option<Issuer>,
-    /// Which one, where there are several; else 0.
+    /// The issuer's number if there are several of that kind, otherwise 0.
     pub issuer_number: u32,
-    /// What it does.
+    /// The machine-readable name of its effect.
     pub effect: &'static str,
-    /// What it is about.
+    /// Its subject.
     pub about: About,
-    /// From when on, ms UTC; 0 from its leaf on.
+    /// When it takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     pub effective_ms: u64,
-    /// No appeal is possible any more.
+    /// Whether it can no longer be appealed.
     pub final_act: bool,
-    /// In force at the size shown.
+    /// Whether it is in force at this ledger size.
     pub in_force: bool,
     /// Digest of its document.
     pub document: String,
 }
 
-/// What an act is about. As text, in JSON too: `act ID`, `the election`, `constituency N`, `station N`, `unit N/M`.
+/// The subject of an act. It is written as `act ID`, `the election`, `constituency N`, `station N` or `unit N/M`, both
+/// in text and in JSON.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum About {
     /// Another act.
     Act(RecordId),
-    /// Some part of the election.
+    /// The election, or a constituency, station or unit.
     Place(Scope),
 }
 
@@ -176,7 +177,7 @@ fn constituencies(state: &State, tally: &Tally) -> Vec<ConstituencyView> {
     tally.constituencies.iter().map(view).collect()
 }
 
-/// Computes what is shown.
+/// Computes turnout and results from an audited state.
 #[must_use]
 pub fn results(state: &State) -> ResultsView {
     let (counts, tally) = (state.counts(), tally(state));
@@ -200,7 +201,7 @@ pub fn results(state: &State) -> ResultsView {
     }
 }
 
-/// Units whose protocol is due and in no sum.
+/// Returns the units whose protocol is expected but is missing or excluded from the totals.
 fn without_protocol(state: &State, basis: Basis) -> Vec<UnitId> {
     let legal = state.legal();
     let due = state.definition().units().filter(|unit| !legal.is_annulled(*unit) && state.is_due(*unit, basis));
@@ -221,7 +222,8 @@ fn turnout(state: &State) -> Vec<HourTurnout> {
     so_far(hours, &counts, state.counts().roll, state.time_ms())
 }
 
-/// The official hours, added up, and then everything. Programs read rows by their place, so hours to come are there too.
+/// Returns the cumulative turnout at each official hour, followed by the total. Future hours are included because
+/// programs address rows by index.
 fn so_far(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, now_ms: u64) -> Vec<HourTurnout> {
     let (mut local, mut remote) = (0_u64, 0_u64);
     let at = |(place, (own, other)): (usize, &(u64, u64))| {

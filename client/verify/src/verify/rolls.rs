@@ -1,4 +1,4 @@
-//! The stations' rolls out of a ledger's entries, without an audit: the verdicts in the entries are taken as a quorum of the
+//! Reads the stations' rolls from a ledger without an audit. The recorded verdicts are trusted because a quorum of
 //! organisations cosigned them.
 
 use super::entries::over_entries;
@@ -10,30 +10,30 @@ use tamga_ledger::ids::RollLeaf;
 use tamga_ledger::kinds::{Body as _, Kind, RollAmendment, RollChunk, Seal, Stage};
 use tamga_ledger::submission::record_of;
 
-/// One station's roll as the entries give it.
+/// One station's roll, as recorded in the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RecordedRoll {
     /// Version of the list.
     pub list_version: u32,
-    /// How many amendments are in it.
+    /// The number of amendments applied.
     pub amendments: u32,
-    /// The voters.
+    /// The voters' roll leaves.
     pub leaves: BTreeSet<RollLeaf>,
 }
 
-/// Every station's roll, amendments included, up to the checkpoint's size. Reads every entry.
-/// `progress` hears bundles read and bundles in all.
+/// Returns every station's roll as of the checkpoint, with amendments applied. This reads every entry. `progress`
+/// receives the number of bundles read and their total.
 ///
 /// # Errors
-/// [`VerifyError`]: entries cannot be read, or are not those of the checkpoint.
+/// Returns [`VerifyError`] if the entries cannot be read or do not match the checkpoint.
 pub fn rolls(opened: &Opened<'_>, progress: impl FnMut(u64, u64)) -> Result<BTreeMap<u32, RecordedRoll>, VerifyError> {
     Ok(rolls_and_seal(opened, progress)?.0)
 }
 
-/// As [`rolls`], and whether the Roll seal is there.
+/// Like [`rolls`], but also returns whether the Roll seal has been recorded.
 ///
 /// # Errors
-/// As [`rolls`].
+/// Fails in the same cases as [`rolls`].
 pub fn rolls_and_seal(
     opened: &Opened<'_>,
     progress: impl FnMut(u64, u64),
@@ -41,7 +41,7 @@ pub fn rolls_and_seal(
     over_entries(opened, progress, |entries| {
         let (mut found, mut sealed) = (BTreeMap::new(), false);
         for (_, entry) in entries {
-            // What is none of these, or cannot be read, changes no roll.
+            // `take` skips entries that are refused, unreadable or of other kinds.
             sealed |= take(&mut found, &entry) == Some(Change::Sealed);
         }
         (found, sealed)

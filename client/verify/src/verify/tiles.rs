@@ -1,5 +1,5 @@
-//! Whether a copy's tiles hash up to the published root. Sound tiles tell which entry is false; unsound ones are reported
-//! and tell nothing.
+//! Checks that a copy's tiles hash to the published root. Valid tiles can pinpoint a false entry. Invalid tiles are
+//! reported and not used.
 
 use crate::source::{Files, SourceError, Tree};
 use std::collections::BTreeMap;
@@ -8,18 +8,18 @@ use tamga_ledger::tree::{
     Hash, TILE_WIDTH, TileHashReader, TileKind, TilePath, TileWidth, TreeHash, TreeSize, root_at, tile_root,
 };
 
-/// Parent tiles kept; a walk in leaf order needs one a level.
+/// Maximum number of cached tiles. A walk in leaf order needs one per level.
 const KEPT_MAX: usize = 32;
 
-/// One tree's tiles, walked in leaf order.
+/// Verifies one tree's tiles in leaf order.
 pub(super) struct TileSide<'a, H> {
     files: Files<'a>,
     tree: Tree,
     size: TreeSize,
-    /// Whether the right edge gives the published root.
+    /// Whether the tiles on the tree's right edge hash to the published root.
     edge_sound: bool,
     kept: BTreeMap<TilePath, Option<Vec<Hash>>>,
-    /// Faults not yet fetched by the caller.
+    /// Problems that the caller has not collected yet.
     faults: Vec<(u64, String)>,
     hashed_with: PhantomData<fn() -> H>,
 }
@@ -51,12 +51,12 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
         Ok(side)
     }
 
-    /// Faults found since the last call: first leaf concerned, and what.
+    /// Returns the problems found since the last call, as (first affected leaf, description).
     pub(super) fn take_faults(&mut self) -> Vec<(u64, String)> {
         std::mem::take(&mut self.faults)
     }
 
-    /// The leaf hashes of a bundle; `None` if they do not hash up to the published root.
+    /// Returns a bundle's leaf hashes, or `None` if they do not hash to the published root.
     pub(super) fn leaves(&mut self, index: u64) -> Result<Option<Vec<Hash>>, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Hashes(0), index, self.size) else { return Ok(None) };
         self.sound(path)
@@ -74,7 +74,8 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
         Ok(found)
     }
 
-    /// A full tile's root stands in the tile above; a partial one is part of the right edge.
+    /// Verifies a tile. A full tile's root must be in its parent tile, and a partial tile is verified as part of the
+    /// right edge.
     fn check(&mut self, path: TilePath) -> Result<Option<Vec<Hash>>, SourceError> {
         let TileKind::Hashes(level) = path.kind() else { return Ok(None) };
         let hashes = match self.files.hashes(self.tree, &path) {

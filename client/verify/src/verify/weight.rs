@@ -1,8 +1,8 @@
-//! How much an error says. Only what speaks in the name of this election and does not hold is refuted.
+//! Classifies errors. Data only counts as refuted if it makes a false claim about this election.
 //!
-//! A file that is cut off, a web page in place of a tile, a receipt of another election: they claim nothing about this one, and leave the
-//! question open. A signature that is not its key's, an entry that is not where a signed root
-//! has it, two signed roots that contradict each other: these are false.
+//! A truncated file, a web page in place of a tile or a receipt from another election makes no such claim, so it proves
+//! nothing. A bad signature, an entry that does not match a signed root, or two contradictory signed roots are provably
+//! false.
 
 use super::error::{VerifyError, Weight};
 use crate::source::DownloadError;
@@ -40,7 +40,8 @@ pub(super) const fn of(error: &VerifyError) -> Weight {
     if refuted { Weight::Refuted } else { Weight::Unchecked }
 }
 
-/// A source that shows a checkpoint as published shows the organisations' decisions too, by which it has to hold.
+/// A source that publishes a checkpoint also supplies the decisions needed to verify it, so missing signatures refute
+/// it.
 const fn checkpoint(error: &CheckpointVerifyError) -> bool {
     matches!(
         error,
@@ -52,10 +53,10 @@ const fn checkpoint(error: &CheckpointVerifyError) -> bool {
 
 const fn receipt(error: &ReceiptError) -> bool {
     match error {
-        // Without the decisions after it an honest receipt seems to be signed by too few, or by strangers.
+        // Without the later decisions, a genuine receipt can appear to have too few or unknown signers.
         ReceiptError::Checkpoint(error) => matches!(error, CheckpointVerifyError::BadSignature { .. }),
         ReceiptError::Proof(_) => true,
-        // An entry that stands where it has to, and that only later software can read.
+        // For example, a correctly included entry that only newer software can read.
         _ => false,
     }
 }
@@ -64,9 +65,9 @@ const fn trust(error: &TrustError) -> bool {
     match error {
         TrustError::Rejected(rejection) => record(rejection),
         TrustError::Invalid(GenesisError::RulesVersion(_)) => false,
-        // Another election's that is in order is told apart before (`trust_of`): this one nobody has signed so.
+        // `trust_of` has already handled valid records of other elections, so this one is not validly signed.
         TrustError::OtherElection { .. } | TrustError::Invalid(_) => true,
-        // No genesis record.
+        // The bytes are not a genesis record at all.
         _ => false,
     }
 }
@@ -85,7 +86,7 @@ const fn history(error: &HistoryError) -> bool {
     }
 }
 
-/// A file that accuses somebody and proves nothing is refuted; one that is no such file, or accuses in another election, is not.
+/// An accusation that fails verification is refuted. A malformed file, or evidence about another election, is not.
 const fn evidence(error: &EvidenceError) -> bool {
     match error {
         EvidenceError::Codec(_) | EvidenceError::Content(_) | EvidenceError::OtherElection(_) => false,

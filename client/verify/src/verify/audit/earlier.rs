@@ -1,10 +1,10 @@
-//! What the ledger said earlier, without reading everything again.
+//! Recovers the ledger's state at an earlier size, avoiding a full audit where possible.
 //!
-//! | the last audit | costs |
+//! | the previous audit | entries to read |
 //! |---|---|
-//! | ended before the size that is asked for | the entries since then |
-//! | went further, and this size was asked for last time too | what is new |
-//! | went further | everything, once: a state cannot be turned back |
+//! | stopped at or before the requested size | those added since |
+//! | went past it, and the same size was requested last time | those added since |
+//! | went past it | all of them, once, because a state cannot be rolled back |
 
 use super::{Audited, Memory, Reading, audit_keeping, remembering};
 use crate::verify::error::VerifyError;
@@ -13,11 +13,11 @@ use crate::verify::open::Opened;
 use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::tree::TreeSize;
 
-/// As [`super::audit_remembering`], with the state at an earlier size. `kept` is a memory in a folder of its own: it has the state
-/// that was asked for last.
+/// Like [`super::audit_remembering`], but also returns the state at an earlier `size`. `kept` is a second audit cache,
+/// in its own folder, which holds the most recently requested state.
 ///
 /// # Errors
-/// As [`super::audit`].
+/// Fails in the same cases as [`super::audit`].
 pub fn audit_as_of(
     opened: &Opened<'_>,
     memory: &mut Memory,
@@ -42,7 +42,7 @@ pub fn audit_as_of(
     {
         let auditor = Auditor::resumed(opened.trust.clone(), state, Progress::default());
         kept.forget();
-        // Without it the same question costs as much next time.
+        // Ignore errors: without the cache, the same request is just as slow next time.
         let _ = kept.save(&auditor, &Reading::new());
         audited.earlier = Some(auditor.finish().1);
     }

@@ -1,4 +1,4 @@
-//! Where reading stands, and the next bundles.
+//! Reads a ledger in chunks for the audit, and tracks the position.
 
 use crate::source::{Bundle, Files, SourceError, bundle_count, leaf_hashes};
 use crate::verify::open::Opened;
@@ -8,34 +8,34 @@ use std::vec::IntoIter;
 use tamga_ledger::audit::{Check, Chunk, Finding};
 use tamga_ledger::tree::{Blake3Tree, LeafHashes, Sha256Tree, TILE_WIDTH, TreeSize};
 
-/// Bundles checked together: enough to keep all cores busy.
+/// Maximum number of bundles per chunk, which is enough to keep all cores busy.
 const BUNDLES_AT_ONCE: u64 = 16;
-/// Bytes checked together, so that large entries do not need more memory than small ones. Each byte is there some eight times while two
-/// chunks are under way, and a bundle of a roll's chunks has 14 MB.
+/// The size limit for a chunk, so that memory use does not depend on entry size. With two chunks in flight, memory use
+/// is about eight times this. A single bundle of roll chunks can be 14 MB.
 const BYTES_AT_ONCE: usize = 4 << 20;
 
-/// Where reading stands.
+/// The reader's position and status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Reading {
-    /// The next entry.
+    /// The index of the next entry.
     pub(super) next: u64,
-    /// Confidential bodies were at hand so far.
+    /// Whether confidential bodies have been available so far.
     pub(super) confidential: bool,
-    /// A bundle without sound tiles was seen; from there on entries are not compared with tiles.
+    /// Whether a bundle had invalid tiles. From then on, entries are not compared with tiles.
     pub(super) unsound: bool,
-    /// A bundle was cut off: the copy ends there.
+    /// Whether a bundle was truncated, which ends the copy.
     #[serde(skip)]
     pub(super) ended: bool,
 }
 
-/// What is left of a bundle.
+/// The unread remainder of a bundle.
 #[derive(Debug)]
 pub(super) struct Held {
     index: u64,
     entries: IntoIter<Vec<u8>>,
     bodies: IntoIter<Vec<u8>>,
-    /// Fewer where tiles are not sound.
+    /// Empty if the tiles are invalid.
     hashes: IntoIter<LeafHashes>,
 }
 
@@ -44,8 +44,10 @@ impl Reading {
         Self { next: 0, confidential: true, unsound: false, ended: false }
     }
 
-    /// The next entries; `None` after the last. `held` is what a call left of a bundle for the next one. What is wrong with files and
-    /// does not show in what they give goes to `found`.
+    /// Reads the next chunk of entries, or returns `None` after the last.
+    ///
+    /// `held` carries a partly read bundle between calls. File problems that would not be visible in the entries
+    /// themselves are added to `found`.
     pub(super) fn chunk(
         &mut self,
         held: &mut Option<Held>,
@@ -94,7 +96,7 @@ impl Reading {
         found: &mut Vec<Finding>,
     ) -> Result<Held, SourceError> {
         let size = opened.size();
-        // An earlier run may have ended within a bundle.
+        // An earlier run may have stopped partway through this bundle.
         let skip = self.next.saturating_sub(index * TILE_WIDTH) as usize;
         let hashes = sha256.leaves(index)?.zip(blake3.leaves(index)?);
         let Bundle { mut entries, whole, fault } = opened.files.entries(index, size)?;
@@ -102,7 +104,8 @@ impl Reading {
             found.push(beyond(index, entries.len(), fault));
         }
         if let Some(fault) = fault.filter(|_| whole < entries.len()) {
-            // Cut off, as by a download that broke: what is not there refutes nothing, and nothing behind it can be judged.
+            // Truncated, perhaps by a failed download. Missing entries refute nothing, but later ones cannot be
+            // audited.
             let leaf = index * TILE_WIDTH + whole as u64;
             found.push(Finding::new(Check::EntriesMissing, Some(leaf), fault.to_string()));
             entries.truncate(whole);
@@ -110,7 +113,8 @@ impl Reading {
         }
         let bodies = self.bodies(opened.files, index, size, entries.len(), found)?;
         if index == 0 && entries.first().is_some_and(|entry| *entry != opened.genesis) {
-            // The record in it is the pinned one, or nothing would have been opened; its time or its verdict is not.
+            // Opening the source already checked the record against the pin, so the entry's time or verdict must
+            // differ.
             let text = "the file of the genesis record is not entry 0".to_owned();
             found.push(Finding::new(Check::LeafDiffers, Some(0), text));
         }
@@ -124,7 +128,8 @@ impl Reading {
         Ok(Held { index, entries, bodies, hashes })
     }
 
-    /// The confidential bodies beside a bundle, as many as it has entries, if those before were at hand.
+    /// Returns one confidential body per entry of a bundle. Once a bundle's bodies are unavailable, all later ones are
+    /// left empty.
     fn bodies(
         &mut self,
         files: Files<'_>,
@@ -135,14 +140,14 @@ impl Reading {
     ) -> Result<Vec<Vec<u8>>, SourceError> {
         let bodies = if self.confidential { files.confidential(index, size)? } else { None };
         self.confidential = bodies.is_some();
-        // A body that cannot be read is not one that is withheld.
+        // A corrupt body must be reported rather than treated as withheld.
         match bodies.as_ref().and_then(|bundle| Some((bundle.whole, bundle.fault.as_ref()?))) {
             Some((_, fault @ SourceError::BundleLong { .. })) => found.push(beyond(index, due, fault)),
             Some((whole, fault)) if whole < due => {
                 let leaf = index * TILE_WIDTH + whole as u64;
                 found.push(Finding::new(Check::RecordUnauthentic, Some(leaf), fault.to_string()));
             }
-            // Behind the last entry that is there.
+            // Either there is no damage, or it comes after the last entry that was read.
             Some(_) | None => {}
         }
         let mut bodies = bodies.map(|bundle| bundle.entries).unwrap_or_default();
@@ -151,7 +156,7 @@ impl Reading {
     }
 }
 
-/// Something stands behind what is due of a bundle.
+/// Builds the finding for a bundle that has trailing data.
 fn beyond(index: u64, due: usize, fault: &SourceError) -> Finding {
     Finding::new(Check::BundleLong, Some(index * TILE_WIDTH + due as u64), fault.to_string())
 }

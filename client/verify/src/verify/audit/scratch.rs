@@ -1,14 +1,14 @@
-//! Files that an audit needs while it runs.
+//! Temporary files for an audit.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-/// How many names are tried.
+/// How many file names to try before giving up.
 const NAMES: u32 = 1_000;
 
-/// A folder for files that nobody needs later.
+/// A folder for an audit's temporary files.
 #[derive(Debug, Clone)]
 pub struct Scratch {
     disk: Arc<dyn Disk>,
@@ -16,21 +16,21 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// Room in `folder`: 16 bytes for each entry.
+    /// Uses `folder` for temporary files. An audit needs 16 bytes there per entry.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path) -> Self {
         Self { disk, folder: folder.to_owned() }
     }
 
-    /// A file without a name: it is gone with whoever has it open, however that ends.
+    /// Creates an unlinked file, which disappears when it is closed or the process dies.
     ///
     /// # Errors
-    /// As the disk gives them.
+    /// Fails if the file cannot be created or unlinked, or if all names are taken.
     pub(super) fn file(&self) -> io::Result<Box<dyn DiskFile>> {
         for number in 0..NAMES {
             let path = self.folder.join(format!("tamga-audit-ids-{number}"));
             match self.disk.open(&path, Open::CreateNew) {
-                // Crash before the name goes: an empty file, which nothing takes for anything.
+                // A crash before the unlink leaves a harmless empty file.
                 Ok(file) => return self.disk.remove(&path).map(|()| file),
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(error),

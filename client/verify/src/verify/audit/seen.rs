@@ -1,8 +1,8 @@
-//! The newest published checkpoint that earlier runs have seen, in a file of its own: what every later run is held against first.
+//! Stores the newest checkpoint that earlier runs have seen. Every run first checks its source against it.
 //!
-//! It stays when everything has to be judged anew, and when a source contradicts it: then it is one side of a split view. The file is
-//! replaced atomically, before the entries of the new checkpoint are judged. Crash before that: the older checkpoint stands, which the
-//! newer one extends.
+//! It has its own file, which is kept when the audit has to start over. It is also kept when a source contradicts it,
+//! since it is then one side of a split view. The file is replaced atomically before the new checkpoint's entries are
+//! audited. A crash before that leaves the older checkpoint, which the newer one extends.
 
 use super::Memory;
 use crate::verify::error::VerifyError;
@@ -14,22 +14,23 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 
 const NAME: &str = "checkpoint";
 
-/// How a source's checkpoint stands to what earlier runs have seen.
+/// How a source's checkpoint relates to the one seen by earlier runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Met {
-    /// It goes on from there, or nothing was seen before.
+    /// It extends that checkpoint, or none was seen before.
     Continues,
-    /// It is smaller: the source lags, or has lost entries, or shows another history.
+    /// It is smaller than the given size. The source lags, has lost entries or serves a different history.
     Smaller(TreeSize),
-    /// Both are signed and cannot both be true.
+    /// Both checkpoints are signed, but they contradict each other.
     Contradicts(String),
 }
 
 impl Memory {
-    /// Holds the source's checkpoint against the newest one that was seen.
+    /// Checks the source's checkpoint against the newest one seen before.
     ///
     /// # Errors
-    /// [`VerifyError`] when the source cannot be read. Tiles that are damaged prove nothing here; the audit names them.
+    /// Returns [`VerifyError`] if the source cannot be read. Damaged tiles are ignored here, because they prove nothing
+    /// and the audit reports them.
     pub(super) fn meet(&mut self, opened: &Opened<'_>) -> Result<Met, VerifyError> {
         let Some(seen) = self.seen(opened) else { return Ok(Met::Continues) };
         if seen.size > opened.size() {
@@ -46,8 +47,10 @@ impl Memory {
         }
     }
 
-    /// The file is one's own, as the whole folder is: it is not verified again, because a source may hide the decisions by which it
-    /// would. A memory of before there was this file has the head of what was judged.
+    /// Returns the tree head seen by earlier runs.
+    ///
+    /// The cache folder is trusted, so the checkpoint is not verified again: a source could hide the decisions needed
+    /// to verify it. Older caches do not have this file, and the head of their audited state is used instead.
     fn seen(&mut self, opened: &Opened<'_>) -> Option<TreeHead> {
         if let Ok(note) = self.disk.read(&self.folder.join(NAME), NOTE_BYTES_MAX as u64) {
             let seen = UnverifiedCheckpoint::from_bytes(&note).ok()?;
@@ -57,7 +60,7 @@ impl Memory {
         (found.confirmed == state.size().get()).then(|| state.head())
     }
 
-    /// Remembers the source's checkpoint. Durable when this returns.
+    /// Durably saves the source's checkpoint.
     pub(super) fn remember(&self, opened: &Opened<'_>) -> io::Result<()> {
         self.disk.create_dir_all(&self.folder)?;
         self.disk.replace(&self.folder.join(NAME), opened.checkpoint.note().to_string().as_bytes())

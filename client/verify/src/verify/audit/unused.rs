@@ -1,4 +1,4 @@
-//! Why a memory was not used, or is not kept any more. Programs translate these sentences as they do errors.
+//! Reasons why the audit cache was not used or not updated. Programs translate these messages like errors.
 
 use std::fmt::Display;
 use tamga_ledger::tree::TreeSize;
