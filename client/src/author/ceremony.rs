@@ -1,13 +1,15 @@
-//! The ceremony that founds an election: everybody brings a card, one assembles, each reads and signs apart, somebody merges.
-//! No organisation ever holds another's key.
+//! The ceremony that founds an election. Each organisation brings a card with its public keys. One person assembles a
+//! draft, each organisation reviews and signs it separately, and the signatures are merged. No organisation ever holds
+//! another's secret key.
 //!
 //! ```text
 //! cards ─┐
-//! plan  ─┼► assemble ─► draft ─► review (each, against the cards and parts it holds itself) ─► share … ─► merge ─► genesis record
+//! plan  ─┼► assemble ─► draft ─► review (each signer, with their own cards and parts) ─► share … ─► merge ─► genesis
 //! parts ─┘
 //! ```
-//! [`Review`] is what a person reads before signing. It is made from the draft's bytes, and only if everything in them follows
-//! from cards and parts that the reader has.
+//!
+//! A [`Review`] is the summary that a person reads before signing. It is built from the draft's bytes, and only if the
+//! draft matches the reviewer's own cards and definition parts.
 
 mod error;
 mod words;
@@ -26,10 +28,10 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
 
-/// Organisations of checked cards, in the cards' order: the first is the commission.
+/// Verifies the cards and returns their organisations in the same order. The first is the commission.
 ///
 /// # Errors
-/// [`CeremonyError::Card`].
+/// Returns [`CeremonyError::Card`] if a card is invalid.
 pub fn organisations(cards: &[OrganisationCard]) -> Result<Vec<Organisation>, CeremonyError> {
     let check = |card: &OrganisationCard| {
         let organisation = card.name.chars().take(64).collect();
@@ -38,11 +40,13 @@ pub fn organisations(cards: &[OrganisationCard]) -> Result<Vec<Organisation>, Ce
     cards.iter().map(check).collect()
 }
 
-/// Assembles a draft under version 1 of the rules, as [`GenesisDraft::new`]. Needs no secret. The plan's organisations are replaced by those of
-/// the cards.
+/// Assembles a draft under rules version 1, like [`GenesisDraft::new`]. No secret keys are needed. The organisations
+/// are taken from `cards`, replacing those in `plan`.
 ///
 /// # Errors
-/// [`CeremonyError::Card`], [`CeremonyError::Author`].
+/// Returns [`CeremonyError::Card`] for an invalid card and [`CeremonyError::Author`] for an invalid definition or
+/// genesis record. Also fails if the embargo ends before the last station closes, or if the rules version does not
+/// support the definition's majority rule.
 pub fn assemble(
     plan: GenesisPlan,
     cards: &[OrganisationCard],
@@ -52,10 +56,10 @@ pub fn assemble(
     assemble_under(1, plan, cards, parts, entropy)
 }
 
-/// As [`assemble`], under this version of the rules.
+/// Like [`assemble`], but under the given rules version.
 ///
 /// # Errors
-/// As [`assemble`].
+/// Fails in the same cases as [`assemble`].
 pub fn assemble_under(
     rules_version: u32,
     plan: GenesisPlan,
@@ -79,7 +83,8 @@ fn definition_of(parts: &[DefinitionPart]) -> Result<Definition, CeremonyError> 
     Ok(definition)
 }
 
-/// What the genesis record and the definition say together: nobody votes while counts may be shown, and the ledger knows every rule.
+/// Cross-checks the genesis record and the definition. The rules version must support the definition, and the embargo
+/// must last until every station has closed.
 fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result<(), CeremonyError> {
     if definition.needs_majority() && rules_version == 1 {
         return Err(CeremonyError::MajorityUnknown(rules_version));
@@ -94,28 +99,28 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
     }
 }
 
-/// What a draft says, once it has been found to follow from the cards and parts at hand.
+/// A summary of a draft that has been checked against the reviewer's cards and definition parts.
 #[derive(Debug, Clone, Serialize)]
 pub struct Review {
-    /// The election's id: what everybody compares aloud, and what verifiers pin.
+    /// The election id, which the participants compare aloud and verifiers pin.
     pub election_id: String,
-    /// The same in groups of four.
+    /// The id in groups of four digits, for reading aloud.
     pub read_aloud: String,
-    /// Whether votes will count.
+    /// Whether this is a real election rather than a rehearsal.
     pub real: bool,
-    /// How many organisations publish together.
+    /// How many organisations must cosign to publish a checkpoint.
     pub quorum: usize,
     /// Name and fingerprint of each organisation's card.
     pub organisations: Vec<(String, String)>,
-    /// Everything in plain words, a line each.
+    /// A plain-language description of the draft in English, as lines.
     pub lines: Vec<String>,
-    /// The same in Kyrgyz and Russian, for people.
+    /// The description in Kyrgyz and Russian.
     #[serde(skip)]
     translated: [Vec<String>; 2],
 }
 
 impl Review {
-    /// Everything in plain words of a language, a line each.
+    /// Returns the lines of the plain-language description in `language`.
     #[must_use]
     pub fn lines_in(&self, language: Language) -> &[String] {
         let [ky, ru] = &self.translated;
@@ -127,10 +132,10 @@ impl Review {
     }
 }
 
-/// Reads a draft as somebody who is asked to sign it: with the cards and the parts that this person holds.
+/// Checks a draft against the signer's own cards and definition parts, and summarises it.
 ///
 /// # Errors
-/// [`CeremonyError`]: then it must not be signed.
+/// Returns [`CeremonyError`] if the draft does not match them or is invalid. It must not be signed in that case.
 pub fn review(
     draft: &GenesisDraft,
     cards: &[OrganisationCard],
@@ -169,10 +174,10 @@ pub fn review(
     })
 }
 
-/// As [`review`], by somebody who has the election's definition, too: every figure that stands in both is the same.
+/// Like [`review`], but also checks that every value in both the draft and the election's `definition` is the same.
 ///
 /// # Errors
-/// As [`review`].
+/// Fails in the same cases as [`review`], and if such a value differs.
 pub fn review_against(
     definition: &Stated,
     draft: &GenesisDraft,
@@ -184,7 +189,7 @@ pub fn review_against(
     contradiction.map_or(Ok(review), |contradiction| Err(CeremonyError::Contradiction(contradiction)))
 }
 
-/// The one number of organisations under which this is the policy.
+/// Returns the k for which the trust policy is exactly "any k of these organisations", if there is one.
 fn quorum_of(election: &Election) -> Option<usize> {
     (1..=election.organisations.len())
         .find(|k| policy_text(&election.organisations, *k).is_ok_and(|text| text == election.trust_policy))

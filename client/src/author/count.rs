@@ -1,4 +1,4 @@
-//! Ballot batches and the opening of sums. The arithmetic is [`crate::counting`]'s.
+//! Builds ballot batches and openings of sums. The arithmetic is in [`crate::counting`].
 
 use super::Scribe;
 use super::error::AuthorError;
@@ -9,10 +9,10 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 
 impl Scribe {
-    /// A batch, by the unit's scanner.
+    /// Builds a ballot batch, signed by the unit's scanner.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn ballot_batch(
         &self,
         scanner: &SigningKey,
@@ -22,10 +22,10 @@ impl Scribe {
         self.write(Scope::Unit(unit), &[scanner], batch)
     }
 
-    /// Opens the machine's count of a unit's own constituency; members sign.
+    /// Builds the opening of a unit's machine count for its own constituency, signed by its members.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn own_opening(
         &self,
         members: &[&SigningKey],
@@ -35,10 +35,11 @@ impl Scribe {
         self.write(Scope::Unit(unit), members, &opening.body())
     }
 
-    /// Opens the nationwide sum of a constituency's papers that are not shown by themselves; the commission signs.
+    /// Builds the opening of a constituency's nationwide total, signed by the commission. The total covers the ballots
+    /// that are not shown per unit.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn remote_opening(&self, commission: &SigningKey, opening: &Opening) -> Result<Submission, AuthorError> {
         self.write(Scope::Constituency(opening.constituency), &[commission], &opening.body())
     }

@@ -1,4 +1,4 @@
-//! The election's definition, cut into parts that fit records.
+//! Splits the election definition into parts that each fit in a record.
 
 use super::Scribe;
 use super::error::AuthorError;
@@ -11,35 +11,38 @@ use tamga_ledger::kinds::{Body as _, Constituency, DefinitionPart, Form, Majorit
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 
-/// Most bytes of a part's content: the record's header, one signer and the part's own fields need less than 1 KiB.
+/// Maximum size of a part's content, in bytes. The record header, one signer and the part's other fields take less than
+/// 1 KiB.
 pub const PART_CONTENT_BYTES_MAX: usize = 55 * 1024;
 
-/// What is to be elected, where, and on which forms.
+/// The inputs for an election definition: constituencies, stations, forms and the seat rule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DefinitionPlan {
-    /// Ascending by number from 1.
+    /// The constituencies, numbered consecutively from 1.
     pub constituencies: Vec<Constituency>,
-    /// In any order.
+    /// The polling stations, in any order.
     pub stations: Vec<Station>,
     /// Protocol forms.
     pub forms: Vec<Form>,
-    /// How seats are given.
+    /// The rule for allocating seats.
     pub seat_rule: SeatRule,
 }
 
 impl DefinitionPlan {
-    /// Cuts the definition into parts, checks them with the ledger's own rules, and returns them in their order.
+    /// Splits the definition into parts and validates them with the ledger's own rules. Returns the parts in order, and
+    /// the assembled definition.
     ///
     /// # Errors
-    /// [`AuthorError::PartItem`], [`AuthorError::Definition`].
+    /// Returns [`AuthorError::PartItem`] if a single item is too large for a part, and [`AuthorError::Definition`] if
+    /// the definition is invalid.
     pub fn into_parts(self) -> Result<(Vec<DefinitionPart>, Definition), AuthorError> {
         self.into_parts_with(None)
     }
 
-    /// As [`into_parts`](Self::into_parts), with the rule by which a seat needs a majority, if there is one.
+    /// Like [`into_parts`](Self::into_parts), with an optional majority rule.
     ///
     /// # Errors
-    /// As [`into_parts`](Self::into_parts).
+    /// Fails in the same cases as [`into_parts`](Self::into_parts).
     pub fn into_parts_with(
         self,
         majority: Option<MajorityRule>,
@@ -69,12 +72,12 @@ pub(super) fn digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
-/// Encodes items as lists, each as long as fits a part.
+/// Encodes items as a series of lists, each as long as will fit in a part.
 fn split<T: Encode<()> + for<'b> Decode<'b, ()>>(
     what: &'static str,
     items: Vec<T>,
 ) -> Result<Vec<Vec<u8>>, AuthorError> {
-    // An array's head takes at most 9 bytes.
+    // A CBOR array header takes at most 9 bytes.
     const HEAD: usize = 9;
     let (mut lists, mut list, mut bytes) = (Vec::new(), Vec::new(), HEAD);
     for item in items {
@@ -96,10 +99,10 @@ fn split<T: Encode<()> + for<'b> Decode<'b, ()>>(
 }
 
 impl Scribe {
-    /// The definition's records, in the order in which they must be submitted.
+    /// Builds the definition's records, in the order in which they must be submitted.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn definition(
         &self,
         commission: &SigningKey,

@@ -1,4 +1,5 @@
-//! A record whose signers may sit in different rooms: each signs a share, somebody merges.
+//! Draft records, for signers who are not in the same place. Each signer produces a share, and the shares are then
+//! merged.
 
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
@@ -12,15 +13,15 @@ use tamga_ledger::submission::{Submission, confidential_digest};
 /// One signer's signature over a draft.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Share {
-    /// Whose.
+    /// The signer's public key.
     pub key: PublicKey,
-    /// Over the draft's bytes.
+    /// The signature over the draft's bytes.
     pub signature: Signature,
 }
 
 /// A complete record without signatures.
 ///
-/// Invariant: its bytes fit a record, and its signers are ascending, each once.
+/// Invariant: it is within the record size limit, and its signers are sorted and distinct.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Draft {
     record: Record,
@@ -38,14 +39,14 @@ impl Draft {
         Ok(Self { record, bytes, confidential: Vec::new() })
     }
 
-    /// A draft of another author: its signers have to read it first.
+    /// Decodes a draft that someone else wrote. Signers must review its contents before signing.
     ///
     /// # Errors
-    /// [`AuthorError::Malformed`] for anything that is not exactly a record without confidential body.
+    /// Returns [`AuthorError::Malformed`] unless `bytes` is exactly one valid record without a confidential body.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, AuthorError> {
         let malformed = |error: &dyn std::fmt::Display| AuthorError::Malformed(error.to_string());
         let record: Record = codec::decode(bytes, RECORD_BYTES_MAX).map_err(|error| malformed(&error))?;
-        // With as many signatures as signers everything else about a record is checked as a node would.
+        // Add dummy signatures, so that the rest of the record is checked exactly as a node would check it.
         let signatures = vec![Signature([0; 64]); record.signers.len()];
         let record = SignedRecord { record: bytes.to_vec(), signatures }.parse().map_err(|error| malformed(&error))?;
         if record.confidential.0.is_some() {
@@ -65,35 +66,35 @@ impl Draft {
         }
     }
 
-    /// The same draft with a confidential body beside it.
+    /// Attaches a confidential body and records its digest.
     pub(super) fn with_confidential(self, body: Vec<u8>) -> Result<Self, AuthorError> {
         let digest: Digest = confidential_digest(&body);
         let draft = Self::new(Record { confidential: Maybe(Some(digest)), ..self.record })?;
         Ok(Self { confidential: body, ..draft })
     }
 
-    /// The same draft as a correction of an earlier record.
+    /// Marks the draft as a correction of an earlier record.
     ///
     /// # Errors
-    /// [`AuthorError::TooLong`].
+    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
     pub fn superseding(self, earlier: RecordId) -> Result<Self, AuthorError> {
         let draft = Self::new(Record { supersedes: Maybe(Some(earlier)), ..self.record })?;
         Ok(Self { confidential: self.confidential, ..draft })
     }
 
-    /// The same draft under another number of its author's.
+    /// Changes the draft's sequence number.
     ///
     /// # Errors
-    /// [`AuthorError::TooLong`].
+    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
     pub fn numbered(self, sequence: u64) -> Result<Self, AuthorError> {
         let draft = Self::new(Record { sequence, ..self.record })?;
         Ok(Self { confidential: self.confidential, ..draft })
     }
 
-    /// The same draft, refused by the ledger after this sequenced time.
+    /// Sets the sequenced time after which the ledger refuses the record.
     ///
     /// # Errors
-    /// [`AuthorError::TooLong`].
+    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
     pub fn not_after(self, time_ms: u64) -> Result<Self, AuthorError> {
         let draft = Self::new(Record { not_after_ms: time_ms, ..self.record })?;
         Ok(Self { confidential: self.confidential, ..draft })
@@ -105,7 +106,7 @@ impl Draft {
         &self.record
     }
 
-    /// Its bytes without signatures: what each signer has to see and sign.
+    /// Returns the unsigned record's bytes, which each signer must review and sign.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
@@ -117,18 +118,19 @@ impl Draft {
         RecordId::of(&self.bytes)
     }
 
-    /// One signer's share.
+    /// Signs the draft with one signer's key.
     ///
     /// # Errors
-    /// [`AuthorError::NotASigner`].
+    /// Returns [`AuthorError::NotASigner`] if the record does not list this key.
     pub fn share(&self, key: &SigningKey) -> Result<Share, AuthorError> {
         self.share_with(key)
     }
 
-    /// As [`share`](Self::share), with whatever holds the key.
+    /// Like [`share`](Self::share), but the key may be held in a hardware device.
     ///
     /// # Errors
-    /// [`AuthorError::NotASigner`], [`AuthorError::Signer`].
+    /// Returns [`AuthorError::NotASigner`] if the record does not list the key, and [`AuthorError::Signer`] if the
+    /// device fails.
     pub fn share_with(&self, signer: &dyn Signer) -> Result<Share, AuthorError> {
         let public = signer.public_key();
         if self.record.signers.binary_search(&public.id()).is_err() {
@@ -137,10 +139,11 @@ impl Draft {
         Ok(Share { key: public, signature: sign::sign_with(signer, Domain::Record, &self.bytes)? })
     }
 
-    /// Puts the shares of all signers together; each is verified.
+    /// Verifies all signers' shares and combines them into a submission.
     ///
     /// # Errors
-    /// [`AuthorError::ShareMissing`], [`AuthorError::ShareInvalid`], [`AuthorError::NotASigner`].
+    /// Returns [`AuthorError::ShareMissing`] if a signer has no share, [`AuthorError::ShareInvalid`] if a share does
+    /// not verify, and [`AuthorError::NotASigner`] if a share is from an unlisted key.
     pub fn merge(self, shares: &[Share]) -> Result<Submission, AuthorError> {
         if let Some(other) = shares.iter().find(|share| !self.record.signers.contains(&share.key.id())) {
             return Err(AuthorError::NotASigner(other.key.id()));
@@ -156,12 +159,13 @@ impl Draft {
         Ok(self.signed(signatures))
     }
 
-    /// Signs with all keys at once.
+    /// Signs the draft with all its signers' keys at once.
     ///
     /// # Errors
-    /// [`AuthorError::ShareMissing`], [`AuthorError::NotASigner`].
+    /// Returns [`AuthorError::ShareMissing`] if a signer's key is missing, and [`AuthorError::NotASigner`] if a key is
+    /// not listed.
     pub fn sign(self, keys: &[&SigningKey]) -> Result<Submission, AuthorError> {
-        // Shares made here need no verification, which would cost more than the signature.
+        // Skip verifying shares that were just made, since that costs more than signing.
         let shares: Vec<Share> = keys.iter().map(|key| self.share(key)).collect::<Result<_, _>>()?;
         let mut signatures = Vec::with_capacity(shares.len());
         for id in &self.record.signers {

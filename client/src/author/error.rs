@@ -1,4 +1,4 @@
-//! Why a record cannot be written. All of it is found before anybody signs.
+//! Errors in building and signing records. Problems with a record's contents are found before anyone signs.
 
 use super::protocol::BrokenRelation;
 use tamga_ledger::definition::DefinitionError;
@@ -6,40 +6,40 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::judge::GenesisError;
 use tamga_ledger::record::{RECORD_BYTES_MAX, SIGNERS_MAX};
 
-/// Why a record cannot be written.
+/// The reason a record cannot be built or signed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AuthorError {
-    /// The record would not fit.
+    /// The record exceeds the size limit.
     #[error("the record has {bytes} bytes; at most {RECORD_BYTES_MAX} fit: split it")]
     TooLong {
-        /// Bytes it would have.
+        /// Its size in bytes.
         bytes: usize,
     },
-    /// Bytes that are no draft.
+    /// The bytes are not a valid draft.
     #[error("this is not the draft of a record: {0}")]
     Malformed(String),
-    /// No signer, or too many.
+    /// The record has no signers, or too many.
     #[error("{0} signers; a record has 1 to {SIGNERS_MAX}")]
     SignerCount(usize),
-    /// One key twice.
+    /// A key is listed twice as a signer.
     #[error("key {0} is named twice among the signers")]
     SignerTwice(KeyId),
-    /// A share of somebody who need not sign.
+    /// The key is not one of the record's signers.
     #[error("key {0} is not one of the record's signers; remove its share")]
     NotASigner(KeyId),
-    /// Somebody has not signed yet.
+    /// A signer has not signed yet.
     #[error("key {0} has not signed yet")]
     ShareMissing(KeyId),
-    /// A share that does not verify.
+    /// A signer's share does not verify.
     #[error("the signature of key {0} does not verify over this record; it may be of an earlier draft")]
     ShareInvalid(KeyId),
-    /// An item that fits no definition part.
+    /// A single item is too large for a definition part.
     #[error("one {what} alone has {bytes} bytes, more than a definition part holds")]
     PartItem {
-        /// What kind of item.
+        /// The kind of item.
         what: &'static str,
-        /// Its bytes.
+        /// Its size in bytes.
         bytes: usize,
     },
     /// The definition breaks a rule.
@@ -48,15 +48,15 @@ pub enum AuthorError {
     /// The genesis record breaks a rule.
     #[error("genesis record: {0}")]
     Genesis(#[from] GenesisError),
-    /// No trust policy can be made of the organisations.
+    /// A trust policy cannot be built from the organisations.
     #[error("trust policy: {0}")]
     Policy(String),
-    /// A voter twice on one roll.
+    /// A voter is listed more than once on one roll.
     #[error("a voter is {times} times on the roll of station {station}")]
     RollDuplicate {
         /// The station.
         station: u32,
-        /// How often.
+        /// How many times the voter is listed.
         times: usize,
     },
     /// Too many voters for one station.
@@ -64,10 +64,10 @@ pub enum AuthorError {
     RollTooLong {
         /// The station.
         station: u32,
-        /// Voters.
+        /// The number of voters.
         voters: usize,
     },
-    /// Another form than the protocol names.
+    /// The protocol was checked against a different form from the one it names.
     #[error("the protocol names form {named}, but was checked against {form}")]
     OtherForm {
         /// Code and version in the protocol.
@@ -75,20 +75,20 @@ pub enum AuthorError {
         /// Code and version of the form.
         form: String,
     },
-    /// Lines that are not the form's.
+    /// The protocol's lines do not match the form's.
     #[error("line {place} of the protocol is {found:?} where form line {due:?} is due")]
     Line {
-        /// Place, from 1.
+        /// The line's position, starting at 1.
         place: usize,
-        /// Code in the protocol; empty for none.
+        /// The line's code in the protocol. Empty if the line is missing.
         found: String,
-        /// Code in the form; empty for none.
+        /// The line's code in the form. Empty if the form has no such line.
         due: String,
     },
-    /// The key is in a device, which did not sign.
+    /// The hardware device that holds the key failed to sign.
     #[error(transparent)]
     Signer(#[from] tamga_ledger::sign::SignerError),
-    /// Hard relations do not hold.
+    /// The protocol violates hard control relations.
     #[error("not to be signed: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     RelationsBroken(Vec<BrokenRelation>),
 }

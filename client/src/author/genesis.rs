@@ -1,4 +1,5 @@
-//! The genesis record: assembled by one, checked and signed by every organisation apart, then merged.
+//! The genesis record. One person assembles it, every organisation checks and signs it separately, and the signatures
+//! are merged.
 
 use super::definition;
 use super::draft::{Draft, Share};
@@ -14,10 +15,10 @@ use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-/// The version of the rules under which `tamga` founds an election unless another one is asked for.
+/// The default rules version for elections that `tamga` creates.
 pub const NEW_ELECTIONS_RULES: u32 = 3;
 
-/// What the commission decides before the election has an id.
+/// The settings that the commission chooses for a new election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each field is the one of the same name in `Election`")]
 pub struct GenesisPlan {
@@ -25,9 +26,9 @@ pub struct GenesisPlan {
     pub title: Title,
     pub origin_prefix: String,
     pub decree: Decree,
-    /// The first is the commission.
+    /// The participating organisations. The first is the commission.
     pub organisations: Vec<Organisation>,
-    /// How many organisations must cosign; none for the fewest that make any two quorums intersect.
+    /// How many organisations must cosign. `None` selects the smallest number for which any two quorums intersect.
     pub quorum: Option<usize>,
     pub cluster_epoch: u32,
     pub embargo_ms: u64,
@@ -46,7 +47,7 @@ pub fn standby_cosigner_name(organisation: &str) -> String {
     format!("{organisation}-standby")
 }
 
-/// A genesis record that keeps all rules and waits for signatures.
+/// A validated genesis record that has not been signed yet.
 #[derive(Debug, Clone)]
 pub struct GenesisDraft {
     election: Election,
@@ -54,19 +55,21 @@ pub struct GenesisDraft {
 }
 
 impl GenesisDraft {
-    /// Assembles and checks, under version 1 of the rules: what was written for this function makes the records of that version,
-    /// and later ones would refuse some of them. [`under`](Self::under) takes any version.
+    /// Assembles and validates a draft under rules version 1. Use [`under`](Self::under) for other versions.
+    ///
+    /// The version is fixed because existing callers produce version 1 records, some of which later versions refuse.
     ///
     /// # Errors
-    /// [`AuthorError::Policy`], [`AuthorError::Genesis`], [`AuthorError::TooLong`].
+    /// Returns [`AuthorError::Policy`] if no trust policy can be built, [`AuthorError::Genesis`] if the record breaks a
+    /// rule, and [`AuthorError::TooLong`] if it is too large.
     pub fn new(plan: GenesisPlan, parts: &[DefinitionPart], entropy: &dyn Entropy) -> Result<Self, AuthorError> {
         Self::under(1, plan, parts, entropy)
     }
 
-    /// As [`new`](Self::new), under this version of the rules.
+    /// Like [`new`](Self::new), but under the given rules version.
     ///
     /// # Errors
-    /// As [`new`](Self::new).
+    /// Fails in the same cases as [`new`](Self::new).
     pub fn under(
         rules_version: u32,
         plan: GenesisPlan,
@@ -104,11 +107,12 @@ impl GenesisDraft {
         Ok(Self { election, draft: Draft::new(record)? })
     }
 
-    /// A draft that somebody else assembled: checked by the rules, and to be read before it is signed
+    /// Decodes and validates a draft that someone else assembled. It must still be reviewed before signing
     /// ([`review`](super::ceremony::review)).
     ///
     /// # Errors
-    /// [`AuthorError::Malformed`], [`AuthorError::Genesis`].
+    /// Returns [`AuthorError::Malformed`] if the bytes are not a genesis draft, and [`AuthorError::Genesis`] if it
+    /// breaks a rule.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, AuthorError> {
         let draft = Draft::from_bytes(bytes)?;
         let record = draft.record();
@@ -127,7 +131,7 @@ impl GenesisDraft {
         &self.election
     }
 
-    /// The id the election will have: what verifiers pin.
+    /// Returns the id that the election will have, which verifiers pin.
     #[must_use]
     pub fn election_id(&self) -> ElectionId {
         ElectionId::of_genesis(self.draft.bytes())
@@ -139,32 +143,34 @@ impl GenesisDraft {
         &self.draft
     }
 
-    /// One organisation's signature with its record key.
+    /// Signs the draft with one organisation's record key.
     ///
     /// # Errors
-    /// [`AuthorError::NotASigner`].
+    /// Returns [`AuthorError::NotASigner`] if the draft does not list this key.
     pub fn share(&self, record_key: &SigningKey) -> Result<Share, AuthorError> {
         self.draft.share(record_key)
     }
 
-    /// As [`share`](Self::share), with whatever holds the key.
+    /// Like [`share`](Self::share), but the key may be held in a hardware device.
     ///
     /// # Errors
-    /// [`AuthorError::NotASigner`], [`AuthorError::Signer`].
+    /// Returns [`AuthorError::NotASigner`] if the draft does not list the key, and [`AuthorError::Signer`] if the
+    /// device fails.
     pub fn share_with(&self, record_key: &dyn Signer) -> Result<Share, AuthorError> {
         self.draft.share_with(record_key)
     }
 
-    /// Whether this is a signature over this draft, and not over an earlier one.
+    /// Returns whether `share` is a valid signature over this draft, rather than over an earlier one, for example.
     #[must_use]
     pub fn is_signed_by(&self, share: &Share) -> bool {
         sign::verify(&share.key, Domain::Record, self.draft.bytes(), &share.signature)
     }
 
-    /// The signed genesis record, once every organisation has signed.
+    /// Combines all organisations' shares into the signed genesis record.
     ///
     /// # Errors
-    /// [`AuthorError::ShareMissing`], [`AuthorError::ShareInvalid`], [`AuthorError::NotASigner`].
+    /// Returns [`AuthorError::ShareMissing`] if an organisation has no share, [`AuthorError::ShareInvalid`] if a share
+    /// does not verify, and [`AuthorError::NotASigner`] if a share is from an unlisted key.
     pub fn merge(self, shares: &[Share]) -> Result<Submission, AuthorError> {
         self.draft.merge(shares)
     }
@@ -174,12 +180,12 @@ fn policy_of(plan: &GenesisPlan) -> Result<Policy, AuthorError> {
     policy_over(&groups(&plan.organisations), plan.quorum)
 }
 
-/// The text of the policy under which `k` of these organisations make the quorum.
+/// Returns the text of the policy in which any `k` of these organisations form a quorum.
 pub(super) fn policy_text(organisations: &[Organisation], k: usize) -> Result<String, AuthorError> {
     policy_over(&groups(organisations), Some(k)).map(|policy| policy.to_string())
 }
 
-/// Every organisation by any of its nodes' cosigners or its standby key, each by name and key.
+/// Lists each organisation's cosigners as (name, key): one per node, plus its standby key.
 fn groups(organisations: &[Organisation]) -> Vec<(String, Vec<(String, PublicKey)>)> {
     let group = |one: &Organisation| {
         let nodes = one.nodes.iter().map(|node| (node.cosigner_name.clone(), node.cosigner_key));
@@ -189,7 +195,7 @@ fn groups(organisations: &[Organisation]) -> Vec<(String, Vec<(String, PublicKey
     organisations.iter().map(group).collect()
 }
 
-/// A policy over organisations with their cosigners, by name and key.
+/// Builds a policy from organisations and their cosigners, which are given as (name, key).
 pub(super) fn policy_over(
     groups: &[(String, Vec<(String, PublicKey)>)],
     quorum: Option<usize>,

@@ -1,4 +1,5 @@
-//! Decisions of the organisations about their cluster. Each organisation signs where its key is: a [`Draft`] goes round.
+//! Builds the organisations' decisions about their cluster. A [`Draft`] is circulated, so that each organisation can
+//! sign it where its key is kept.
 
 use super::Scribe;
 use super::draft::Draft;
@@ -12,31 +13,33 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::trust::Trust;
 
-/// A node joins `organisation`, which has to be among the signers.
+/// Builds a decision to add a node to `organisation`, which must be one of the signers.
 #[must_use]
 pub fn node_add(organisation: &str, role: NodeRole, keys: NodeKeys) -> Governance {
     Governance::NodeAdd { organisation: organisation.to_owned(), role: role as u8, keys }
 }
 
-/// A node is promoted or demoted.
+/// Builds a decision to promote or demote a node.
 #[must_use]
 pub const fn node_set_role(node: u32, role: NodeRole) -> Governance {
     Governance::NodeSetRole { node, role: role as u8 }
 }
 
-/// A node leaves for good.
+/// Builds a decision to remove a node permanently.
 #[must_use]
 pub const fn node_remove(node: u32, reason: RemovalReason) -> Governance {
     Governance::NodeRemove { node, reason: reason as u8 }
 }
 
-/// A node gets other keys; its organisation has to be among the signers. Keys that stay are repeated.
+/// Builds a decision to replace a node's keys. `keys` must include the unchanged keys too, and the node's organisation
+/// must be one of the signers.
 #[must_use]
 pub const fn node_rotate_keys(keys: NodeKeys, reason: RotationReason) -> Governance {
     Governance::NodeRotateKeys { keys, reason: reason as u8 }
 }
 
-/// The programs that nodes should run, by the SHA-256 of their executables. Version 2 of the rules.
+/// Builds a decision to approve a release, given the SHA-256 digests of its executables. Requires rules version 2 or
+/// later.
 #[must_use]
 pub fn release(version: &str, mut digests: Vec<Digest>) -> Governance {
     digests.sort_unstable();
@@ -44,10 +47,11 @@ pub fn release(version: &str, mut digests: Vec<Digest>) -> Governance {
     Governance::Release { version: version.to_owned(), digests }
 }
 
-/// An organisation gets these keys, with the record key's proof that it is there: this runs where the new record key is.
+/// Builds a decision to replace an organisation's keys. It includes a proof of possession for the new record key, so
+/// call this where that key is kept.
 ///
 /// # Errors
-/// [`AuthorError`] if the device that holds the key does not sign.
+/// Returns [`AuthorError`] if the device that holds the key fails to sign.
 pub fn organisation_keys(
     election: &ElectionId,
     organisation: &str,
@@ -66,21 +70,23 @@ pub fn organisation_keys(
     })
 }
 
-/// The text of a trust policy over the organisations that are registered, `without` some: each by any of its nodes' cosigners
-/// or its standby key; `quorum` of them, or the smallest number that cannot be split.
+/// Returns the text of a trust policy over the registered organisations, excluding those in `without`.
+///
+/// An organisation can sign with any of its nodes' cosigner keys or with its standby key. `quorum` defaults to the
+/// smallest number for which any two quorums intersect.
 ///
 /// # Errors
-/// [`AuthorError::Policy`] when it makes no policy.
+/// Returns [`AuthorError::Policy`] if the result is not a valid policy.
 pub fn policy_text(trust: &Trust, quorum: Option<usize>, without: &[String]) -> Result<String, AuthorError> {
     let registry = trust.registry();
     let mut groups = Vec::new();
-    // In the order of the genesis record.
+    // Keep the order of the genesis record.
     for organisation in trust.election().organisations.iter().filter(|one| !without.contains(&one.name)) {
         let Some(own) = registry.organisation(&organisation.name) else { continue };
         let nodes = registry.members().filter(|(_, node)| node.organisation == organisation.name);
         let mut cosigners: Vec<(String, PublicKey)> =
             nodes.map(|(_, node)| (node.keys.cosigner_name.clone(), node.keys.cosigner_key)).collect();
-        // A standby key that has become a node's is listed once, under the node's name.
+        // A standby key that a node now uses is listed only once, under the node's name.
         if cosigners.iter().all(|(_, key)| *key != own.standby_cosigner_key) {
             cosigners.push((standby_cosigner_name(&organisation.name), own.standby_cosigner_key));
         }
@@ -91,19 +97,19 @@ pub fn policy_text(trust: &Trust, quorum: Option<usize>, without: &[String]) -> 
 }
 
 impl Scribe {
-    /// A decision to be signed by these organisations' record keys; the first is its author, and the record carries that
-    /// key's next number.
+    /// Drafts a decision for these organisations' record keys to sign. The first key is the author, and the record gets
+    /// its next sequence number.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn governance(&self, organisations: &[PublicKey], change: &Governance) -> Result<Draft, AuthorError> {
         self.draft(Scope::Election, organisations, change)
     }
 
-    /// Takes keys back, by the commission alone or by these organisations.
+    /// Drafts a revocation of `keys`, to be signed by the commission alone or by the given organisations.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn revoke_keys(
         &self,
         organisations: &[PublicKey],

@@ -1,4 +1,4 @@
-//! Registration of keys: the holder shows possession, the commission registers.
+//! Key registration. The holder proves possession of a key, and the commission registers it.
 
 use super::Scribe;
 use super::error::AuthorError;
@@ -10,11 +10,11 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::submission::Submission;
 
-/// What holders of a class need to sign.
+/// Returns the record kinds that holders of this class need to sign.
 #[must_use]
 pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     match class {
-        // Organisations have their kinds from genesis; a grant of this class is refused.
+        // Organisations get their permissions from the genesis record. Grants for these classes are refused.
         HolderClass::Organisation | HolderClass::Node => &[],
         HolderClass::Registry => &[Kind::RollChunk, Kind::RollAmendment, Kind::Identification],
         HolderClass::Device => &[Kind::Identification],
@@ -33,7 +33,7 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     }
 }
 
-/// Where holders of a class have their keys: the ledger refuses a registration with any other place.
+/// Returns whether a key of this class may have this scope. The ledger refuses a registration with any other scope.
 #[must_use]
 pub const fn place_fits(class: HolderClass, scope: Scope) -> bool {
     match class {
@@ -46,19 +46,19 @@ pub const fn place_fits(class: HolderClass, scope: Scope) -> bool {
     }
 }
 
-/// What is wrong with a request for a key, before the ledger is asked.
+/// A problem with a key request that is found before submitting it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GrantFault {
-    /// Holders of this class have their keys elsewhere.
+    /// The class is unknown, or its keys cannot have this scope.
     Place,
-    /// The holder's signature does not verify: the request was made for another election, or is damaged.
+    /// The proof of possession does not verify. The request is for another election or is damaged.
     Possession,
 }
 
-/// Looks at a request for a key as the ledger will.
+/// Checks a key request's scope and proof of possession, as the ledger will.
 ///
 /// # Errors
-/// [`GrantFault`].
+/// Returns [`GrantFault`] if either is invalid.
 pub fn check_grant(election: &ElectionId, grant: &KeyGrant) -> Result<(), GrantFault> {
     let class = HolderClass::from_number(grant.class).ok_or(GrantFault::Place)?;
     if !place_fits(class, grant.scope) {
@@ -72,7 +72,7 @@ pub fn check_grant(election: &ElectionId, grant: &KeyGrant) -> Result<(), GrantF
     }
 }
 
-/// What a key is asked to be registered for. Valid always, for all kinds of its class, unless said otherwise.
+/// The permissions requested for a key. By default, it never expires and may sign every kind that its class needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grant {
     class: HolderClass,
@@ -83,11 +83,13 @@ pub struct Grant {
 }
 
 impl Grant {
-    /// Everything a class may sign at one place (registry, observers and custodians of the whole country: [`Scope::Election`]; devices, scanners: their unit; members:
-    /// their station or unit).
+    /// Requests everything that a class may sign within one scope.
+    ///
+    /// Use [`Scope::Election`] for the registry and for nationwide observers and custodians, the unit for devices and
+    /// scanners, and the station or unit for members.
     #[must_use]
     pub fn new(class: HolderClass, scope: Scope) -> Self {
-        // A commission above the precinct signs tables and nothing else.
+        // Members of a commission above the precinct level only sign summary tables.
         let kinds: &[Kind] = match (class, scope) {
             (HolderClass::Member, Scope::Constituency(_)) => &[Kind::SummaryTable],
             _ => kinds_of(class),
@@ -96,15 +98,15 @@ impl Grant {
         Self { class, scope, kinds, valid_from_ms: 0, valid_until_ms: INTEGER_MAX }
     }
 
-    /// Valid only between these sequenced times, both included.
+    /// Limits the key's validity to this inclusive range of sequenced times.
     #[must_use]
     pub const fn valid(mut self, from_ms: u64, until_ms: u64) -> Self {
         (self.valid_from_ms, self.valid_until_ms) = (from_ms, until_ms);
         self
     }
 
-    /// The grant with the holder's proof of possession. The secret key does not leave the holder: this runs on the
-    /// holder's device.
+    /// Completes the grant with the holder's proof of possession. Call this on the holder's own device, so that the
+    /// secret key never leaves it.
     #[must_use]
     pub fn possess(self, election: &ElectionId, holder: &SigningKey) -> KeyGrant {
         let key = sign::public_key(holder);
@@ -112,10 +114,10 @@ impl Grant {
         self.granted(key, possession)
     }
 
-    /// As [`possess`](Self::possess), with whatever holds the key.
+    /// Like [`possess`](Self::possess), but the key may be held in a hardware device.
     ///
     /// # Errors
-    /// [`AuthorError::Signer`].
+    /// Returns [`AuthorError::Signer`] if the device fails to sign.
     pub fn possess_with(self, election: &ElectionId, holder: &dyn Signer) -> Result<KeyGrant, AuthorError> {
         let key = holder.public_key();
         let possession = sign::sign_with(holder, Domain::Possession, &self.message(election, &key))?;
@@ -140,10 +142,10 @@ impl Grant {
 }
 
 impl Scribe {
-    /// Registers keys, at most 64 a record.
+    /// Builds the records that register these keys, with at most 64 keys per record.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn register_keys(&self, commission: &SigningKey, grants: &[KeyGrant]) -> Result<Vec<Submission>, AuthorError> {
         let registration = |grants: &[KeyGrant]| KeyRegistration { grants: grants.to_vec() };
         grants

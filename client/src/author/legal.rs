@@ -1,4 +1,5 @@
-//! Legal acts and cases. An act is drafted, read and signed like a decision of organisations: usually by the commission alone.
+//! Builds legal acts and cases. An act is drafted, reviewed and signed like a governance decision, but usually by the
+//! commission alone.
 
 use super::Scribe;
 use super::draft::Draft;
@@ -8,18 +9,18 @@ use tamga_ledger::kinds::{Case, LegalAct};
 use tamga_ledger::record::Scope;
 
 impl Scribe {
-    /// An act about `scope`, to be signed by these organisations' record keys; the first is its author.
+    /// Drafts an act about `scope`, for these organisations' record keys to sign. The first key is the author.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn legal_act(&self, organisations: &[PublicKey], scope: Scope, act: &LegalAct) -> Result<Draft, AuthorError> {
         self.draft(scope, organisations, act)
     }
 
-    /// A step of a case about `scope`, by one key: an organisation's, or that of a member of the unit or station.
+    /// Drafts a step in a case about `scope`, for one key to sign: an organisation's, a member's or an observer's.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn case(&self, author: PublicKey, scope: Scope, case: &Case) -> Result<Draft, AuthorError> {
         self.draft(scope, &[author], case)
     }

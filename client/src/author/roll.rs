@@ -1,4 +1,4 @@
-//! One station's roll, sorted and cut into chunks; amendments of several.
+//! Builds roll records: a station's roll as sorted chunks, and amendments to several stations' rolls.
 
 use super::Scribe;
 use super::draft::Draft;
@@ -11,25 +11,26 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
 
-/// What is to change on the rolls.
+/// The changes to one station's roll.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollChange {
     /// Version of the list that is amended.
     pub list_version: u32,
-    /// Voters on the station's roll before.
+    /// The number of voters on the roll before the change.
     pub before: usize,
-    /// Leaves that go.
+    /// The roll leaves to remove.
     pub removed: Vec<RollLeaf>,
-    /// Leaves that come.
+    /// The roll leaves to add.
     pub added: Vec<RollLeaf>,
 }
 
 impl Scribe {
-    /// Amendments of several stations' rolls, in the order in which they must be submitted: who goes goes everywhere before anybody comes
-    /// anywhere, so that a voter who moves is never on two rolls.
+    /// Drafts amendments to several stations' rolls, in the order in which they must be submitted. All removals come
+    /// before any addition, so that a voter who moves is never on two rolls.
     ///
     /// # Errors
-    /// [`AuthorError::RollTooLong`], and as [`Scribe::draft`].
+    /// Returns [`AuthorError::RollTooLong`] if a roll would have too many voters. Also fails in the same cases as
+    /// [`Scribe::draft`].
     pub fn amendment_drafts(
         &self,
         registry: PublicKey,
@@ -60,11 +61,12 @@ impl Scribe {
         Ok(drafts)
     }
 
-    /// The records of a station's whole roll, in the order in which they must be submitted. A station without voters has
-    /// one empty chunk.
+    /// Builds the records of a station's whole roll, in the order in which they must be submitted. A station without
+    /// voters gets one empty chunk.
     ///
     /// # Errors
-    /// [`AuthorError::RollDuplicate`], [`AuthorError::RollTooLong`], and as [`Scribe::draft`].
+    /// Returns [`AuthorError::RollDuplicate`] if a voter is listed twice, and [`AuthorError::RollTooLong`] if there are
+    /// too many voters. Also fails in the same cases as [`Scribe::draft`].
     pub fn roll(
         &self,
         registry: &SigningKey,
@@ -76,10 +78,10 @@ impl Scribe {
         drafts.into_iter().map(|draft| draft.sign(&[registry])).collect()
     }
 
-    /// As [`Scribe::roll`], for a registry whose key is elsewhere.
+    /// Like [`Scribe::roll`], but returns unsigned drafts, for a registry whose key is kept elsewhere.
     ///
     /// # Errors
-    /// As [`Scribe::roll`].
+    /// Fails in the same cases as [`Scribe::roll`].
     pub fn roll_drafts(
         &self,
         registry: PublicKey,
@@ -94,7 +96,7 @@ impl Scribe {
         }
         let total = u32::try_from(leaves.len());
         let total = total.map_err(|_| AuthorError::RollTooLong { station, voters: leaves.len() })?;
-        // Fits: there are fewer chunks than leaves.
+        // The cast is lossless, because the number of leaves fits in a `u32`.
         let chunks = leaves.len().div_ceil(ROLL_CHUNK_LEAVES_MAX).max(1) as u32;
         let parts = (0..chunks).map(|number| {
             let first = number as usize * ROLL_CHUNK_LEAVES_MAX;

@@ -1,4 +1,4 @@
-//! Seals: over the head of a checkpoint that was cut, with what the stage needs.
+//! Builds stage seals over a checkpoint's tree head, and lists what is still missing before a stage can be sealed.
 
 use super::Scribe;
 use super::error::AuthorError;
@@ -12,32 +12,32 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::tally_at;
 use tamga_ledger::tree::{Blake3Tree, Frontier, TreeHash as _, TreeHead};
 
-/// Freezes the roll.
+/// Builds the seal that freezes the roll.
 #[must_use]
 pub fn roll_seal(head: &TreeHead) -> Seal {
     seal(Stage::Roll, head)
 }
 
-/// Ends voting; `admitted_root` is [`tamga_ledger::state::State::admitted_root`] of a program that followed the ledger, or
-/// [`admitted_root`] over a list.
+/// Builds the seal that ends voting. Get `admitted_root` from [`tamga_ledger::state::State::admitted_root`] after
+/// following the ledger, or compute it from a list with [`admitted_root`].
 #[must_use]
 pub fn voting_seal(head: &TreeHead, admitted_root: Digest) -> Seal {
     Seal { admitted_root: Maybe(Some(admitted_root)), ..seal(Stage::Voting, head) }
 }
 
-/// The same for an election from version 2 of the rules on: `units` are [`tamga_ledger::state::State::never_opened`].
+/// Builds the Voting seal for rules version 2 and later. Get `units` from [`tamga_ledger::state::State::never_opened`].
 #[must_use]
 pub fn voting_seal_of_units(head: &TreeHead, admitted_root: Digest, units: Vec<UnitId>) -> VotingSeal {
     VotingSeal { seal: voting_seal(head, admitted_root), units }
 }
 
-/// Makes the results final; `tally` is [`tamga_ledger::tally::Tally::digest`].
+/// Builds the seal that makes the results final. `tally` is [`tamga_ledger::tally::Tally::digest`].
 #[must_use]
 pub fn results_seal(head: &TreeHead, tally: Digest) -> Seal {
     Seal { tally: Maybe(Some(tally)), ..seal(Stage::Results, head) }
 }
 
-/// Ends everything.
+/// Builds the Archive seal, which ends the election.
 #[must_use]
 pub fn archive_seal(head: &TreeHead) -> Seal {
     seal(Stage::Archive, head)
@@ -54,81 +54,83 @@ fn seal(stage: Stage, head: &TreeHead) -> Seal {
     }
 }
 
-/// Root of the BLAKE3 tree over the ascending roll leaves of everybody who was admitted.
+/// Computes the root of the BLAKE3 tree over the sorted roll leaves of all admitted voters.
 #[must_use]
 pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     leaves.sort_unstable();
     let mut tree = Frontier::<Blake3Tree>::new();
     for leaf in &leaves {
-        // A frontier is full at 2⁵³ leaves; a roll cannot get there.
+        // This only fails at 2⁵³ leaves, which no roll can reach.
         let _ = tree.push(Blake3Tree::leaf(leaf.as_ref()));
     }
     Digest(tree.root().to_bytes())
 }
 
-/// What is still missing before a stage is sealed: the seal is refused without it, or it can't be added afterwards.
+/// Something that is still missing before a stage is sealed. Either the ledger refuses the seal without it, or it
+/// cannot be added afterwards.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Lack {
-    /// The stage before is not sealed.
+    /// The previous stage has not been sealed.
     Stage {
-        /// The one that is due first.
+        /// The stage that must be sealed first.
         due: Stage,
     },
-    /// Rolls of which parts are missing.
+    /// Some rolls are missing chunks.
     RollParts {
-        /// Whose.
+        /// The affected stations.
         stations: Vec<u32>,
     },
-    /// Somewhere the closing hour has not come.
+    /// Some units have not reached their closing time.
     Hours {
-        /// The latest one, ms UTC.
+        /// The latest closing time, in milliseconds (UTC).
         until_ms: u64,
     },
     /// Units that are not closed.
     Open {
-        /// Which.
+        /// The affected units.
         units: Vec<UnitId>,
     },
-    /// Units that are closed, and whose last batch is not in.
+    /// Closed units whose last ballot batch has not been recorded.
     LastBatch {
-        /// Which.
+        /// The affected units.
         units: Vec<UnitId>,
     },
-    /// Stations of a constituency that have no roll: none of their voters could vote.
+    /// Stations that belong to a constituency but have no roll, so that none of their voters could vote.
     NoRoll {
-        /// Which.
+        /// The affected stations.
         stations: Vec<u32>,
     },
     /// Units that have not opened.
     NeverOpened {
-        /// Which.
+        /// The affected units.
         units: Vec<UnitId>,
     },
-    /// Units without a protocol of the count by hand, or with one that no sum takes.
+    /// Units whose hand protocol is missing or excluded from the totals.
     Protocols {
-        /// Which.
+        /// The affected units.
         units: Vec<UnitId>,
     },
-    /// Units whose papers have to be counted again.
+    /// Units that are awaiting a recount.
     Recounts {
-        /// Which.
+        /// The affected units.
         units: Vec<UnitId>,
     },
-    /// Constituencies whose papers cast elsewhere are counted by hand and not opened.
+    /// Constituencies whose nationwide hand total of remote ballots has not been opened.
     Totals {
-        /// Which.
+        /// The affected constituencies.
         constituencies: Vec<u32>,
     },
-    /// Complaints and incidents that are not decided.
+    /// Complaints and incidents that have not been decided.
     Cases {
-        /// How many.
+        /// The number of open cases.
         open: u64,
     },
 }
 
 impl Lack {
-    /// Whether the ledger refuses the seal for it. Otherwise the seal is taken, and this stays missing for good.
+    /// Returns whether this makes the ledger refuse the seal. If not, the seal is accepted and the item stays missing
+    /// permanently.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(
@@ -142,7 +144,7 @@ impl Lack {
     }
 }
 
-/// What is missing before this stage is sealed, by the audited ledger.
+/// Lists what is still missing in the audited `state` before `stage` is sealed.
 #[must_use]
 pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
     let before = match stage {
@@ -185,7 +187,7 @@ fn lacking_units(state: &State, now_ms: u64) -> Vec<Lack> {
     let (mut open, mut batch) = (Vec::new(), Vec::new());
     for (id, unit) in state.units() {
         match unit.status {
-            // Version 1 waits for a unit that never opened as soon as anything was said about it.
+            // Rules version 1 also waits for a unit that never opened, if any record gave it a state.
             UnitStatus::NotOpened if rules_2 => {}
             UnitStatus::Closed if unit.batches_complete || state.closed_by_commission(*id).is_some() => {}
             UnitStatus::Closed => batch.push(*id),
@@ -240,18 +242,18 @@ fn lacking_decisions(state: &State) -> Vec<Lack> {
 }
 
 impl Scribe {
-    /// A seal, by the commission.
+    /// Builds a seal record, signed by the commission.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn seal(&self, commission: &SigningKey, seal: &Seal) -> Result<Submission, AuthorError> {
         self.write(Scope::Election, &[commission], seal)
     }
 
-    /// The Voting seal with the units that never opened, by the commission.
+    /// Builds the Voting seal that lists the units that never opened, signed by the commission.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn seal_voting(&self, commission: &SigningKey, seal: &VotingSeal) -> Result<Submission, AuthorError> {
         self.write(Scope::Election, &[commission], seal)
     }

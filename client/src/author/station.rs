@@ -1,4 +1,4 @@
-//! What a polling station reports while people vote: phases of its units, and identifications.
+//! Builds the records that a polling station sends during voting: phase reports and identifications.
 
 use super::Scribe;
 use super::error::AuthorError;
@@ -13,7 +13,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-/// A phase without counters, to be filled in further where the phase needs it.
+/// Builds a phase report with empty fields. The caller fills in those that the phase needs.
 #[must_use]
 pub fn phase(phase: Phase) -> StationPhase {
     StationPhase {
@@ -28,32 +28,32 @@ pub fn phase(phase: Phase) -> StationPhase {
     }
 }
 
-/// The zero report: every counter is zero, and the list has that many voters.
+/// Builds the zero report, with all counters at zero and `list_total` voters on the list.
 #[must_use]
 pub fn open_phase(list_total: u32) -> StationPhase {
     StationPhase { list_total, ..phase(Phase::Open) }
 }
 
-/// The final report, with the digest of the machine protocol that will follow when the embargo ends
-/// ([`tamga_ledger::kinds::Protocol::closing_digest`]).
+/// Builds the final report. `machine_protocol` is the digest of the machine protocol that will be submitted when the
+/// embargo ends ([`tamga_ledger::kinds::Protocol::closing_digest`]).
 #[must_use]
 pub fn close_phase(list_total: u32, counters: Counters, machine_protocol: Option<Digest>) -> StationPhase {
     StationPhase { list_total, counters, protocol_digest: Maybe(machine_protocol), ..phase(Phase::Close) }
 }
 
-/// A report with counters: a balance while voting goes on.
+/// Builds an interim report of the counters while polls are open.
 #[must_use]
 pub fn balance_phase(list_total: u32, counters: Counters) -> StationPhase {
     StationPhase { list_total, counters, ..phase(Phase::Balance) }
 }
 
-/// The mobile box goes out ([`Phase::BoxOut`]) or comes back ([`Phase::BoxIn`]) under these seals.
+/// Builds the report that the mobile box has left ([`Phase::BoxOut`]) or returned ([`Phase::BoxIn`]) with these seals.
 #[must_use]
 pub fn box_phase(direction: Phase, seals: Vec<String>) -> StationPhase {
     StationPhase { seals, ..phase(direction) }
 }
 
-/// The piece with the first serial number is replaced by the one with the second.
+/// Builds the report that the equipment with serial number `old` was replaced by `new`.
 #[must_use]
 pub fn replace_phase(old: &str, new: &str) -> StationPhase {
     StationPhase { equipment: vec![old.to_owned(), new.to_owned()], ..phase(Phase::Replace) }
@@ -62,36 +62,37 @@ pub fn replace_phase(old: &str, new: &str) -> StationPhase {
 /// Which ballot the voter gets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
-    /// The own station's.
+    /// The ballot for the station's own constituency.
     Local,
-    /// Another constituency's.
+    /// The ballot for another constituency.
     Remote,
 }
 
-/// One voter before one device. Not `Debug`: it holds the voter's tag.
+/// The details of one voter's identification at a device. It does not implement `Debug`, because it holds the voter's
+/// tag.
 #[derive(Clone, PartialEq, Eq)]
 pub struct IdentificationFacts {
-    /// Where the voter stands.
+    /// The unit where the voter is identified.
     pub unit: UnitId,
-    /// The voter.
+    /// The voter's tag.
     pub tag: Tag,
-    /// On whose roll the voter is.
+    /// The station on whose roll the voter is listed.
     pub home_station: u32,
     /// 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
     pub method: u8,
-    /// Which ballot.
+    /// Which ballot the voter gets.
     pub mode: Mode,
     /// The device's own counter.
     pub device_counter: u64,
-    /// The registry's word; none offline.
+    /// The registry's attestation, or `None` if the device is offline.
     pub attestation: Option<Attestation>,
 }
 
 impl Scribe {
-    /// A phase of a unit, signed by its members; the first is the author.
+    /// Builds a unit's phase report, signed by its members. The first member is the author.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn phase(
         &self,
         members: &[&SigningKey],
@@ -101,10 +102,10 @@ impl Scribe {
         self.write(Scope::Unit(unit), members, phase)
     }
 
-    /// The commission closes a unit whose members cannot (version 2 of the rules).
+    /// Builds the commission's closure of a unit whose members cannot close it. Requires rules version 2 or later.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn unit_closure(
         &self,
         commission: &SigningKey,
@@ -114,10 +115,11 @@ impl Scribe {
         self.write(Scope::Unit(unit), &[commission], &UnitClosure { reason: reason as u8 })
     }
 
-    /// An admitted voter got no ballot: signed by at least two members; the first is the author.
+    /// Builds the record that an admitted voter got no ballot. At least two members must sign, and the first is the
+    /// author.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn void(
         &self,
         members: &[&SigningKey],
@@ -128,11 +130,10 @@ impl Scribe {
         self.write(Scope::Unit(unit), members, &IdentificationVoid { target, ballot: ballot as u8 })
     }
 
-    /// An identification: the public part in the record, voter and attestation in the confidential body under a fresh
-    /// salt.
+    /// Builds an identification. The voter's tag and the attestation go into the confidential body, with a fresh salt.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Fails in the same cases as [`Scribe::draft`].
     pub fn identification(&self, device: &SigningKey, facts: &IdentificationFacts) -> Result<Submission, AuthorError> {
         let public = Identification {
             mode: u8::from(facts.mode == Mode::Remote),

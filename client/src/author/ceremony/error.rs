@@ -1,49 +1,49 @@
-//! Why a draft cannot be made, or must not be signed.
+//! Errors from the founding ceremony.
 
 use crate::author::AuthorError;
 use crate::election::Contradiction;
 use tamga_keys::CardError;
 use tamga_verify::evidence::Language;
 
-/// Why a draft cannot be made, or must not be signed.
+/// The reason a draft cannot be assembled or must not be signed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CeremonyError {
-    /// A card that is not to be believed.
+    /// An organisation's card is invalid.
     #[error("the card of {organisation}: {source}")]
     Card {
-        /// Whose, as the card says.
+        /// The organisation that the card names.
         organisation: String,
-        /// Why not.
+        /// Why the card is invalid.
         source: CardError,
     },
-    /// The rules of a genesis record, or its size.
+    /// The definition or the genesis record breaks a rule or is too large.
     #[error(transparent)]
     Author(#[from] AuthorError),
-    /// Organisations that are not those of the cards.
+    /// An organisation in the draft does not match its card.
     #[error("DO NOT SIGN: the draft lists {organisation} with other keys, nodes or titles than the card you hold")]
     OtherKeys {
-        /// Which.
+        /// The organisation's name.
         organisation: String,
     },
-    /// One card too many or too few.
+    /// The number of organisations in the draft differs from the number of cards.
     #[error("DO NOT SIGN: the draft lists {drafted} organisations, and you hold {held} cards")]
     OtherCount {
-        /// In the draft.
+        /// The number of organisations in the draft.
         drafted: usize,
-        /// Cards.
+        /// The number of cards that the reviewer holds.
         held: usize,
     },
-    /// Parts that are not those at hand.
+    /// The draft's definition parts differ from the reviewer's.
     #[error(
         "DO NOT SIGN: the draft names other definition parts than those you hold (constituencies, candidates, \
          stations, forms)"
     )]
     OtherParts,
-    /// A policy that does not follow from the organisations.
+    /// The trust policy is not the standard one for the listed organisations.
     #[error("DO NOT SIGN: the draft's trust policy is not \"any k of these organisations, each by any of its keys\"")]
     OtherPolicy,
-    /// Counts could be shown while somebody votes.
+    /// The embargo ends before the last station closes, so counts could be published during voting.
     #[error("DO NOT SIGN: counts may be shown from {embargo} on, and station {station} closes at {closes}")]
     CountsWhileVoting {
         /// When the embargo ends, UTC.
@@ -53,10 +53,10 @@ pub enum CeremonyError {
         /// When it closes, UTC.
         closes: String,
     },
-    /// A figure that is another one in the election's definition.
+    /// A value in the draft differs from the election's definition.
     #[error("DO NOT SIGN: {}", .0.in_words(Language::En))]
     Contradiction(Contradiction),
-    /// A rule that the version of the rules does not know.
+    /// The definition has a majority rule, which this rules version does not support.
     #[error(
         "DO NOT SIGN: a seat needs a majority, which version {0} of the rules does not know: found it with --rules 2"
     )]
@@ -64,7 +64,7 @@ pub enum CeremonyError {
 }
 
 impl CeremonyError {
-    /// What it says, in a language.
+    /// Returns the error message in `language`.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         language.fault(&self.to_string())

@@ -1,4 +1,4 @@
-//! What a draft founds, in plain words.
+//! Describes a genesis draft in plain language.
 
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Election;
@@ -6,7 +6,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// A line each.
+/// Returns the description as a list of lines.
 pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usize, language: Language) -> Vec<String> {
     let all = election.organisations.len();
     let title = &election.title;
