@@ -7,7 +7,7 @@
 //! leader ─ Snapshot ─► already installed ─► success: entries follow
 //! ```
 //!
-//! Only one installation runs at a time. If it does not finish quickly, the leader is told to retry. Its next offer may
+//! Only one installation runs at a time. If it does not finish quickly, the leader has to retry. Its next offer may
 //! be a later snapshot, in which case the application only needs to fetch the difference.
 
 use std::sync::Arc;

@@ -6,7 +6,7 @@
 //! recovered from the log or the snapshot.
 //!
 //! Another replica's snapshot is installed in two steps. First, [`StateMachine::prepare`] brings the application up to
-//! it without involving openraft, however long that takes. Then openraft is told, and [`install_snapshot`] returns
+//! it without involving openraft, however long that takes. Then we notify openraft, and [`install_snapshot`] returns
 //! quickly. The split is needed because openraft does nothing else while it installs a snapshot, not even answering
 //! heartbeats. Between the two steps the application is ahead of openraft, and entries it already has are skipped.
 //!

@@ -59,7 +59,7 @@ impl Header {
     }
 }
 
-/// What was found at an offset in a segment.
+/// The kind of data found at an offset in a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Found<'a> {
     /// A valid frame.

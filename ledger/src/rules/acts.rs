@@ -40,7 +40,7 @@ pub struct LegalAct {
     /// The number of the issuing constituency, station or court if there are several of that kind, otherwise 0.
     #[n(3)]
     pub issuer_number: u32,
-    /// What the act does.
+    /// The act's effect.
     #[n(4)]
     pub effect: ActEffect,
     /// The sequenced time at which the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
@@ -56,7 +56,7 @@ pub struct LegalAct {
 
 body!(LegalAct, LegalAct);
 
-/// What an act does.
+/// The effect of a legal act.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum ActEffect {
     /// Annuls the vote in a constituency, station or unit.

@@ -34,7 +34,7 @@ pub struct Countersign {
     /// The legible lines of the paper copy.
     #[n(2)]
     pub lines: Vec<LineValue>,
-    /// The own-constituency counts on the copy, by position. May be empty.
+    /// The copy's counts for the unit's own constituency, by position. May be empty.
     #[n(3)]
     pub counts: Vec<u64>,
     /// BLAKE3 digest of a photograph, if there is one.
@@ -45,7 +45,7 @@ pub struct Countersign {
 body!(Countersign, Countersign);
 
 tamga_proof::numbered! {
-    /// What the author of a countersignature reports.
+    /// The observation that a countersignature reports.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Finding: u8 {
@@ -73,7 +73,7 @@ pub struct Countersigned {
     /// The author's key class.
     #[n(2)]
     pub class: HolderClass,
-    /// What the author reported.
+    /// The author's finding.
     #[n(3)]
     pub finding: Finding,
     /// Whether the copy was compared with a protocol.

@@ -86,7 +86,7 @@ tamga_proof::numbered! {
 }
 
 tamga_proof::numbered! {
-    /// What happened to a piece.
+    /// A type of custody event.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CustodyEvent: u8 {

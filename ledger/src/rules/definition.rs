@@ -127,7 +127,7 @@ pub struct FormLine {
     /// Its code, for example `1` or `1a`.
     #[n(0)]
     pub code: String,
-    /// What it counts.
+    /// The line's label on the form.
     #[n(1)]
     pub title: Title,
     /// 1 if the line reveals anything about the votes in the unit's own cell. Such a line must be zero when that cell
@@ -162,7 +162,7 @@ pub struct Term {
     /// The multiplier; at least 1.
     #[n(0)]
     pub coefficient: u32,
-    /// A line's code, or `@valid` (all votes of the own cell), `@invalid`, `@candidates`, `@against_all`.
+    /// A line's code, or one of `@valid` (all votes in the unit's own cell), `@invalid`, `@candidates`, `@against_all`.
     #[n(1)]
     pub line: String,
 }
@@ -185,8 +185,8 @@ pub struct SeatRule {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct MajorityRule {
-    /// 1: more than half of the votes of all voters who took part. (Constitutional law of the Kyrgyz Republic on the election of
-    /// the President, article 55.)
+    /// Always 1: more than half of the votes of all voters who took part (constitutional law of the Kyrgyz Republic on
+    /// the election of the President, article 55).
     #[n(0)]
     pub rule: u8,
 }

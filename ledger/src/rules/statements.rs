@@ -36,7 +36,7 @@ pub struct Statement {
 body!(Statement, Statement);
 
 tamga_proof::numbered! {
-    /// What statements are about.
+    /// The predefined topics of statements.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Topic: u8 {

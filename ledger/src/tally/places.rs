@@ -83,14 +83,14 @@ pub struct Flip {
     pub unit: Option<u32>,
     /// Whether it is currently annulled, in which case the change is its reinstatement.
     pub annulled_now: bool,
-    /// Who would be elected after the change.
+    /// The seat allocation after the change.
     pub seats: Seats,
-    /// Who would advance to a second round after the change.
+    /// The second round after the change, if there would be one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
 }
 
-/// The own-constituency ballots of one unit, or of several units of one station.
+/// The ballots cast for a station's own constituency, in one or several of its units.
 struct Part {
     annulled: bool,
     counts: Vec<u64>,

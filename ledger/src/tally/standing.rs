@@ -22,7 +22,7 @@ pub struct Standing {
     /// The second round, if the seat requires a majority and nobody won one. In that case nobody is elected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
-    /// Who was declared elected.
+    /// The latest official declaration of the winners, if any.
     pub declared: Option<Declared>,
     /// The current seat holders: the elected candidates, after all successions.
     pub seated: Vec<u32>,

@@ -9,7 +9,7 @@
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
 
-/// Who takes a vacant seat.
+/// The outcome of filling a vacant seat.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "succession")]
 pub enum Succession {

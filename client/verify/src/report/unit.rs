@@ -117,7 +117,7 @@ pub struct Version {
 pub enum Figure {
     /// A line, by its code.
     Line(String),
-    /// A position in the own-constituency counts, starting at 1.
+    /// A ballot position in the counts for the unit's own constituency, starting at 1.
     Position(u32),
     /// The number of ballots for a constituency whose counts are not shown.
     Papers(u32),
@@ -159,7 +159,7 @@ pub struct Word {
     pub protocol: Option<u64>,
     /// The author's key class.
     pub by: HolderClass,
-    /// What the author reported.
+    /// The author's finding.
     pub finding: Finding,
     /// Whether the copy was compared with a protocol.
     pub compared: bool,

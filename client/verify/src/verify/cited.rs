@@ -1,8 +1,8 @@
 //! Selects the checkpoint that results and court bundles cite.
 //!
-//! The ledger keeps growing after the Archive seal, because nodes and keys can still be replaced (since rules version
-//! 2) and refused records also become entries. The results no longer change, so printed documents should keep citing
-//! the same size.
+//! The ledger keeps growing after the Archive seal: refused records still become entries, and since rules version 2,
+//! nodes and keys can still be replaced. The results no longer change, so printed documents should keep citing the same
+//! size.
 
 use super::error::VerifyError;
 use super::extends::check_extends;

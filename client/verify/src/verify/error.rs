@@ -14,7 +14,7 @@ use tamga_ledger::receipt::ReceiptError;
 use tamga_ledger::tree::{LeafIndex, TileReadError, TreeSize};
 use tamga_ledger::trust::{Trust, TrustError};
 
-/// What an error implies about the ledger.
+/// The conclusion about the ledger that an error supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Weight {
     /// The data is provably false.

@@ -95,7 +95,7 @@ pub struct ActView {
     pub number: String,
     /// The date given by the issuer.
     pub date: String,
-    /// Who issued it.
+    /// The issuer, or `None` if its number is unknown.
     pub issuer: Option<Issuer>,
     /// The issuer's number if there are several of that kind, otherwise 0.
     pub issuer_number: u32,

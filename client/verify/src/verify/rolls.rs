@@ -48,7 +48,7 @@ pub fn rolls_and_seal(
     })
 }
 
-/// What an entry does to the rolls.
+/// An entry's effect on the rolls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Change {
     Roll,

@@ -8,7 +8,7 @@ use super::*;
 /// Small enough for several segment switches and a purge of whole segments.
 const SEGMENT_BYTES: u64 = 2_048;
 
-/// What the log holds after a step.
+/// The log's expected contents after a step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Held {
     entries: Vec<Entry>,
