@@ -1,4 +1,4 @@
-//! One node's channel.
+//! The gRPC channel to one node.
 
 use super::answer::Answering;
 use super::dial::{Connection, Dial};
@@ -20,22 +20,22 @@ use tamga_ledger::receipt::RECEIPT_BYTES_MAX;
 use tokio_rustls::TlsConnector;
 use tonic::transport::{Channel, Endpoint};
 
-/// Longest answer to a submission: a promise and protobuf's own bytes.
+/// Maximum size of a reply to a submission: a promise plus protobuf overhead.
 const REPLY_BYTES_MAX: usize = 16 * 1024;
 
-/// How bytes travel to a node.
+/// The transport used to reach a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
     /// TLS 1.3, the server's key pinned to the one the organisations have registered.
     Tls,
-    /// HTTP/2 in the clear: on one machine, or inside somebody else's tunnel. Answers are signed all the same.
+    /// Unencrypted HTTP/2, for use on one machine or inside a tunnel. Replies are still signed.
     Plaintext,
 }
 
-/// Where a node listens for the public.
+/// The address of a node's public listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeEndpoint {
-    /// Its id.
+    /// The node's id.
     pub node: u32,
     /// `host:port`.
     pub address: String,
@@ -43,11 +43,11 @@ pub struct NodeEndpoint {
     pub transport: Transport,
 }
 
-/// Clients of one node; connects on first use, and again when the connection is lost.
+/// The gRPC clients for one node. They connect lazily and reconnect automatically.
 #[derive(Debug, Clone)]
 pub(super) struct NodeChannel {
     pub(super) node: u32,
-    /// Who signs its answers.
+    /// The key that must have signed the node's replies.
     pub(super) answering: Answering,
     pub(super) submission: SubmissionClient<Channel>,
     pub(super) reading: ReadingClient<Channel>,
@@ -108,14 +108,14 @@ async fn connect(stream: Box<dyn Connection>, tls: Option<TlsConnector>) -> io::
     Ok(Box::new(tls.connect(name, stream).await.map_err(named)?))
 }
 
-/// Most often a proxy that ends TLS.
+/// The error for a server with the wrong key, which is usually a TLS-terminating proxy.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "another server answers at this address: its key is not the node's. Name the node's own address; a proxy in between has to pass TLS through"
 )]
 struct Stranger;
 
-/// Says what to do where a server with another key answers.
+/// Replaces a key mismatch error with one that says what to do.
 fn named(error: io::Error) -> io::Error {
     let stranger = rustls::Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
     match error.get_ref().and_then(|error| error.downcast_ref()) == Some(&stranger) {

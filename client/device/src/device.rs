@@ -1,12 +1,12 @@
-//! Client, spool and promises as one thing: what a polling device opens at its start.
+//! Combines the client, the spool and the stored promises into the one object that a polling device opens at startup.
 //!
 //! ```text
 //! keep (fsync) ─► submit ─► verdict ─► receipt, verified ─► forget
 //!     │             │          │            │
-//!     └─────────────┴──────────┴────────────┴── crash: the record is kept, and [`Device::deliver`] goes on from there
+//!     └─────────────┴──────────┴────────────┴── crash: the record is kept, and [`Device::deliver`] resumes
 //! ```
-//! The same bytes are sent again until a receipt verifies, and the ledger takes a record once however often it comes. So
-//! each record is in the ledger exactly once, whichever step the power cut hits.
+//! The same bytes are resent until a receipt verifies, and the ledger ignores duplicates. Each record therefore ends up
+//! in the ledger exactly once, wherever a power cut strikes.
 
 use super::answer::{Answered, Outcome};
 use super::client::DeviceClient;
@@ -25,7 +25,8 @@ use tamga_ledger::promise::Judged;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, LockGuard};
 
-/// Submits records and keeps each on disk until its receipt verifies. Promises are kept until the ledger has the record.
+/// Submits records and stores each on disk until its receipt verifies. Promises are stored until the ledger has the
+/// record.
 ///
 /// ```no_run
 /// # use std::{path::Path, sync::Arc, time::Duration};
@@ -45,18 +46,18 @@ use tamga_platform::disk::{Disk, LockGuard};
 /// # }
 /// ```
 ///
-/// Its writes block the calling thread; they are small and synced.
+/// Disk writes are small and synced, and they block the calling thread.
 #[derive(Debug)]
 pub struct Device {
     client: DeviceClient,
     spool: Mutex<Spool>,
     promises: Arc<PromiseBook>,
-    /// What nodes said about records that are still kept. Empty after a restart: the nodes say it again.
+    /// The nodes' answers for spooled records. Empty after a restart, when the nodes are asked again.
     answers: Mutex<BTreeMap<RecordId, Answered>>,
-    /// Held while records are sent, so that they reach the ledger in the order in which they were kept. Every record that
-    /// has a lower place in the spool than this one has its answer.
+    /// Held while sending, so that records reach the ledger in spool order. Every record before the spool position
+    /// stored here has been answered.
     sending: tokio::sync::Mutex<u64>,
-    /// Held while receipts are fetched: each once.
+    /// Held while fetching receipts, so that each is fetched once.
     settling: tokio::sync::Mutex<()>,
     _lock: Option<Lock>,
 }
@@ -71,57 +72,57 @@ impl std::fmt::Debug for Lock {
     }
 }
 
-/// Why a device could not keep or deliver a record.
+/// The reason a device could not store or deliver a record.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DeliveryError {
-    /// The record is not kept, and was not sent.
+    /// The spool failed, so the record was neither stored nor sent.
     #[error(transparent)]
     Spool(#[from] SpoolError),
     /// The folder of promises cannot be used.
     #[error(transparent)]
     Promises(#[from] PromiseBookError),
-    /// The record is kept; no node gave an answer that can be relied on.
+    /// The record is stored, but no node gave a trustworthy answer.
     #[error(transparent)]
     Nodes(#[from] DeviceError),
-    /// Two processes would give out the same numbers.
+    /// Another process is using the folder. Two processes would issue the same sequence numbers.
     #[error("another program uses {0}; stop it first")]
     InUse(PathBuf),
     /// The folder cannot be locked.
     #[error("lock {path}: {error}")]
     Lock {
-        /// Which file.
+        /// The lock file.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
 }
 
-/// A record that is kept, and how far it has come.
+/// A spooled record and its delivery progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Waiting {
-    /// Which record.
+    /// The record's id.
     pub record: RecordId,
-    /// How far.
+    /// Its delivery progress.
     pub stage: Stage,
 }
 
-/// How far a kept record has come.
+/// The delivery progress of a spooled record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Stage {
-    /// No node has taken it.
+    /// No node has accepted it yet.
     NotSent,
-    /// A node has promised to record it. What the ledger says is asked for again after a restart.
+    /// A node has promised to record it. After a restart, its verdict is requested again.
     Promised,
-    /// It is in the ledger, with this verdict; its receipt is still due.
+    /// It is in the ledger with this verdict, but its receipt has not been fetched yet.
     Judged(Judged),
-    /// Nodes refuse it at the door: it is in no ledger. [`Device::deliver`] tries it again; people may
-    /// [`withdraw`](Device::withdraw) it.
+    /// The nodes reject it at admission, so it is not in the ledger. [`Device::deliver`] retries it, and an operator
+    /// may [`withdraw`](Device::withdraw) it.
     Refused {
-        /// For programs.
+        /// The machine-readable refusal code.
         code: String,
-        /// For people, in English.
+        /// The refusal message, in English.
         text: String,
     },
 }
@@ -129,9 +130,9 @@ pub enum Stage {
 /// A record whose receipt has verified.
 #[derive(Debug, Clone)]
 pub struct Delivered {
-    /// Where it is, and what the rules said.
+    /// The record's leaf and verdict.
     pub judged: Judged,
-    /// Proves to others that the ledger has the record. Store it, or drop it: nodes give it out again.
+    /// Proof that the ledger contains the record. Storing it is optional, since nodes can issue it again.
     pub receipt: VerifiedBytes,
 }
 
@@ -145,18 +146,19 @@ impl Delivered {
 /// The highest numbers that an author has used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct UsedNumbers {
-    /// Of its records.
+    /// The highest record sequence number.
     pub sequence: u64,
-    /// Of its identifications: [`Identification::device_counter`].
+    /// The highest [`Identification::device_counter`].
     pub identifications: u64,
 }
 
 impl Device {
-    /// Opens the device's folder, or makes it: `records` is the spool, `promises/` has the promises. The client must not
-    /// keep promises elsewhere ([`DeviceClient::keeping`]).
+    /// Opens or creates the device's folder, which holds the spool in `records` and the promises in `promises/`. The
+    /// client must not store promises elsewhere ([`DeviceClient::keeping`]).
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`], [`DeliveryError::Promises`], [`DeliveryError::InUse`].
+    /// [`DeliveryError::InUse`] if another process has the folder, or [`DeliveryError::Spool`] or
+    /// [`DeliveryError::Promises`] if its files cannot be opened.
     pub fn open(
         disk: Arc<dyn Disk>,
         folder: &Path,
@@ -179,23 +181,25 @@ impl Device {
         Ok((device, opened))
     }
 
-    /// For inquiries, checkpoints and streams.
+    /// Returns the underlying client, for inquiries, checkpoints and streams.
     #[must_use]
     pub const fn client(&self) -> &DeviceClient {
         &self.client
     }
 
-    /// To look for broken promises ([`PromiseBook::check`]).
+    /// Returns the stored promises, so that they can be checked with [`PromiseBook::check`].
     #[must_use]
     pub fn promises(&self) -> &PromiseBook {
         &self.promises
     }
 
-    /// What this author's next record has to go on from, also after a restart. The folder knows it as long as all of the
-    /// author's records went through it: a device with an empty folder needs a new key.
+    /// Returns the numbers that the author's next record must continue from, even after a restart.
+    ///
+    /// This only works if all of the author's records went through this folder. A device with an empty folder needs a
+    /// new key.
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`].
+    /// [`DeliveryError::Spool`] if the spool cannot be read.
     pub fn used_numbers(&self, author: &KeyId) -> Result<UsedNumbers, DeliveryError> {
         let newest = self.spool().newest_of(author)?;
         let Some(record) = newest.and_then(|newest| newest.signed.parse().ok()) else {
@@ -207,32 +211,33 @@ impl Device {
         Ok(UsedNumbers { sequence: record.sequence, identifications })
     }
 
-    /// Keeps a record that is sent later, by [`deliver`](Self::deliver): without a line.
+    /// Stores a record while offline, for [`deliver`](Self::deliver) to send later.
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`].
+    /// [`DeliveryError::Spool`] if the record cannot be stored.
     pub fn keep(&self, submission: &Submission) -> Result<RecordId, DeliveryError> {
         Ok(self.spool().keep(submission)?)
     }
 
-    /// Keeps a record, then submits it. The first answer that can be relied on may be a promise without a verdict.
+    /// Stores a record and submits it. Returns the first trustworthy answer, which may be a promise without a verdict.
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`], [`DeliveryError::Nodes`].
+    /// [`DeliveryError::Spool`] if the record cannot be stored, or [`DeliveryError::Nodes`] if no node gives a
+    /// trustworthy answer.
     pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeliveryError> {
         self.spool().keep(submission)?;
         Ok(self.client.submit(submission).await?)
     }
 
-    /// Keeps a record, and waits for its verdict. Records that were kept before are sent first: identifications without a
-    /// line have to arrive in their order, or the ledger flags a gap.
+    /// Stores a record and waits for its verdict. Older spooled records are sent first, because the ledger flags a gap
+    /// if offline identifications arrive out of order.
     ///
     /// # Errors
-    /// As [`submit`](Self::submit).
+    /// The same as for [`submit`](Self::submit).
     pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<Answered, DeliveryError> {
         let record = self.spool().keep(submission)?;
         let mut answered_below = self.sending.lock().await;
-        // Forgotten meanwhile: its receipt was fetched beside this.
+        // The record may already be gone, if its receipt was fetched concurrently.
         let place = self.spool().place_of(&record).unwrap_or(*answered_below);
         let before = self.spool().waiting_between(*answered_below, place);
         for before in before {
@@ -240,7 +245,7 @@ impl Device {
                 self.send(&before).await?;
             }
         }
-        // A record that is submitted again may stand below it.
+        // A resubmitted record may come before the current position.
         *answered_below = place.max(*answered_below);
         let known = self.answers().get(&record).cloned();
         match known {
@@ -249,10 +254,10 @@ impl Device {
         }
     }
 
-    /// A kept record; none if it was forgotten.
+    /// Returns a spooled record, or `None` if it is no longer in the spool.
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`].
+    /// [`DeliveryError::Spool`] if the spool cannot be read.
     pub fn submission(&self, record: &RecordId) -> Result<Option<Submission>, DeliveryError> {
         Ok(self.spool().submission(record)?)
     }
@@ -263,7 +268,7 @@ impl Device {
         self.spool().waiting()
     }
 
-    /// The same, with how far each has come.
+    /// Returns the records without a verified receipt, with each one's progress.
     #[must_use]
     pub fn stages(&self) -> Vec<Waiting> {
         let waiting = self.waiting();
@@ -279,24 +284,26 @@ impl Device {
         waiting.into_iter().map(|record| Waiting { stage: stage(&record), record }).collect()
     }
 
-    /// How many records no node has taken yet: "3 not sent yet".
+    /// Returns how many records no node has accepted yet, for a display such as "3 not sent yet".
     #[must_use]
     pub fn not_sent(&self) -> usize {
         self.stages().iter().filter(|waiting| matches!(waiting.stage, Stage::NotSent | Stage::Refused { .. })).count()
     }
 
-    /// Brings everything that waits into the ledger, the oldest first, and forgets each record when its receipt has
-    /// verified; `wait` is how long one receipt may take. `told` hears of each before it is forgotten, and may hear of one
-    /// again after a crash.
+    /// Delivers all spooled records, oldest first, and removes each once its receipt verifies.
+    ///
+    /// `wait` is the timeout for one receipt. `told` is called for each record before it is removed, and may be called
+    /// for it again after a crash.
     ///
     /// # Errors
-    /// [`DeliveryError::Nodes`] without a line; [`DeliveryError::Spool`]. What is left waits for the next call.
+    /// [`DeliveryError::Nodes`] if the device is offline, or [`DeliveryError::Spool`] if the spool fails. The remaining
+    /// records wait for the next call.
     pub async fn deliver(&self, wait: Duration, mut told: impl FnMut(&Delivered)) -> Result<(), DeliveryError> {
         let _settling = self.settling.lock().await;
-        // After a restart nodes have most of it already: a receipt says so without another submission.
+        // After a restart the nodes already have most records, and fetching receipts avoids resubmitting them.
         self.collect(Duration::ZERO, &mut told).await?;
         for record in self.waiting() {
-            // Taken for each record anew: a voter does not wait for all that was kept.
+            // Lock once per record, so that a voter does not have to wait for the whole backlog.
             let _sending = self.sending.lock().await;
             let known = self.answers().get(&record).is_some_and(|answered| answered.outcome.judged().is_some());
             if !known {
@@ -313,8 +320,8 @@ impl Device {
         Ok(())
     }
 
-    /// Fetches receipts of what nodes have taken, many at once, and forgets these records. What no node gives out so stays:
-    /// [`deliver`](Self::deliver) asks for each by itself, and says what is wrong.
+    /// Fetches receipts in bulk for records that nodes have accepted, and removes those records. Any others stay
+    /// spooled; [`deliver`](Self::deliver) then requests each individually and reports the error.
     async fn collect(&self, wait: Duration, told: &mut impl FnMut(&Delivered)) -> Result<(), DeliveryError> {
         let taken = |waiting: &Waiting| matches!(waiting.stage, Stage::Promised | Stage::Judged(_));
         let due: Vec<_> = self.stages().into_iter().filter(taken).collect();
@@ -333,9 +340,9 @@ impl Device {
         Ok(())
     }
 
-    /// Sends a kept record until its verdict is known.
+    /// Sends a spooled record and waits for its verdict.
     async fn send(&self, record: &RecordId) -> Result<(), DeliveryError> {
-        // Forgotten or withdrawn meanwhile.
+        // The record may have been delivered or withdrawn in the meantime.
         let Some(submission) = self.spool().submission(record)? else { return Ok(()) };
         self.send_again(record, &submission).await.map(drop)
     }
@@ -346,10 +353,10 @@ impl Device {
         Ok(answered)
     }
 
-    /// Submits a kept record once more, which the ledger answers as before. None if it is not kept.
+    /// Resubmits a spooled record, which the ledger answers as before. Returns `None` if it is not in the spool.
     ///
     /// # Errors
-    /// As [`submit`](Self::submit).
+    /// The same as for [`submit`](Self::submit).
     pub async fn submit_again(&self, record: &RecordId) -> Result<Option<Answered>, DeliveryError> {
         let kept = self.spool().submission(record)?;
         match kept {
@@ -358,18 +365,18 @@ impl Device {
         }
     }
 
-    /// A record's verified receipt. Store it, then [`forget`](Self::forget) the record.
+    /// Fetches and verifies a record's receipt. Store it, then [`forget`](Self::forget) the record.
     ///
     /// # Errors
-    /// [`DeliveryError::Nodes`].
+    /// [`DeliveryError::Nodes`] if no node provides a valid receipt in time.
     pub async fn receipt(&self, record: &RecordId, wait: Duration) -> Result<VerifiedBytes, DeliveryError> {
         Ok(self.client.receipt(record, wait).await?)
     }
 
-    /// Removes a record that has its receipt. Whether it was kept.
+    /// Removes a record whose receipt has verified, and returns whether it was in the spool.
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`].
+    /// [`DeliveryError::Spool`] if the spool cannot be written.
     pub fn forget(&self, receipt: &VerifiedBytes) -> Result<bool, DeliveryError> {
         Ok(self.forget_all([receipt])? > 0)
     }
@@ -387,10 +394,11 @@ impl Device {
         Ok(forgotten)
     }
 
-    /// Removes a record that the nodes refuse. People decide that: it is in no ledger. Whether it was kept.
+    /// Removes a rejected record from the spool and returns whether it was there. Only call this when an operator asks:
+    /// the record exists nowhere else.
     ///
     /// # Errors
-    /// [`DeliveryError::Spool`].
+    /// [`DeliveryError::Spool`] if the spool cannot be written.
     pub fn withdraw(&self, record: &RecordId) -> Result<bool, DeliveryError> {
         let withdrawn = self.spool().withdraw(record)?;
         self.answers().remove(record);
@@ -406,7 +414,7 @@ impl Device {
     }
 }
 
-/// One process at a time; none where a disk has no locks.
+/// Locks the folder against other processes. Returns `None` if the disk does not support locks.
 fn lock(disk: &dyn Disk, folder: &Path) -> Result<Option<Lock>, DeliveryError> {
     let path = folder.join("LOCK");
     let locked = disk.create_dir_all(folder).and_then(|()| disk.lock(&path));

@@ -1,4 +1,4 @@
-//! How a connection is made. From outside, so that a simulated network works too.
+//! An injectable way to open connections, so that tests can use a simulated network.
 
 use std::fmt::Debug;
 use std::io;
@@ -11,7 +11,7 @@ pub trait Connection: AsyncRead + AsyncWrite + Unpin + Send + 'static {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> Connection for T {}
 
-/// A future of a connection.
+/// A future that resolves to a connection.
 pub type Dialing = Pin<Box<dyn Future<Output = io::Result<Box<dyn Connection>>> + Send>>;
 
 /// Makes connections.

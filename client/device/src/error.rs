@@ -1,4 +1,4 @@
-//! Why a device did not get an answer it can rely on.
+//! Errors for requests that got no trustworthy answer.
 
 use std::fmt;
 use tamga_ledger::ids::RecordId;
@@ -6,9 +6,9 @@ use tamga_ledger::ids::RecordId;
 /// One node's failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attempt {
-    /// Which node.
+    /// The node's id.
     pub node: u32,
-    /// What happened.
+    /// A description of the failure.
     pub what: String,
 }
 
@@ -18,8 +18,8 @@ impl fmt::Display for Attempt {
     }
 }
 
-/// Why a device did not get an answer it can rely on. The record may be in the ledger all the same: submitting the same
-/// bytes again is always safe.
+/// The reason a device got no trustworthy answer. The record may still be in the ledger, and resubmitting the same
+/// bytes is always safe.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DeviceError {
@@ -32,24 +32,24 @@ pub enum DeviceError {
     /// TLS cannot be set up.
     #[error("TLS for node {node}: {what}")]
     Tls {
-        /// Which node.
+        /// The node's id.
         node: u32,
-        /// Why.
+        /// A description of the failure.
         what: String,
     },
-    /// An address that is none.
+    /// A node's address is not in `host:port` form.
     #[error("the address {address:?} of node {node} is not host:port")]
     Address {
-        /// Which node.
+        /// The node's id.
         node: u32,
-        /// What was configured.
+        /// The configured address.
         address: String,
     },
     /// No node gave a usable answer in time.
     #[error("no node gave an answer that can be relied on within {waited_ms} ms; keep the record and submit it again; {}",
             listed(.attempts))]
     Deadline {
-        /// How long it was tried.
+        /// How long the device kept trying.
         waited_ms: u64,
         /// The last failure of each node that was tried.
         attempts: Vec<Attempt>,
@@ -60,7 +60,7 @@ pub enum DeviceError {
     /// The submission is too long to be sent.
     #[error("the submission has {bytes} bytes, more than the {max} that nodes take")]
     TooLong {
-        /// Its bytes.
+        /// The submission's size in bytes.
         bytes: usize,
         /// The limit.
         max: usize,

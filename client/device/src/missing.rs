@@ -1,16 +1,16 @@
-//! Whose signature publication waits for: a node's own word, for the person who waits.
+//! Asks a node whose cosignatures publication is waiting for. The answer is unverified and only for display.
 
 use super::client::DeviceClient;
 use serde::Deserialize;
 
-/// Where a node says it.
+/// The endpoint that lists them.
 const NODES: &str = "/api/v1/nodes";
-/// A signature that takes no longer is on its way.
+/// A cosignature missing for less than this is assumed to be on its way.
 const SIGNED_WITHIN_MS: u64 = 2_000;
 
 #[derive(Deserialize)]
 struct Nodes {
-    /// Nodes of earlier versions do not say it.
+    /// Older nodes omit this field.
     #[serde(default)]
     missing_cosigners: Vec<Missing>,
 }
@@ -22,8 +22,8 @@ struct Missing {
 }
 
 impl DeviceClient {
-    /// The organisations that have not signed the newest state of the ledger for some seconds, as the first node says
-    /// that answers. Empty if none does: nothing depends on it.
+    /// Returns the organisations that are late in cosigning the newest checkpoint, according to the first node that
+    /// responds. The result is only informational, so it is empty if no node responds.
     pub async fn missing_cosigners(&self) -> Vec<String> {
         let Ok(body) = self.document(NODES).await else { return Vec::new() };
         let Ok(nodes) = serde_json::from_slice::<Nodes>(&body) else { return Vec::new() };

@@ -1,4 +1,4 @@
-//! TLS to a node whose public key is pinned in the genesis record: no certificate authority has a say.
+//! TLS to a node whose public key is pinned in the genesis record. Certificate authorities are not used.
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
@@ -13,21 +13,22 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_ledger::ids::Digest;
 
-/// The name sent in the handshake; it means nothing, the key is what is checked.
+/// The server name sent in the handshake. It is not a host name; only the key is verified.
 pub const SERVER_NAME: &str = "tamga-node";
 
-/// Accepts exactly the certificates whose SubjectPublicKeyInfo has one SHA-256. Dates and names in the certificate are
-/// not looked at: the pin says more. The handshake's signature is verified, so the server has the private key.
+/// Accepts only certificates whose SubjectPublicKeyInfo has the pinned SHA-256. Dates and names are ignored, since the
+/// pin is a stronger check. The handshake signature is still verified, which proves that the server has the private
+/// key.
 #[derive(Debug)]
 struct PinnedKey {
     spki_sha256: Digest,
     provider: Arc<CryptoProvider>,
 }
 
-/// A TLS 1.3 client that talks to the holder of this key only.
+/// Creates a TLS 1.3 client configuration that only accepts the server with this key.
 ///
 /// # Errors
-/// If the cryptographic provider lacks TLS 1.3, which a correct build does not.
+/// Returns an error if the crypto provider lacks TLS 1.3, which cannot happen in a correct build.
 pub fn client_config(spki_sha256: Digest, alpn: &[&[u8]]) -> Result<ClientConfig, Error> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let verifier = PinnedKey { spki_sha256, provider: Arc::clone(&provider) };
@@ -40,10 +41,10 @@ pub fn client_config(spki_sha256: Digest, alpn: &[&[u8]]) -> Result<ClientConfig
     Ok(config)
 }
 
-/// As [`client_config`], and shows a certificate of its own: for a server that knows its clients by their keys.
+/// Like [`client_config`], but also presents a client certificate, for a server that pins its clients' keys.
 ///
 /// # Errors
-/// As [`client_config`]; or if certificate and key do not fit.
+/// The same as for [`client_config`], or if the certificate and key do not match.
 pub fn mutual_client_config(
     spki_sha256: Digest,
     chain: Vec<CertificateDer<'static>>,
@@ -58,10 +59,10 @@ pub fn mutual_client_config(
         .with_client_auth_cert(chain, key)
 }
 
-/// A TLS 1.3 server that talks to the holders of these keys only.
+/// Creates a TLS 1.3 server configuration that only accepts clients with the `known` keys.
 ///
 /// # Errors
-/// As [`mutual_client_config`].
+/// The same as for [`mutual_client_config`].
 pub fn mutual_server_config(
     known: BTreeSet<Digest>,
     chain: Vec<CertificateDer<'static>>,
@@ -75,14 +76,14 @@ pub fn mutual_server_config(
         .with_single_cert(chain, key)
 }
 
-/// SHA-256 of a certificate's SubjectPublicKeyInfo; none for what is no certificate.
+/// Returns the SHA-256 of a certificate's SubjectPublicKeyInfo, or `None` if it cannot be parsed.
 #[must_use]
 pub fn spki_sha256_of(certificate: &CertificateDer<'_>) -> Option<Digest> {
     let certificate = ParsedCertificate::try_from(certificate).ok()?;
     Some(Digest(Sha256::digest(certificate.subject_public_key_info()).into()))
 }
 
-/// The signature of the handshake is verified as the provider does it, of a server and of a client alike.
+/// Implements handshake signature verification for both verifiers by delegating to the provider.
 macro_rules! handshake_signatures {
     () => {
         fn verify_tls12_signature(

@@ -1,7 +1,7 @@
-//! Promises kept on the device until they are seen to be kept in the ledger, or proven to be broken.
+//! Stores promises on the device until the ledger shows that they were kept or broken.
 //!
-//! One file a promise, `<record>-<node>.promise`, with the signed bytes as they came: the same that `tamga watch --promises`
-//! reads. A broken one is replaced by an evidence file.
+//! Each promise is a file named `<record>-<node>.promise` that holds the signed bytes as received, which `tamga watch
+//! --promises` also reads. A broken promise is replaced by an evidence file.
 
 use super::answer::Outcome;
 use std::collections::BTreeSet;
@@ -22,53 +22,53 @@ pub struct PromiseBook {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
     fault: Mutex<Option<String>>,
-    /// Records about which there is a promise.
+    /// The records that have a stored promise.
     records: Mutex<BTreeSet<RecordId>>,
 }
 
 /// A promise that was not kept.
 #[derive(Debug)]
 pub struct Broken {
-    /// About which record.
+    /// The promised record.
     pub record: RecordId,
-    /// Whose.
+    /// The node that made the promise.
     pub node: u32,
     /// The file that convicts the node.
     pub file: PathBuf,
-    /// What it proves; none where it refers to a copy of the ledger, with which it has to be verified.
+    /// The verified evidence, or `None` if verifying it needs a copy of the ledger.
     pub evidence: Option<VerifiedEvidence>,
 }
 
-/// Why promises could not be looked for.
+/// The reason promises could not be loaded or checked.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PromiseBookError {
-    /// The folder.
+    /// The folder or one of its files could not be accessed.
     #[error("{path}: {error}")]
     Disk {
-        /// Which file.
+        /// The affected path.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
-    /// The ledger shown does not verify, or cannot be read.
+    /// The source's ledger cannot be read or does not verify.
     #[error(transparent)]
     Ledger(#[from] VerifyError),
-    /// The source is of no use for a look-up.
+    /// The source failed to look up a record.
     #[error("looking for record {record}: {what}")]
     Look {
-        /// Which record.
+        /// The record's id.
         record: RecordId,
-        /// What happened.
+        /// A description of the failure.
         what: String,
     },
 }
 
 impl PromiseBook {
-    /// The promises in `folder`, which is made if it is not there.
+    /// Opens the promises in `folder`, creating it if necessary.
     ///
     /// # Errors
-    /// [`PromiseBookError::Disk`].
+    /// [`PromiseBookError::Disk`] if the folder cannot be created or listed.
     pub fn open(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, PromiseBookError> {
         let fault = |error| PromiseBookError::Disk { path: folder.to_owned(), error };
         disk.create_dir_all(folder).map_err(fault)?;
@@ -78,8 +78,8 @@ impl PromiseBook {
         Ok(Self { disk, folder: folder.to_owned(), fault: Mutex::default(), records })
     }
 
-    /// Keeps what a node promised; durable when it returns. A failure is told by [`take_fault`](Self::take_fault): the record
-    /// itself is in the spool.
+    /// Stores a node's promise durably. A failure is reported through [`take_fault`](Self::take_fault) rather than
+    /// returned, because the record itself is safe in the spool.
     pub fn keep(&self, outcome: &Outcome) {
         let Outcome::Promised { promise, bytes } = outcome else { return };
         let path = self.path(promise, "promise");
@@ -90,21 +90,21 @@ impl PromiseBook {
         self.records.lock().unwrap_or_else(PoisonError::into_inner).insert(promise.record);
     }
 
-    /// Whether a node has promised to record it.
+    /// Returns whether any node has promised this record.
     pub(crate) fn has(&self, record: &RecordId) -> bool {
         self.records.lock().unwrap_or_else(PoisonError::into_inner).contains(record)
     }
 
-    /// Forgets what these nodes promised about a record: its receipt shows that they kept it.
+    /// Deletes these nodes' promises for a record, once its receipt shows that they were kept.
     pub(crate) fn kept(&self, record: &RecordId, nodes: impl Iterator<Item = u32>) {
         self.records.lock().unwrap_or_else(PoisonError::into_inner).remove(record);
         for node in nodes {
-            // One that stays is looked for again by `check`.
+            // If this fails, `check` examines the promise again later.
             let _ = self.disk.remove(&self.folder.join(format!("{record}-{node}.promise")));
         }
     }
 
-    /// What failed since it was asked last.
+    /// Returns and clears the most recent write failure.
     #[must_use]
     pub fn take_fault(&self) -> Option<String> {
         self.fault.lock().unwrap_or_else(PoisonError::into_inner).take()
@@ -114,11 +114,12 @@ impl PromiseBook {
         self.folder.join(format!("{}-{}.{what}", promise.record, promise.node))
     }
 
-    /// Looks for every promise in the ledger that a source shows: those kept are forgotten, those broken become evidence, the
-    /// others wait.
+    /// Checks every promise against the source's ledger. Kept promises are deleted, broken ones become evidence, and
+    /// the rest stay.
     ///
     /// # Errors
-    /// [`PromiseBookError`]; nothing is forgotten that was not seen.
+    /// [`PromiseBookError`] if the ledger or the folder cannot be used. No promise is deleted without having been
+    /// checked.
     pub fn check(&self, source: &dyn Source, pinned: &ElectionId) -> Result<Vec<Broken>, PromiseBookError> {
         let opened = Opened::open(source, pinned)?;
         let fault = |path: &Path| {
@@ -143,7 +144,7 @@ impl PromiseBook {
                 PromiseStatus::Broken(claim) => {
                     let genesis = genesis_of_entry(&opened.genesis).unwrap_or_default();
                     let mut file = Evidence::new(*pinned, genesis, claim);
-                    // Whoever reads it starts from the genesis record, and needs the decisions since.
+                    // A verifier starts from the genesis record and needs the governance decisions since then.
                     file.receipts = opened.history.receipts();
                     let kept = self.path(&promise, "evidence");
                     self.disk.replace(&kept, &file.to_bytes()).map_err(fault(&kept))?;
@@ -151,7 +152,7 @@ impl PromiseBook {
                     broken.push(Broken { record: promise.record, node: promise.node, file: kept, evidence });
                 }
             }
-            // Crash before this: it is looked for again, with the same result.
+            // After a crash before this line, the promise is checked again with the same result.
             self.disk.remove(&path).map_err(fault(&path))?;
         }
         Ok(broken)

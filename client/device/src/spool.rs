@@ -1,16 +1,16 @@
-//! Records kept on the device until their receipt verified: nothing that was signed is lost with the connection.
+//! Stores records on the device until their receipts verify, so that a lost connection never loses a signed record.
 //!
-//! One append-only file: a header (magic, election), then frames
+//! The spool is one append-only file: a header (magic and election id) followed by frames.
 //!
 //! ```text
 //! "TSPF" │ length u32 │ CRC-32C of kind and body u32 │ kind u8 │ body          (little-endian)
 //! ```
 //!
-//! Kind 1 keeps a submission, kind 2 forgets a record by its id. Every append is synced before it returns, so only the last
-//! frame can be torn; a bad frame with a whole one behind it is damage and is reported, never skipped.
+//! Kind 1 stores a submission, and kind 2 removes a record by id. Every append is synced before it returns, so only the
+//! last frame can be torn. A bad frame followed by a valid one is corruption, which is reported and never skipped.
 //!
-//! The newest record of each author stays in the file when it is forgotten: an author's next record goes on from its
-//! numbers. Without it a device would sign number 1 again after a restart, and the ledger would refuse it.
+//! Each author's newest record stays in the file after removal, because the author's next record continues from its
+//! numbers. Otherwise a device would sign number 1 again after a restart, and the ledger would refuse it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -23,7 +23,7 @@ use tamga_platform::disk::{Disk, DiskFile, Open};
 
 /// Largest spool file.
 pub const SPOOL_BYTES_MAX: u64 = 64 << 20;
-/// A file below this is not worth rewriting.
+/// Smaller files are not worth compacting.
 const COMPACT_BYTES_MIN: u64 = 1 << 20;
 
 const MAGIC: &[u8; 8] = b"TSPOOL1\n";
@@ -38,35 +38,35 @@ const FORGOTTEN: u8 = 2;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SpoolError {
-    /// The disk failed. The spool takes nothing more: nobody knows what is on disk.
+    /// The disk failed. The spool accepts no more writes, because the file's state is unknown.
     #[error("{what} {path}: {error}; stop, and open the spool again")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
-        /// Which file.
+        /// The spool file.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
-    /// Bytes that were durable are not what was written.
+    /// Data that had been synced is corrupt.
     #[error("{path} is damaged at byte {offset}: {what}; copy the file away, and submit what can be read from it")]
     Damaged {
-        /// Which file.
+        /// The spool file.
         path: PathBuf,
-        /// Where.
+        /// The byte offset of the damage.
         offset: u64,
-        /// What.
+        /// A description of the damage.
         what: &'static str,
     },
     /// The file belongs to another election.
     #[error("{path} is the spool of election {found}")]
     OtherElection {
-        /// Which file.
+        /// The spool file.
         path: PathBuf,
         /// Its election.
         found: ElectionId,
     },
-    /// No room.
+    /// The spool has reached its maximum size.
     #[error("the spool has reached {SPOOL_BYTES_MAX} bytes; deliver what waits before more is kept")]
     Full,
     /// An earlier write failed.
@@ -74,12 +74,12 @@ pub enum SpoolError {
     Failed,
 }
 
-/// What opening found.
+/// The state of the spool when it was opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SpoolOpened {
-    /// Records that wait.
+    /// The number of records awaiting delivery.
     pub waiting: usize,
-    /// Bytes of a last, unfinished append that were cut. What they held was never reported as kept.
+    /// The number of bytes truncated from a torn final append. That write was never reported as successful.
     pub cut_bytes: u64,
 }
 
@@ -89,7 +89,7 @@ struct FramePlace {
     length: usize,
 }
 
-/// The open spool. One process, one owner.
+/// An open spool. It must have a single owner in a single process.
 #[derive(Debug)]
 pub struct Spool {
     disk: Arc<dyn Disk>,
@@ -97,9 +97,9 @@ pub struct Spool {
     election: ElectionId,
     file: Box<dyn DiskFile>,
     end: u64,
-    /// Bodies of kept submissions, by order of arrival.
+    /// The locations of waiting submissions, in order of arrival.
     waiting: BTreeMap<u64, (RecordId, FramePlace)>,
-    /// How long these bodies are together.
+    /// Their total size.
     waiting_bytes: u64,
     orders: BTreeMap<RecordId, u64>,
     next: u64,
@@ -116,10 +116,10 @@ struct Newest {
 }
 
 impl Spool {
-    /// Opens or creates a spool and reads what waits in it.
+    /// Opens or creates a spool and loads its waiting records.
     ///
     /// # Errors
-    /// [`SpoolError`].
+    /// [`SpoolError`] if the file cannot be accessed, is corrupt or belongs to another election.
     pub fn open(disk: Arc<dyn Disk>, path: &Path, election: ElectionId) -> Result<(Self, SpoolOpened), SpoolError> {
         let io = |what| move |error| SpoolError::Io { what, path: path.to_owned(), error };
         let folder = path.parent().unwrap_or_else(|| Path::new("."));
@@ -144,10 +144,10 @@ impl Spool {
         Ok((spool, opened))
     }
 
-    /// Keeps a submission; durable when this returns. Keeping the same record again changes nothing.
+    /// Stores a submission durably. Storing the same record again has no effect.
     ///
     /// # Errors
-    /// [`SpoolError`]; the submission is then not kept.
+    /// [`SpoolError`] if the spool is full or a write fails. The submission is then not stored.
     pub fn keep(&mut self, submission: &Submission) -> Result<RecordId, SpoolError> {
         let id = submission.signed.id();
         if self.orders.contains_key(&id) {
@@ -162,18 +162,18 @@ impl Spool {
         Ok(id)
     }
 
-    /// Forgets a record: only a receipt that verified can do that.
+    /// Removes a record, given its verified receipt, and returns whether it was waiting.
     ///
     /// # Errors
-    /// [`SpoolError`].
+    /// [`SpoolError`] if the spool cannot be written.
     pub fn settle(&mut self, receipt: &VerifiedReceipt) -> Result<bool, SpoolError> {
         Ok(self.settle_all([receipt])? > 0)
     }
 
-    /// Forgets many records at once. Returns how many of them waited.
+    /// Removes several records at once, and returns how many of them were waiting.
     ///
     /// # Errors
-    /// [`SpoolError`].
+    /// [`SpoolError`] if the spool cannot be written.
     pub fn settle_all<'a>(
         &mut self,
         receipts: impl IntoIterator<Item = &'a VerifiedReceipt>,
@@ -181,17 +181,17 @@ impl Spool {
         self.forget(receipts.into_iter().map(VerifiedReceipt::record_id))
     }
 
-    /// Forgets a record that the ledger will not take: somebody has decided so.
+    /// Removes a record that the ledger will not accept, on an operator's decision. Returns whether it was waiting.
     ///
     /// # Errors
-    /// [`SpoolError`].
+    /// [`SpoolError`] if the spool cannot be written.
     pub fn withdraw(&mut self, record: &RecordId) -> Result<bool, SpoolError> {
         Ok(self.forget([*record])? > 0)
     }
 
     fn forget(&mut self, records: impl IntoIterator<Item = RecordId>) -> Result<usize, SpoolError> {
         let records: BTreeSet<_> = records.into_iter().filter(|record| self.orders.contains_key(record)).collect();
-        // Crash before they are forgotten on disk: they are submitted once more, which the ledger answers as before.
+        // After a crash before the removal is durable, the records are resubmitted, and the ledger answers as before.
         let are_many = records.len() > 1;
         for record in &records {
             if !are_many {
@@ -199,8 +199,8 @@ impl Spool {
             }
             self.drop_waiting(record);
         }
-        // A sync for each of many would take seconds, and frames that share a sync may be torn in the middle: the file is
-        // written anew.
+        // Rewrite the file to remove several records. Syncing each frame would take seconds, and frames that share a
+        // sync could be torn in the middle.
         if are_many || (self.end > COMPACT_BYTES_MIN && self.waiting_bytes < self.end / 4) {
             self.compact()?;
         }
@@ -213,18 +213,18 @@ impl Spool {
         }
     }
 
-    /// Ids of the records that wait, in the order in which they were kept.
+    /// Returns the ids of the waiting records, oldest first.
     #[must_use]
     pub fn waiting(&self) -> Vec<RecordId> {
         self.waiting.values().map(|(id, _)| *id).collect()
     }
 
-    /// A waiting record's place in the order in which they were kept; it never changes.
+    /// Returns a waiting record's position in arrival order, which never changes.
     pub(crate) fn place_of(&self, record: &RecordId) -> Option<u64> {
         self.orders.get(record).copied()
     }
 
-    /// The records that wait from one place to before another.
+    /// Returns the waiting records at positions `from..to`.
     pub(crate) fn waiting_between(&self, from: u64, to: u64) -> Vec<RecordId> {
         self.waiting.range(from..to.max(from)).map(|(_, (id, _))| *id).collect()
     }
@@ -241,19 +241,19 @@ impl Spool {
         self.waiting.is_empty()
     }
 
-    /// A kept submission.
+    /// Returns a waiting submission, or `None` if it is not in the spool.
     ///
     /// # Errors
-    /// [`SpoolError::Io`], [`SpoolError::Damaged`].
+    /// [`SpoolError::Io`] if reading fails, or [`SpoolError::Damaged`] if the stored bytes are corrupt.
     pub fn submission(&self, record: &RecordId) -> Result<Option<Submission>, SpoolError> {
         let place = self.orders.get(record).and_then(|order| self.waiting.get(order));
         place.map(|(_, place)| self.read(record, *place)).transpose()
     }
 
-    /// The record with the highest number that this author has signed and the spool has ever kept.
+    /// Returns the author's highest-numbered record that this spool has ever stored.
     ///
     /// # Errors
-    /// [`SpoolError::Io`], [`SpoolError::Damaged`].
+    /// [`SpoolError::Io`] if reading fails, or [`SpoolError::Damaged`] if the stored bytes are corrupt.
     pub fn newest_of(&self, author: &KeyId) -> Result<Option<Submission>, SpoolError> {
         self.newest.get(author).map(|newest| self.read(&newest.id, newest.place)).transpose()
     }
@@ -297,7 +297,7 @@ impl Spool {
             return Err(SpoolError::Full);
         }
         self.failed = true;
-        // Crash from here to the end of the sync: the frame may be torn and is cut at the next open.
+        // A crash before the sync completes may tear the frame, which the next open truncates.
         self.file.write_all_at(&frame, self.end).map_err(|error| self.io("write", error))?;
         self.file.sync_data().map_err(|error| self.io("sync", error))?;
         self.failed = false;
@@ -306,7 +306,7 @@ impl Spool {
         Ok(place)
     }
 
-    /// Rewrites the file with what still waits, and the newest record of each author.
+    /// Rewrites the file with only the waiting records and each author's newest record.
     fn compact(&mut self) -> Result<(), SpoolError> {
         if self.failed {
             return Err(SpoolError::Failed);
@@ -339,14 +339,14 @@ impl Spool {
         [&MAGIC[..], self.election.as_ref()].concat()
     }
 
-    /// Reads the file; returns how many bytes of a torn last frame were cut.
+    /// Loads the file, truncates a torn final frame and returns how many bytes were removed.
     fn recover(&mut self) -> Result<u64, SpoolError> {
         let length = self.file.len().map_err(|error| self.io("read", error))?;
         if length > SPOOL_BYTES_MAX + BODY_BYTES_MAX as u64 {
             return Err(self.damaged(SPOOL_BYTES_MAX, "longer than a spool can be"));
         }
         if length < HEADER_BYTES {
-            // Crash while the file was being created: nothing was ever kept in it.
+            // The file is new, or a crash interrupted its creation. Either way, it holds no records.
             let header = self.header();
             self.file.write_all_at(&header, 0).map_err(|error| self.io("write", error))?;
             self.file.sync_data().map_err(|error| self.io("sync", error))?;
@@ -368,7 +368,8 @@ impl Spool {
         if self.end < length {
             self.file.set_len(self.end).map_err(|error| self.io("cut", error))?;
         }
-        // What an earlier process wrote may be in the page cache only. From now on it counts as kept, so it has to be on disk.
+        // An earlier process's writes may be only in the page cache. They count as stored from now on, so force them to
+        // disk.
         self.file.write_again(0, self.end).map_err(|error| self.io("write", error))?;
         self.file.sync_data().map_err(|error| self.io("sync", error))?;
         Ok(length - self.end)
@@ -417,7 +418,7 @@ fn frame(kind: u8, body: &[u8]) -> Vec<u8> {
     let sum = crc32c::crc32c_append(crc32c::crc32c(&[kind]), body);
     let mut frame = Vec::with_capacity(FRAME_HEAD_BYTES + body.len());
     frame.extend_from_slice(FRAME_MAGIC);
-    // Fits: bodies are submissions or ids.
+    // The length fits in a `u32`, because a body is a submission or an id.
     frame.extend_from_slice(&(body.len() as u32).to_le_bytes());
     frame.extend_from_slice(&sum.to_le_bytes());
     frame.push(kind);
@@ -425,7 +426,7 @@ fn frame(kind: u8, body: &[u8]) -> Vec<u8> {
     frame
 }
 
-/// The whole frame at the start of `bytes`, if there is one.
+/// Parses the frame at the start of `bytes`, if it is complete and valid.
 fn parse(bytes: &[u8]) -> Option<(u8, &[u8])> {
     let rest = bytes.strip_prefix(FRAME_MAGIC)?;
     let (length, rest) = rest.split_first_chunk::<4>()?;
