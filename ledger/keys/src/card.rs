@@ -1,8 +1,7 @@
-//! Key cards: the public half of keys, with a proof that its holder has the secret half. What organisations exchange
-//! before there is an election.
+//! Key cards: public keys with proofs of possession, which organisations exchange before an election exists.
 //!
-//! Each key signs `tamga/card/v1\n` ‖ the card's text, which anybody can read. An organisation's card contains those of its
-//! nodes; its fingerprint is what people read to each other.
+//! Each key signs `tamga/card/v1\n` ‖ the card's human-readable text. An organisation's card includes its nodes' cards,
+//! and people confirm it by reading its fingerprint aloud.
 
 use std::fmt::Write as _;
 
@@ -13,22 +12,22 @@ use tamga_ledger::ids::{Digest, PublicKey, Signature};
 use tamga_ledger::kinds::{NodeKeys, Organisation, Title};
 use tamga_ledger::sign::{self, Domain, Signer, SignerError};
 
-/// Most nodes on an organisation's card.
+/// Maximum number of nodes on an organisation's card.
 const NODES_MAX: usize = 16;
-/// A P-256 key as SubjectPublicKeyInfo (RFC 5480) begins so; the point's 65 bytes follow.
+/// The fixed prefix of a P-256 SubjectPublicKeyInfo (RFC 5480). The 65-byte point follows.
 const P256_HEAD: [u8; 26] = [
     0x30, 0x59, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce,
     0x3d, 0x03, 0x01, 0x07, 0x03, 0x42, 0x00,
 ];
 
-/// Why a card is not to be believed.
+/// The reason a card is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CardError {
     /// Another kind of file, or a newer version.
     #[error("it is not a card of this version: its format is {0:?}")]
     Format(String),
-    /// Something that cannot stand on a card.
+    /// A field has an invalid value.
     #[error("{0}")]
     Content(&'static str),
     /// A proof that does not verify: the card's author does not have this key.
@@ -36,9 +35,9 @@ pub enum CardError {
         "the {key} key of {holder} did not sign this card: whoever made it does not have the key, or the card was altered"
     )]
     Proof {
-        /// Which key.
+        /// The purpose of the key whose proof failed.
         key: &'static str,
-        /// Node or organisation.
+        /// The node or organisation that the key belongs to.
         holder: String,
     },
 }
@@ -66,20 +65,21 @@ pub struct NodeCard {
     /// `host:port` at which other nodes reach it. Cards of earlier versions have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// One of each key, in the order above; TLS apart.
+    /// A proof of possession for each key, in the order above, except the TLS key.
     pub proofs: Vec<Signature>,
     /// ECDSA (P-256, SHA-256) by the TLS key, hexadecimal DER.
     pub tls_proof: String,
 }
 
 impl NodeCard {
-    /// What stands in `format`.
+    /// The value of the `format` field.
     pub const FORMAT: &str = "tamga-node-card/v1";
 
-    /// Makes a node's card. `signers` are cosigner, log, promise, batch; `tls_sign` signs with the TLS key.
+    /// Creates a node's card. `signers` are the cosigner, log, promise and batch keys, and `tls_sign` signs with the
+    /// TLS key.
     ///
     /// # Errors
-    /// [`SignerError`], from a device.
+    /// [`SignerError`] if a key fails to sign, for example in a hardware device.
     pub fn make(
         id: u32,
         cosigner_name: &str,
@@ -90,10 +90,10 @@ impl NodeCard {
         Self::make_at(id, cosigner_name, signers, tls_spki, None, tls_sign)
     }
 
-    /// As [`make`](Self::make), with the address at which other nodes reach this one.
+    /// Like [`make`](Self::make), but includes the address at which other nodes reach this one.
     ///
     /// # Errors
-    /// [`SignerError`], from a device.
+    /// [`SignerError`] if a key fails to sign, for example in a hardware device.
     pub fn make_at(
         id: u32,
         cosigner_name: &str,
@@ -123,7 +123,7 @@ impl NodeCard {
         Ok(card)
     }
 
-    /// What is signed: one fact a line.
+    /// Returns the text that the keys sign, with one field per line.
     #[must_use]
     pub fn text(&self) -> String {
         let address = self.address.as_ref().map_or_else(String::new, |address| format!("address {address}\n"));
@@ -139,10 +139,10 @@ impl NodeCard {
         )
     }
 
-    /// Checks all proofs and gives what the genesis record lists.
+    /// Verifies all proofs and returns the node's entry for the genesis record.
     ///
     /// # Errors
-    /// [`CardError`].
+    /// [`CardError`] if the format, a field or a proof is invalid.
     pub fn check(&self) -> Result<NodeKeys, CardError> {
         if self.format != Self::FORMAT {
             return Err(CardError::Format(self.format.chars().take(40).collect()));
@@ -202,7 +202,7 @@ pub struct OrganisationCard {
     pub format: String,
     /// Short name, as in the trust policy.
     pub name: String,
-    /// What it is called.
+    /// The organisation's display name.
     pub title: Title,
     /// Signs its records.
     pub record_key: PublicKey,
@@ -210,18 +210,18 @@ pub struct OrganisationCard {
     pub standby_cosigner_key: PublicKey,
     /// Its nodes.
     pub nodes: Vec<NodeCard>,
-    /// By the record key and the standby key.
+    /// Proofs of possession for the record key and the standby key.
     pub proofs: Vec<Signature>,
 }
 
 impl OrganisationCard {
-    /// What stands in `format`.
+    /// The value of the `format` field.
     pub const FORMAT: &str = "tamga-organisation-card/v1";
 
-    /// Makes an organisation's card.
+    /// Creates an organisation's card.
     ///
     /// # Errors
-    /// [`SignerError`], from a device.
+    /// [`SignerError`] if a key fails to sign, for example in a hardware device.
     pub fn make(
         name: &str,
         title: Title,
@@ -244,7 +244,7 @@ impl OrganisationCard {
         Ok(card)
     }
 
-    /// What is signed: one fact a line, those of the nodes included.
+    /// Returns the text that the keys sign, with one field per line, including the nodes' fields.
     #[must_use]
     pub fn text(&self) -> String {
         let Title { ky, ru, en } = &self.title;
@@ -254,10 +254,10 @@ impl OrganisationCard {
         text
     }
 
-    /// Checks all proofs and gives what the genesis record lists.
+    /// Verifies all proofs and returns the organisation's entry for the genesis record.
     ///
     /// # Errors
-    /// [`CardError`].
+    /// [`CardError`] if the format, a field or a proof is invalid.
     pub fn check(&self) -> Result<Organisation, CardError> {
         if self.format != Self::FORMAT {
             return Err(CardError::Format(self.format.chars().take(40).collect()));
@@ -285,8 +285,8 @@ impl OrganisationCard {
         })
     }
 
-    /// What people read to each other: 128 bits of SHA-256 over the text, in groups of four digits. Whoever wants another card
-    /// with the same fingerprint has to find a second preimage.
+    /// Returns the fingerprint that people read aloud: 128 bits of the text's SHA-256, in groups of four hex digits.
+    /// Forging a card with the same fingerprint requires a second preimage.
     #[must_use]
     pub fn fingerprint(&self) -> String {
         grouped(&hex::encode(&Sha256::digest(self.text())[..16]))

@@ -11,14 +11,14 @@ use crate::purpose::Purpose;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyFileError {
-    /// The operating system refused.
+    /// A file operation failed.
     #[error("cannot {action} {path}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         action: &'static str,
-        /// On what.
+        /// The affected path.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// Others on this machine could read a secret.
@@ -26,7 +26,7 @@ pub enum KeyFileError {
         "{path} has mode {mode:04o}: others on this machine could read it; run chmod 600 on it, and replace the key if they may have"
     )]
     Mode {
-        /// Which file.
+        /// The key file.
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
@@ -34,56 +34,56 @@ pub enum KeyFileError {
     /// Not a key file.
     #[error("{path} is not a key file: expected a first line \"tamga-key/v2 {} <public key>\" and the key", .purpose.name())]
     Content {
-        /// Which file.
+        /// The file's path.
         path: PathBuf,
-        /// What it should hold.
+        /// The purpose of the key that it should hold.
         purpose: Purpose,
     },
-    /// A key that was made for something else.
+    /// The key was created for a different purpose.
     #[error("{path} holds a {found} key where a {} key belongs; one key never has two purposes", .expected.name())]
     OtherPurpose {
-        /// Which file.
+        /// The key file.
         path: PathBuf,
-        /// What belongs there.
+        /// The expected purpose.
         expected: Purpose,
-        /// What the file says it is.
+        /// The purpose stated in the file.
         found: String,
     },
-    /// No passphrase is to be had.
+    /// No passphrase could be obtained.
     #[error("{path}: {source}")]
     Passphrase {
-        /// Which file.
+        /// The key file.
         path: PathBuf,
-        /// Why not.
+        /// The reason no passphrase is available.
         source: PassphraseError,
     },
-    /// The passphrase does not open it.
+    /// The key could not be decrypted, for example because the passphrase is wrong.
     #[error("{path}: {source}")]
     Encryption {
-        /// Which file.
+        /// The key file.
         path: PathBuf,
-        /// Why not.
+        /// The underlying error.
         source: EncryptError,
     },
-    /// The secret is not that of the public key the file states.
+    /// The secret key does not match the public key stated in the file.
     #[error(
         "{path}: the secret in it is not that of the public key in its first line; the file was altered: restore it"
     )]
     OtherKey {
-        /// Which file.
+        /// The key file.
         path: PathBuf,
     },
-    /// The device that holds the key.
+    /// The hardware device that holds the key failed.
     #[error("{path}: {what}")]
     Device {
-        /// Which file names it.
+        /// The key file that refers to the device.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the failure.
         what: String,
     },
 }
 
-/// For `map_err`.
+/// Returns a closure for `map_err` that adds the action and path to an I/O error.
 pub(crate) fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> KeyFileError {
     let path = path.to_owned();
     move |source| KeyFileError::Io { action, path, source }

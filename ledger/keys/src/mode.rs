@@ -1,17 +1,17 @@
-//! Files that others on the machine could read.
+//! Checks that secret files are not accessible to other users.
 
 use std::path::Path;
 
 use crate::error::{KeyFileError, io_error};
 
-/// Refuses a secret file that others on the machine could read. For programs' `main`: it asks the operating system
-/// directly, since no simulated disk has permissions.
+/// Rejects a secret file that other users could read. This is meant for a program's `main`: it calls the operating
+/// system directly, because simulated disks have no permissions.
 ///
-/// A file may carry an access control list (POSIX.1e): systemd gives credentials (`LoadCredential=`) to a service's user
-/// by one. The group bits of the mode are then only the list's mask, so the list itself is judged.
+/// A file may have a POSIX.1e access control list, which systemd uses to give credentials (`LoadCredential=`) to a
+/// service's user. The mode's group bits are then only the ACL's mask, so the ACL itself is checked.
 ///
 /// # Errors
-/// [`KeyFileError::Mode`], [`KeyFileError::Io`].
+/// [`KeyFileError::Mode`] if others have access, or [`KeyFileError::Io`] if the file cannot be inspected.
 pub fn check_mode(path: &Path) -> Result<(), KeyFileError> {
     let stat = rustix::fs::stat(path).map_err(|error| io_error("look at", path)(error.into()))?;
     let mode = stat.st_mode & 0o7777;
@@ -22,10 +22,10 @@ pub fn check_mode(path: &Path) -> Result<(), KeyFileError> {
     if others_read { Err(KeyFileError::Mode { path: path.to_owned(), mode }) } else { Ok(()) }
 }
 
-/// Longest list that is read; a longer one counts as open to others.
+/// Maximum ACL size. A longer one is treated as granting access to others.
 const LIST_BYTES_MAX: usize = 4_096;
 
-/// The file's access control list as Linux stores it; none where it has none, or the file system knows none.
+/// Returns the file's raw Linux ACL, or `None` if it has none or the file system does not support ACLs.
 fn access_list(path: &Path) -> Option<Vec<u8>> {
     let mut bytes = vec![0; LIST_BYTES_MAX];
     match rustix::fs::getxattr(path, "system.posix_acl_access", bytes.as_mut_slice()) {
@@ -33,20 +33,20 @@ fn access_list(path: &Path) -> Option<Vec<u8>> {
             bytes.truncate(length);
             Some(bytes)
         }
-        // Longer than the buffer: not a list that this program can clear.
+        // The ACL is too long to check. Return an invalid one, which counts as granting access.
         Err(rustix::io::Errno::RANGE) => Some(Vec::new()),
         Err(_) => None,
     }
 }
 
-/// Version of the list's bytes: a little-endian u32, then entries of tag u16, permissions u16, id u32.
+/// The ACL format version, a little-endian u32. It is followed by entries of tag u16, permissions u16 and id u32.
 const LIST_VERSION: [u8; 4] = 2_u32.to_le_bytes();
 const OWNER: u16 = 0x01;
 const USER: u16 = 0x02;
 const MASK: u16 = 0x10;
 
-/// Whether the list lets anybody read or write but the file's owner, root, and the user that this process runs as.
-/// A list that cannot be read counts as open.
+/// Returns whether the ACL grants access to anyone but the file's owner, root and this process's user. A malformed ACL
+/// counts as granting access.
 fn list_lets_others(list: &[u8], own_user: u32, owner: u32) -> bool {
     let Some((LIST_VERSION, entries)) = list.split_first_chunk::<4>().map(|(version, rest)| (*version, rest)) else {
         return true;

@@ -1,8 +1,9 @@
-//! Keys that a device holds and never gives away, by PKCS #11 (version 3: CKM_EDDSA over CKK_EC_EDWARDS, curve edwards25519).
+//! Keys that never leave a hardware device, accessed through PKCS #11 version 3 (CKM_EDDSA with CKK_EC_EDWARDS, curve
+//! edwards25519).
 //!
-//! One session a key, behind a lock: a device signs one thing at a time. A session that has died (the device was unplugged
-//! and is back) is opened anew once. Whatever the device signs is verified before it leaves: a device with a fault must not
-//! make this node's signature worthless, or reveal its key by a faulty signature.
+//! Each key has one session behind a lock, because a device signs one message at a time. A dead session, as after the
+//! device was unplugged and reconnected, is reopened once. Every signature is verified before it is returned, so that a
+//! faulty device cannot invalidate this node's signatures or leak its key through a bad one.
 
 use std::fmt;
 use std::path::Path;
@@ -22,16 +23,16 @@ use tamga_ledger::sign::{Signer, SignerError};
 use crate::passphrase::Passphrase;
 use crate::uri::TokenUri;
 
-/// The curve as PKCS #11 v3 lets a device name it: a PrintableString `edwards25519` (SoftHSM, YubiHSM 2), or the object
-/// identifier 1.3.101.112 (Nitrokey NetHSM). No device takes both.
+/// The two encodings of the curve that PKCS #11 v3 allows: the PrintableString `edwards25519` (SoftHSM, YubiHSM 2) and
+/// the object identifier 1.3.101.112 (Nitrokey NetHSM). No device accepts both.
 const CURVE_FORMS: [&[u8]; 2] = [b"\x13\x0cedwards25519", b"\x06\x03\x2b\x65\x70"];
 
-/// A key in a device.
+/// A key held in a hardware device.
 pub struct DeviceKey {
     uri: TokenUri,
     pin: Passphrase,
     public: PublicKey,
-    /// None after a failure: opened anew for the next signature.
+    /// `None` after a failure. The next signature reopens the session.
     session: Mutex<Option<Opened>>,
 }
 
@@ -51,13 +52,13 @@ fn fault(what: impl fmt::Display) -> SignerError {
 }
 
 impl DeviceKey {
-    /// Logs in and finds the key, which must be that of `public`: it is asked to sign something.
+    /// Logs in, finds the key, and checks with a test signature that it matches `public`.
     ///
     /// # Errors
-    /// [`SignerError`], saying what the device said.
+    /// [`SignerError`] with the device's message if any step fails.
     pub fn open(uri: TokenUri, public: PublicKey, pin: Passphrase) -> Result<Self, SignerError> {
         let key = Self { uri, pin, public, session: Mutex::new(None) };
-        // Nothing else that is signed begins like this.
+        // No other signed message starts with this prefix.
         key.sign_bytes(b"tamga/device-key/v1\n")?;
         Ok(key)
     }
@@ -119,7 +120,7 @@ impl DeviceKey {
 fn module(path: &Path) -> Result<Pkcs11, SignerError> {
     let module = Pkcs11::new(path).map_err(|error| fault(format!("module {}: {error}", path.display())))?;
     match module.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK)) {
-        // Several keys of one device: the module is initialised once a process.
+        // The module is initialised once per process, even if it holds several keys.
         Ok(()) | Err(Error::Pkcs11(RvError::CryptokiAlreadyInitialized, Function::Initialize)) => Ok(module),
         Err(error) => Err(fault(format!("module {}: {error}", path.display()))),
     }
@@ -137,17 +138,17 @@ fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
         return Err(fault(format!("several tokens are called {:?}", uri.token)));
     }
     let session = module.open_rw_session(slot).map_err(fault)?;
-    // A login holds for all sessions of this process with the token.
+    // A login applies to all of this process's sessions with the token.
     match session.login(UserType::User, Some(&AuthPin::new(pin.as_str().into()))) {
         Ok(()) | Err(Error::Pkcs11(RvError::UserAlreadyLoggedIn, Function::Login)) => Ok(session),
         Err(error) => Err(fault(format!("the login (the passphrase is the PIN): {error}"))),
     }
 }
 
-/// Makes a key pair in a device, which never leaves it, and returns the public half.
+/// Generates a non-extractable key pair in a device and returns the public key.
 ///
 /// # Errors
-/// [`SignerError`]; also if the token has a key of that label.
+/// [`SignerError`] if the device fails or the token already has an object with that label.
 pub fn make_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, SignerError> {
     let session = log_in(uri, pin)?;
     let label = uri.object.clone().into_bytes();
@@ -180,11 +181,11 @@ pub fn make_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, Si
     public_half(&session, public)
 }
 
-/// The public half of a key pair that the device has already, for example one made with the vendor's own program. The
-/// device signs with the private half before this returns, so that the two are known to belong together.
+/// Returns the public key of a pair that is already in the device, such as one created with the vendor's tool. A test
+/// signature confirms that the private key matches.
 ///
 /// # Errors
-/// [`SignerError`], saying what is missing.
+/// [`SignerError`] if the device fails, or does not have exactly one matching pair.
 pub fn existing_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, SignerError> {
     let session = log_in(uri, pin)?;
     let template = [
@@ -206,7 +207,7 @@ pub fn existing_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey
     Ok(key)
 }
 
-/// Tries each form of the curve's name until the device takes one; any other refusal is final.
+/// Calls `make` with each encoding of the curve until the device accepts one. Other errors are returned at once.
 fn in_a_form_it_takes<T>(mut make: impl FnMut(&[u8]) -> Result<T, Error>) -> Result<T, Error> {
     let [first, second] = CURVE_FORMS;
     match make(first) {
@@ -238,7 +239,7 @@ fn public_half(session: &Session, public: ObjectHandle) -> Result<PublicKey, Sig
 mod tests {
     use super::*;
 
-    /// How devices answer to a form of the curve's name that they do not know.
+    /// Covers each error code that devices return for an unsupported curve encoding.
     #[test]
     fn a_device_that_wants_the_curve_as_an_identifier_gets_it() {
         let refusals = [RvError::CurveNotSupported, RvError::AttributeValueInvalid, RvError::DomainParamsInvalid];

@@ -1,6 +1,6 @@
-//! What a key is for.
+//! The purposes of signing keys.
 
-/// What a key is for. One public key never has two purposes.
+/// The purpose of a key. A key is never used for two purposes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Purpose {
     /// Cosigns checkpoints.
@@ -11,17 +11,17 @@ pub enum Purpose {
     Promise,
     /// Signs batches.
     Batch,
-    /// An organisation's records.
+    /// Signs an organisation's records.
     Record,
-    /// An organisation's cosigner for the day a node's own key is lost.
+    /// Cosigns for an organisation if a node's own key is lost.
     Standby,
 }
 
 impl Purpose {
-    /// Each of them.
+    /// All purposes.
     pub const ALL: [Self; 6] = [Self::Cosigner, Self::Log, Self::Promise, Self::Batch, Self::Record, Self::Standby];
 
-    /// As it stands in a key file and in the file's name.
+    /// Returns the name used in a key file and in its file name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -34,7 +34,7 @@ impl Purpose {
         }
     }
 
-    /// The file's name.
+    /// Returns the key's file name.
     #[must_use]
     pub fn file(self) -> String {
         format!("{}.key", self.name())

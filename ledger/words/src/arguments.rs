@@ -1,4 +1,4 @@
-//! The command line in the language that was asked for: `--help`, and what wrong use is answered with. clap speaks English.
+//! Translates the command line's `--help` and usage errors, since clap only produces English.
 
 use crate::{Language, say};
 use clap::builder::PossibleValue;
@@ -18,10 +18,10 @@ impl ValueEnum for Language {
     }
 }
 
-/// Reads a program's arguments; the first word is its name.
+/// Parses a program's arguments. The first word is the program's name.
 ///
 /// # Errors
-/// If they are wrong, or `--help` is asked for: [`end`] prints it.
+/// Returns an error if the arguments are invalid or `--help` was requested. Pass it to [`end`] to print it.
 pub fn parse<A: Parser>(words: &[OsString]) -> Result<A, Error> {
     let mut command = A::command();
     let language = language(words);
@@ -31,19 +31,19 @@ pub fn parse<A: Parser>(words: &[OsString]) -> Result<A, Error> {
     command.try_get_matches_from(words).and_then(|matches| A::from_arg_matches(&matches))
 }
 
-/// Prints help, or what is wrong with the arguments, and ends the program.
+/// Prints the help or usage error and exits.
 pub fn end(error: &Error, words: &[OsString]) -> ! {
     let language = language(words);
     if language == Language::En {
         error.exit();
     }
     let text = told(error, language);
-    // A reader that went away (a closed pipe) changes nothing.
+    // Ignore write errors such as a closed pipe.
     let _ = if error.use_stderr() { write!(std::io::stderr(), "{text}") } else { write!(std::io::stdout(), "{text}") };
     std::process::exit(error.exit_code());
 }
 
-/// The language that is asked for. It has to be known before the arguments are: wrong ones are answered in it too.
+/// Returns the requested language. This runs before argument parsing, so that usage errors are translated too.
 #[must_use]
 pub fn language(words: &[OsString]) -> Language {
     asked(words, std::env::var_os("TAMGA_LANG"))
@@ -66,7 +66,7 @@ fn asked(words: &[OsString], environment: Option<OsString>) -> Language {
     }
 }
 
-/// The context of texts of `--help` in the translators' files.
+/// The message context of `--help` texts in the `.po` files.
 const HELP: &str = "help";
 
 fn translated(mut command: Command, language: Language) -> Command {
@@ -93,7 +93,7 @@ fn translated(mut command: Command, language: Language) -> Command {
     names.into_iter().fold(command, |command, name| command.mut_subcommand(name, |one| translated(one, language)))
 }
 
-/// What `--help` says and is not translated.
+/// Returns the `--help` texts that lack a translation.
 #[must_use]
 pub fn untranslated(command: &Command) -> Vec<String> {
     let arguments = command.get_arguments().flat_map(|argument| {
@@ -107,7 +107,7 @@ pub fn untranslated(command: &Command) -> Vec<String> {
     texts.filter(missing).chain(command.get_subcommands().flat_map(untranslated)).collect()
 }
 
-/// What clap prints, with its own words translated.
+/// Renders clap's output with its built-in phrases translated.
 fn told(error: &Error, language: Language) -> String {
     let coloured = if error.use_stderr() { std::io::stderr().is_terminal() } else { std::io::stdout().is_terminal() }
         && std::env::var_os("NO_COLOR").is_none();
@@ -128,7 +128,7 @@ fn told(error: &Error, language: Language) -> String {
     }
 }
 
-/// clap's words around the texts of the commands.
+/// Translates clap's built-in headings and labels.
 fn framed(text: String, language: Language) -> String {
     let words = [
         ("Usage:", language.say_as("help", "Usage:")),
@@ -151,7 +151,7 @@ fn framed(text: String, language: Language) -> String {
         ),
     ];
     let text = words.into_iter().fold(text, |text, (english, own)| text.replace(english, own));
-    // What the values of an option mean stands in lines of their own: "- link:  The unit has no connection".
+    // An option's possible values are described on separate lines, as in "- link:  The unit has no connection".
     let line = |line: &str| match line.split_once("- ").and_then(|(_, value)| value.split_once(':')) {
         Some((_, english)) => match language.translated(HELP, english.trim()) {
             Some(own) => line.replace(english.trim(), own),

@@ -1,18 +1,19 @@
-//! Error types speak English only. Their finished sentences are recognised by the patterns of the table, `{}` places
-//! included, so that no error type has to know languages.
+//! Translates error messages. Error types only produce English, and their formatted messages are matched against the
+//! table's patterns, placeholders included. No error type therefore needs to know about languages.
 
 use crate::places::{fill, split};
 use crate::{Language, TABLE};
 use std::fmt::Display;
 use std::sync::LazyLock;
 
-/// The context of sentences that error types say.
+/// The message context of error messages.
 const CONTEXT: &str = "error";
 
-/// An error names its cause, which names its own: deeper than this nothing is translated.
+/// Maximum depth to which nested causes are translated.
 const DEPTH_MAX: usize = 8;
 
-/// What the operating system and `tamga_platform::disk` say; other sentences of the system stay English.
+/// The translatable messages from the operating system and `tamga_platform::disk`. Other system messages stay in
+/// English.
 pub const SYSTEM: &[&str] = &[
     "{path} has {len} bytes, more than the {max} allowed",
     "No such file or directory (os error {number})",
@@ -31,13 +32,13 @@ pub const SYSTEM: &[&str] = &[
 ];
 
 struct Pattern {
-    /// What stands between and around the places.
+    /// The literal text before, between and after the placeholders.
     pieces: Vec<&'static str>,
     names: Vec<&'static str>,
     english: &'static str,
 }
 
-/// The most particular first: those with the most letters outside their places.
+/// The error patterns, most specific first (those with the most literal text).
 static PATTERNS: LazyLock<Vec<Pattern>> = LazyLock::new(|| {
     let mut patterns: Vec<Pattern> = TABLE
         .iter()
@@ -70,7 +71,7 @@ fn within(language: Language, english: &str, depth: usize) -> String {
     if english.contains('\n') {
         return english.split('\n').map(|line| within(language, line, depth - 1)).collect::<Vec<_>>().join("\n");
     }
-    // "file: what is wrong with it".
+    // Translate the halves of a message such as "file: problem" separately.
     match english.split_once(": ") {
         Some((before, after)) => {
             format!("{}: {}", within(language, before, depth - 1), within(language, after, depth - 1))
@@ -80,7 +81,7 @@ fn within(language: Language, english: &str, depth: usize) -> String {
 }
 
 impl Pattern {
-    /// What stands in the places, if the sentence is one of this pattern.
+    /// Returns the placeholder values if `sentence` matches this pattern.
     fn places<'a>(&self, sentence: &'a str) -> Option<Vec<&'a str>> {
         let [first, between @ ..] = &self.pieces[..] else { return None };
         let mut rest = sentence.strip_prefix(first)?;

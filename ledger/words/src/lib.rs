@@ -1,7 +1,7 @@
-//! What people read, in the language that they asked for.
+//! Translates user-facing text into Kyrgyz and Russian.
 //!
-//! English stands in the code and is the key. Kyrgyz and Russian stand in `po/ky.po` and `po/ru.po`, which any program for
-//! translators opens. A sentence without a translation is shown in English; the test `complete` names it.
+//! The English text in the code is the lookup key. Translations are in `po/ky.po` and `po/ru.po`, which standard
+//! translation tools can edit. An untranslated message is shown in English, and the `complete` test reports it.
 //!
 //! ```
 //! use tamga_words::{Language, say};
@@ -20,18 +20,18 @@ mod places;
 pub use fault::SYSTEM;
 pub use places::{check, fill};
 
-/// A language of the texts.
+/// A supported language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
-    /// Кыргызча.
+    /// Kyrgyz.
     Ky,
-    /// По-русски.
+    /// Russian.
     Ru,
     /// English.
     En,
 }
 
-/// A sentence and its translations; an empty one is missing.
+/// A message and its translations. An empty translation is missing.
 struct Entry {
     context: &'static str,
     english: &'static str,
@@ -39,14 +39,14 @@ struct Entry {
     ru: &'static str,
 }
 
-/// Sorted by context and English: `build.rs` makes it of `po/`.
+/// The translation table, sorted by context and English text. `build.rs` generates it from `po/`.
 static TABLE: &[Entry] = include!(concat!(env!("OUT_DIR"), "/table.rs"));
 
 impl Language {
     /// All languages.
     pub const ALL: [Self; 3] = [Self::Ky, Self::Ru, Self::En];
 
-    /// One of three texts.
+    /// Selects the text for this language.
     #[must_use]
     pub const fn of<'a>(self, ky: &'a str, ru: &'a str, en: &'a str) -> &'a str {
         match self {
@@ -56,13 +56,13 @@ impl Language {
         }
     }
 
-    /// An English text in this language; itself if nobody has translated it.
+    /// Translates an English text, or returns it unchanged if it has no translation.
     #[must_use]
     pub const fn say(self, english: &str) -> &str {
         self.say_as("", english)
     }
 
-    /// Likewise, where one English text has several meanings: the context says which one it is.
+    /// Translates an English text that has several meanings, using `context` to choose between them.
     #[must_use]
     pub const fn say_as<'a>(self, context: &str, english: &'a str) -> &'a str {
         match self.translated(context, english) {
@@ -71,7 +71,7 @@ impl Language {
         }
     }
 
-    /// None if it is not translated into this language.
+    /// Looks up a translation. Returns `None` if there is none for this language.
     #[must_use]
     pub const fn translated(self, context: &str, english: &str) -> Option<&'static str> {
         let (mut from, mut to) = (0, TABLE.len());
@@ -90,23 +90,23 @@ impl Language {
         None
     }
 
-    /// A share in hundredths of a per cent: `36,90 %`, in English `36.90 %`. The blank does not break.
+    /// Formats hundredths of a percent as `36,90 %`, or `36.90 %` in English, with a non-breaking space.
     #[must_use]
     pub fn share(self, hundredths: u32) -> String {
         let point = self.of(",", ",", ".");
         format!("{}{point}{:02}\u{a0}%", hundredths / 100, hundredths % 100)
     }
 
-    /// What a program says in English about a failure, in this language. Its sentences are known by their context `error`;
-    /// what is not among them, such as names and what the operating system says, stays as it is.
+    /// Translates an English error message by matching it against the messages with context `error`. Unrecognised
+    /// parts, such as names and most operating system messages, are left unchanged.
     #[must_use]
     pub fn fault(self, english: &str) -> String {
         fault::translate(self, english)
     }
 }
 
-/// -1, 0 or 1 as the bytes of `left` come before, with or after those of `right`; `equal` if they are the same.
-/// `Ord` cannot be used in constants.
+/// Compares two strings bytewise, returning -1 if `left` sorts first, 1 if it sorts last, and `equal` if they are the
+/// same. `Ord` is not available in const functions.
 const fn order(left: &str, right: &str, equal: i8) -> i8 {
     let (left, right) = (left.as_bytes(), right.as_bytes());
     let mut at = 0;

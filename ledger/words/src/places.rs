@@ -1,8 +1,8 @@
-//! Sentences with named places: `written to {file}`.
+//! Messages with named placeholders, such as `written to {file}`.
 
 use std::fmt::{Display, Write as _};
 
-/// A sentence in the language that is given first, with what stands in its named places.
+/// Translates a message into the given language and fills in its placeholders.
 ///
 /// ```
 /// # use tamga_words::{Language, say};
@@ -10,7 +10,7 @@ use std::fmt::{Display, Write as _};
 /// assert_eq!(say!(Language::En, "{path}: {bytes} bytes", path, bytes = 3 + 4), "a.txt: 7 bytes");
 /// ```
 ///
-/// A place without a value, or a value without a place, does not compile.
+/// A placeholder without a value, or a value without a placeholder, is a compile error.
 #[macro_export]
 macro_rules! say {
     ($language:expr, $context:literal => $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
@@ -25,7 +25,7 @@ macro_rules! say {
     (@ $name:ident = $value:expr) => { &$value };
 }
 
-/// The next named place of `text` from byte `at` on: where its name begins and ends.
+/// Finds the next placeholder at or after byte `at`, and returns the start and end of its name.
 const fn next(text: &[u8], mut at: usize) -> Option<(usize, usize)> {
     while at < text.len() {
         if text[at] == b'{' {
@@ -42,7 +42,7 @@ const fn next(text: &[u8], mut at: usize) -> Option<(usize, usize)> {
     None
 }
 
-/// Refuses to compile a sentence whose places are not the names that have values.
+/// Checks that a message's placeholders are exactly `names`. In a const context, a mismatch is a compile error.
 pub const fn check(english: &str, names: &[&str]) {
     let text = english.as_bytes();
     let (mut at, mut used) = (0, 0_u64);
@@ -66,7 +66,7 @@ const fn is(text: &[u8], from: usize, to: usize, name: &[u8]) -> bool {
     at == name.len() && from + at == to
 }
 
-/// Puts values into the named places of a sentence. [`say!`](crate::say) also checks that none is missing.
+/// Fills in a message's placeholders. [`say!`](crate::say) also checks that no value is missing.
 #[must_use]
 pub fn fill(sentence: &str, values: &[(&str, &dyn Display)]) -> String {
     let mut filled = String::with_capacity(sentence.len() + 16 * values.len());
@@ -82,7 +82,7 @@ pub fn fill(sentence: &str, values: &[(&str, &dyn Display)]) -> String {
     filled + &sentence[done..]
 }
 
-/// A sentence between and around its places, and the names of these.
+/// Splits a message into its literal pieces and its placeholder names.
 pub(crate) fn split(sentence: &str) -> (Vec<&str>, Vec<&str>) {
     let (mut pieces, mut names) = (Vec::new(), Vec::new());
     let (mut done, mut at) = (0, 0);

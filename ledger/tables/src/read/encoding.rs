@@ -1,17 +1,17 @@
-//! How the bytes of a file are letters.
+//! Detects and decodes a file's text encoding.
 
 use encoding_rs::{CoderResult, Decoder, IBM866, UTF_16BE, UTF_16LE, WINDOWS_1251};
 use std::borrow::Cow;
 use std::io::{self, Read};
 
-/// Encodings whose rows can be cut before they are decoded: both have ASCII as it is.
+/// An ASCII-compatible encoding, whose rows can be split into cells before decoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Encoding {
-    /// With or without a byte order mark.
+    /// UTF-8, with or without a byte order mark.
     Utf8,
     /// The Cyrillic code page of Windows.
     Windows1251,
-    /// The Cyrillic code page of DOS: spreadsheets have it as "CSV (MS-DOS)".
+    /// The Cyrillic code page of DOS, which spreadsheets save as "CSV (MS-DOS)".
     Ibm866,
 }
 
@@ -19,11 +19,11 @@ pub enum Encoding {
 const UNDEFINED_1251: u8 = 0x98;
 
 impl Encoding {
-    /// That of a row with other letters than ASCII. Where Windows has capitals, DOS has frames; most of its letters are rare signs
-    /// of Windows.
+    /// Guesses the encoding of a row that has non-ASCII bytes. Windows-1251's capitals are box-drawing characters in
+    /// the DOS code page, and most DOS letters are rare symbols in Windows-1251.
     pub(super) fn of(row: &[u8]) -> Self {
         let among = |first: u8, last: u8| row.iter().filter(|byte| (first..=last).contains(*byte)).count();
-        // Not the blanks and dashes that Windows has among figures.
+        // Exclude the non-breaking space and dashes, which Windows files have among figures.
         let rare = among(0x80, 0x95) + among(0x98, 0x9f) + among(0xa1, 0xaf);
         match std::str::from_utf8(row) {
             Ok(_) => Self::Utf8,
@@ -32,7 +32,7 @@ impl Encoding {
         }
     }
 
-    /// Its name.
+    /// Returns the encoding's display name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -42,7 +42,7 @@ impl Encoding {
         }
     }
 
-    /// Where the first byte stands that is no letter of this encoding; none if all are.
+    /// Returns the offset of the first byte that is invalid in this encoding, if any.
     #[must_use]
     pub fn first_undecodable(self, bytes: &[u8]) -> Option<usize> {
         match self {
@@ -52,7 +52,7 @@ impl Encoding {
         }
     }
 
-    /// Letters; what is none becomes U+FFFD.
+    /// Decodes `bytes`, replacing invalid ones with U+FFFD.
     #[must_use]
     pub fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
         match self {
@@ -63,7 +63,7 @@ impl Encoding {
     }
 }
 
-/// Which UTF-16 a file begins with: by its mark, or by the high bytes that Latin and Cyrillic letters have there.
+/// Detects UTF-16 and its byte order, from the byte order mark or from the high bytes of Latin and Cyrillic letters.
 pub(super) fn utf16(head: &[u8]) -> Option<Decoder> {
     const LETTERS: usize = 64;
     let high = |odd: usize| {
@@ -80,7 +80,7 @@ pub(super) fn utf16(head: &[u8]) -> Option<Decoder> {
     Some(encoding.new_decoder_with_bom_removal())
 }
 
-/// A stream of bytes, in UTF-8 if it was UTF-16.
+/// A byte stream that transcodes UTF-16 to UTF-8.
 pub(super) struct Input<R> {
     reader: R,
     utf16: Option<Utf16>,
@@ -90,10 +90,10 @@ pub(super) struct Input<R> {
 
 struct Utf16 {
     decoder: Decoder,
-    /// Read and not decoded yet.
+    /// Bytes that have been read but not decoded yet.
     raw: Vec<u8>,
     ended: bool,
-    /// The decoder gave its last letter and must not be asked again.
+    /// Whether the decoder has finished, after which it must not be called again.
     done: bool,
 }
 
@@ -108,7 +108,7 @@ impl<R: Read> Input<R> {
         self.utf16.is_some()
     }
 
-    /// From here on the stream is UTF-16; `raw` was read already.
+    /// Switches to decoding UTF-16. `raw` holds the bytes that were already read.
     pub(super) fn decode(&mut self, decoder: Decoder, raw: Vec<u8>) {
         self.utf16 = Some(Utf16 { decoder, raw, ended: false, done: false });
     }
@@ -119,7 +119,7 @@ impl<R: Read> Input<R> {
             self.read_bytes += got as u64;
             return Ok(got);
         };
-        // A letter needs up to four bytes; the caller's buffer has far more.
+        // A character needs up to four bytes, and the caller's buffer is far larger.
         while !utf16.done {
             if utf16.raw.is_empty() && !utf16.ended {
                 utf16.raw.resize(RAW_BYTES, 0);

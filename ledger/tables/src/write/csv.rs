@@ -1,12 +1,13 @@
-//! CSV for a double click, and for programs.
+//! Writes CSV in two dialects: one for opening in a spreadsheet, and one for programs.
 //!
-//! Excel takes the separator from the system, which is `;` where a comma stands in figures. It knows UTF-8 by the byte order
-//! mark alone. A first line `sep=;` would make it forget the mark and show rubbish for every Cyrillic letter, so there is none.
+//! Excel takes the separator from the system locale, which gives `;` where the decimal mark is a comma. It only
+//! recognises UTF-8 by the byte order mark. A `sep=;` first line would make it ignore the mark and garble all Cyrillic
+//! text, so none is written.
 
 use super::{Cell, Table, is_changed, is_short, local_time, yes_or_no};
 use std::borrow::Cow;
 
-/// With what formulas begin, the wide forms of East Asian keyboards too.
+/// The characters that start a formula, including their full-width East Asian forms.
 pub(super) const BEGINNINGS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
 pub(super) fn for_people(table: &Table) -> Vec<u8> {
@@ -60,19 +61,21 @@ fn line(file: &mut String, cells: impl Iterator<Item = String>, separator: char,
         }
     }
     if file.len() == from {
-        // An empty line would be no row.
+        // An empty line would not be read as a row.
         file.push_str("\"\"");
     }
     file.push_str(end);
 }
 
-/// A text that a spreadsheet shows as it is.
+/// Escapes text that a spreadsheet would otherwise reinterpret.
 fn as_text(text: &str) -> String {
     if is_changed(text) { format!("'{text}") } else { text.to_owned() }
 }
 
-/// A cell that spreadsheets show as it is. What begins like a formula is computed when the file is opened, with whatever it refers to: a
-/// name or an act's number could carry one. An apostrophe in front makes it text.
+/// Guards a cell against formula injection by prefixing an apostrophe.
+///
+/// A spreadsheet evaluates anything that starts like a formula when the file is opened, and a name or an act's number
+/// could contain one.
 #[must_use]
 pub fn no_formula(cell: &str) -> Cow<'_, str> {
     let is_number = cell.strip_prefix(['+', '-']).is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()));
