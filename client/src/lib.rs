@@ -1,27 +1,29 @@
-//! The client side of Tamga: everyone who does not trust a node.
+//! The client side of Tamga, for everyone who uses a node without trusting it.
 //!
-//! | module | who uses it | what for |
+//! | module | users | purpose |
 //! |---|---|---|
-//! | [`author`] | commissions, devices, scanners | typed builders for every kind of record; no other module touches bytes |
-//! | [`registry`] | the population register | voter tags, the roll from a file, attestations |
-//! | [`counting`] | scanners, the commission | committed cells, and the sums that may be opened |
-//! | [`election`] | commissions | the election as files that people write, checked as a whole |
-//! | [`protocols`] | auditors of elections held elsewhere | tables of protocols against a form's relations |
-//! | [`site`] | publishers of a mirror | the pages that nodes show, as files |
-//! | [`station`] | polling stations | voters identified, the day reported, in a browser |
-//! | [`document`], [`streams`] | both | files with every fault by line and column |
+//! | [`author`] | commissions, devices, scanners | typed builders for every kind of record; only it encodes records |
+//! | [`registry`] | the population register | voter tags, roll import and attestations |
+//! | [`counting`] | scanners, the commission | committed cells, and the totals that may be opened |
+//! | [`election`] | commissions | reads and validates hand-written election definitions |
+//! | [`protocols`] | auditors of other elections | checks tables of protocols against a form's relations |
+//! | [`site`] | publishers of a mirror | renders a node's pages as static files |
+//! | [`station`] | polling stations | voter identification and the day's reports, in a browser |
+//! | [`document`], [`streams`] | the modules above | file reading, with every error located by line and column |
 //!
-//! Two parts are crates of their own, so that their users compile no more than they need. Both are also here:
+//! Two parts are separate crates, so that their users compile only what they need. Both are re-exported here:
 //!
-//! | crate | who uses it | under |
-//! |---|---|---|
-//! | `tamga-verify` | those who read and verify a ledger | [`source`], [`verify`], [`report`], [`court`], [`evidence`], [`mirror`], [`monitor`] |
-//! | `tamga-device` | polling devices: submission over gRPC, a durable spool, promises, receipts | [`device`], [`pin`], [`proto`] |
+//! - `tamga-verify` reads and verifies a ledger: [`source`], [`verify`], [`report`], [`court`], [`evidence`],
+//!   [`mirror`] and [`monitor`].
+//! - `tamga-device` gives polling devices submission over gRPC, a durable spool, promises and receipts: [`device`],
+//!   [`pin`] and [`proto`].
 //!
-//! The program `tamga` is a thin shell over [`source`] and [`verify`].
+//! The `tamga` program is a thin shell over [`source`] and [`verify`].
 //!
-//! Architecture invariants: knows nothing of how nodes are built (only their two public protocols); believes nothing that
-//! is not derived from the pinned genesis digest; time, randomness and disks come from outside.
+//! Architecture invariants:
+//! - This crate knows nothing about node internals, only their two public protocols.
+//! - It trusts nothing that is not derived from the pinned genesis digest.
+//! - Time, randomness and disks are injected.
 
 pub mod author;
 pub mod counting;
@@ -33,7 +35,7 @@ pub mod site;
 pub mod station;
 pub mod streams;
 
-/// The crate `tamga-device`, and two modules that live there.
+/// The `tamga-device` crate and two of its modules.
 pub use tamga_device::{self as device, pin, proto};
-/// These modules live in the crate `tamga-verify`.
+/// Modules re-exported from the `tamga-verify` crate.
 pub use tamga_verify::{court, evidence, mirror, monitor, report, source, verify};

@@ -1,9 +1,10 @@
-//! The site in a mirror: the pages that nodes show (the crate `tamga-site`), out of the copy that the mirror has audited.
+//! Renders a mirror's website from its audited copy of the ledger, using the same pages as a node (the `tamga-site`
+//! crate).
 //!
-//! What it needs from update to update lies in the mirror's work folder: digests of the pages that are written, so that only what
-//! changed is written again, and the states of the day that pages of the past show. Both can be lost: then all pages are written
-//! anew, and those of the past stay as they are. A program that goes on from update to update also knows which pages need not be
-//! drawn.
+//! Between updates, the mirror's work folder holds digests of the written pages, so that only changed ones are
+//! rewritten, and the snapshots behind historical pages. Both may be lost: all current pages are then rewritten, and
+//! historical ones stay as they are. A process that keeps running between updates can also skip rendering unchanged
+//! pages.
 
 use crate::mirror::{MirrorError, Put};
 use crate::verify::Opened;
@@ -28,9 +29,9 @@ use tamga_site::view::{View, Views};
 use tamga_site::{Ledger, Published, SeenNode};
 
 const HOUR_MS: u64 = 3_600_000;
-/// Longest file between two updates: some thousand pages, and figures of 96 moments.
+/// Maximum size of the saved state, which covers thousands of pages and 96 snapshots.
 const FILE_BYTES_MAX: u64 = 256 << 20;
-/// What commands on the pages have in place of the mirror's address if `--address` is not given.
+/// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
 const UNKNOWN: &str = "URL";
 
 /// The site of one mirror.
@@ -39,37 +40,37 @@ pub struct MirrorSite {
     disk: Arc<dyn Disk>,
     file: PathBuf,
     own: String,
-    /// None until the first update has read what lies on the disk.
+    /// `None` until the first update has loaded the saved state.
     files: Option<Files>,
-    /// What the Voting seal says of admitted voters.
+    /// The root over admitted voters from the Voting seal.
     admitted_root: Option<Digest>,
-    /// The files about them are there; they never change.
+    /// Whether the files of admitted voters have been written. They never change.
     has_admitted: bool,
     moments: Arc<Moments>,
-    /// What the mirror shows.
+    /// The state that the mirror currently shows.
     shown: Option<Arc<Published>>,
-    /// What it will show is the first state after a decision, and is kept.
+    /// Whether the state being published is the first after an act or seal, and so should be kept as a snapshot.
     decided: bool,
     record_index: Arc<RecordIndex>,
-    /// Protocols, which pages compare with paper.
+    /// The protocol entries by leaf, for the pages that compare them with paper copies.
     protocols: Arc<BTreeMap<u64, Vec<u8>>>,
     views: Views,
-    /// Time of the last entry that was looked at.
+    /// The time of the last entry read.
     last_ms: u64,
 }
 
-/// What lies on the disk between two updates.
+/// The state saved to disk between updates.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Kept {
     written: Files,
     #[serde(default)]
     has_admitted: bool,
     moments: Vec<Moment>,
-    /// What the mirror shows, whole: the next hour may make it a moment.
+    /// The currently shown state in full, since it may become a snapshot when the hour changes.
     shown: Option<Moment>,
 }
 
-/// A published checkpoint with what later pages say of it.
+/// A snapshot: a published checkpoint and its view.
 #[derive(Debug, Serialize, Deserialize)]
 struct Moment {
     note: String,
@@ -77,8 +78,8 @@ struct Moment {
 }
 
 impl MirrorSite {
-    /// The site of the mirror whose work folder this is. `address` is where readers find it, if that is known: commands on its
-    /// pages name it.
+    /// Creates the site for the mirror with work folder `work`. `address` is the mirror's public URL, if known, for the
+    /// commands shown on its pages.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, work: &Path, address: Option<&str>) -> Self {
         Self {
@@ -98,7 +99,7 @@ impl MirrorSite {
         }
     }
 
-    /// What earlier updates have left; nothing if the mirror is new.
+    /// Loads the state saved by earlier updates, unless the mirror is new.
     fn load(&mut self, opened: &Opened<'_>, before: Option<TreeSize>) {
         if self.files.is_some() && before.is_some() {
             return;
@@ -115,9 +116,10 @@ impl MirrorSite {
         (self.files, self.has_admitted) = (Some(kept.written), kept.has_admitted);
     }
 
-    /// Who was admitted, once the Voting seal says it: a reader who knows a tag finds it here without telling anybody.
+    /// Writes the files of admitted voters once the Voting seal exists. They let a reader look up a tag without
+    /// revealing it.
     fn write_admitted(&mut self, state: &State, put: &mut Put<'_>) -> Result<(), MirrorError> {
-        // Without the bodies of identifications the state does not know them all.
+        // Without the identifications' confidential bodies, the state's set is incomplete and its root differs.
         if self.has_admitted || self.admitted_root.is_none_or(|root| root != state.admitted_root()) {
             return Ok(());
         }
@@ -125,7 +127,7 @@ impl MirrorSite {
         for (address, bytes) in buckets.files() {
             put(&address, &bytes)?;
         }
-        // Last: pages ask for this one first.
+        // Write this file last, because pages request it first.
         put("api/v1/admitted", buckets.summary(&self.record_index.now()).to_string().as_bytes())?;
         self.has_admitted = true;
         Ok(())
@@ -135,7 +137,7 @@ impl MirrorSite {
         let whole = |moment: &Arc<Published>| Moment { note: moment.note.clone(), view: (*moment.view).clone() };
         let slim = |moment: &Arc<Published>| {
             let Moment { note, view } = whole(moment);
-            // Pages as of then are written; later ones compare results and acts.
+            // This snapshot's pages are already written. Later pages only compare its results and acts.
             Moment { note, view: View { units: Vec::new(), equipment: Arc::default(), ..view } }
         };
         let kept = Kept {
@@ -151,8 +153,8 @@ impl MirrorSite {
         Ok(())
     }
 
-    /// Reads new entries into the lists. Leaves at which an hour or a decision parts two states: the last state before is of
-    /// interest, and after a decision the first one, too.
+    /// Indexes new entries. Returns the leaves at which a new hour starts or an act or seal is recorded, the latter
+    /// marked `true`. The last state before each becomes a snapshot, and so does the first state after an act or seal.
     fn read(&mut self, opened: &Opened<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let (size, mut next) = (opened.size(), self.record_index.now().size());
         let mut marks = Vec::new();
@@ -255,7 +257,7 @@ fn admitted_root_of(entry: &[u8]) -> Option<Digest> {
     VotingSeal::of_record(&record_of(&Entry::from_bytes(entry).ok()?)?).ok()?.seal.admitted_root.0
 }
 
-/// The copy, as far as pages ask for it.
+/// The parts of the mirrored ledger that pages need.
 #[derive(Debug)]
 struct Copy {
     trust: Arc<Trust>,
@@ -283,7 +285,7 @@ impl Ledger for Copy {
     }
 
     fn has(&self, _: &Checkpoint) -> bool {
-        // They were verified when they were read or made.
+        // Snapshots were verified when they were loaded or created.
         true
     }
 

@@ -1,10 +1,10 @@
-//! Files of a [`Disk`] as streams: tables are read from start to end, and written whole or not at all.
+//! Stream adapters for files on a [`Disk`]: sequential reads and atomic writes.
 
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-/// A file read from its start.
+/// Reads a file sequentially from its start.
 #[derive(Debug)]
 pub struct FileReader {
     file: Box<dyn DiskFile>,
@@ -12,18 +12,18 @@ pub struct FileReader {
 }
 
 impl FileReader {
-    /// Opens it.
+    /// Opens a file for reading.
     ///
     /// # Errors
-    /// As the disk gives them.
+    /// Returns the disk's error if the file cannot be opened.
     pub fn open(disk: &dyn Disk, path: &Path) -> io::Result<Self> {
         Ok(Self { file: disk.open(path, Open::Read)?, at: 0 })
     }
 
-    /// Its length in bytes.
+    /// Returns the file's length in bytes.
     ///
     /// # Errors
-    /// As the disk gives them.
+    /// Returns the disk's error if the length cannot be read.
     pub fn len_bytes(&self) -> io::Result<u64> {
         self.file.len()
     }
@@ -37,8 +37,8 @@ impl Read for FileReader {
     }
 }
 
-/// A file that appears under its name only when it is whole: until [`StagedFile::finish`] it is called `….new`, which the
-/// next attempt overwrites. Not buffered.
+/// An unbuffered writer whose file only appears under its name once complete. Until [`StagedFile::finish`], it is
+/// called `….new`, which the next attempt overwrites.
 #[derive(Debug)]
 pub struct StagedFile {
     file: Box<dyn DiskFile>,
@@ -48,10 +48,10 @@ pub struct StagedFile {
 }
 
 impl StagedFile {
-    /// Starts writing.
+    /// Creates or truncates the temporary file for `path`.
     ///
     /// # Errors
-    /// As the disk gives them.
+    /// Returns the disk's error if it cannot be created.
     pub fn create(disk: &dyn Disk, path: &Path) -> io::Result<Self> {
         let mut staged = path.as_os_str().to_owned();
         staged.push(".new");
@@ -61,21 +61,21 @@ impl StagedFile {
         Ok(Self { file, at: 0, staged, path: path.to_owned() })
     }
 
-    /// Makes the file durable and gives it its name.
+    /// Syncs the file and renames it to its final name.
     ///
     /// # Errors
-    /// As the disk gives them; nothing stands under the name then that was not there before.
+    /// Returns the disk's error if syncing or renaming fails. The final name never refers to a partial file.
     pub fn finish(self, disk: &dyn Disk) -> io::Result<()> {
         self.file.sync_data()?;
-        // Crash here: nothing has its name yet.
+        // After a crash here, only the temporary file exists.
         disk.rename(&self.staged, &self.path)?;
         let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
         disk.sync_dir(folder.unwrap_or_else(|| Path::new(".")))
     }
 
-    /// Gives it up and removes what was written.
+    /// Abandons the write and deletes the temporary file.
     pub fn discard(self, disk: &dyn Disk) {
-        // What stays behind is overwritten by the next attempt.
+        // If this fails, the next attempt overwrites the leftover file.
         let _ = disk.remove(&self.staged);
     }
 }

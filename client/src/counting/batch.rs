@@ -1,4 +1,4 @@
-//! A scanner's batches.
+//! Builds a ballot scanner's committed batches.
 
 use super::cells::commit_cell;
 use super::{CountingError, CountsByConstituency, Opening};
@@ -10,24 +10,28 @@ use tamga_ledger::kinds::{BallotBatch, Basis};
 use tamga_ledger::record::UnitId;
 use zeroize::{Zeroize as _, ZeroizeOnDrop};
 
-/// 32 random bytes of one unit; wiped from memory when dropped, never printed.
+/// A unit's secret seed of 32 random bytes. It is zeroed on drop and never printed.
 ///
-/// **A seed serves one unit in one election.** A blinding follows from the seed, the batch's number and the
-/// constituency. So two units with one seed, or a rehearsal and the election, commit under the same blindings. The
-/// difference of two such commitments hides nothing: all who read the ledger see how single papers were filled in. A
-/// program that has one seed for several units takes [`of_unit`](Self::of_unit) for each.
+/// **Use a seed for only one unit in one election.** Each blinding is derived from the seed, the batch number and the
+/// constituency. Two units with the same seed, or a rehearsal and the real election, would commit with the same
+/// blindings. The difference between two such commitments hides nothing, so anyone reading the ledger could see how
+/// individual ballots were marked. A program with one seed for several units must call [`of_unit`](Self::of_unit) for
+/// each.
 #[derive(Clone, PartialEq, Eq)]
 pub struct UnitSeed([u8; 32]);
 
 impl UnitSeed {
-    /// Takes the bytes.
+    /// Wraps 32 random bytes as a seed.
     #[must_use]
     pub const fn new(bytes: [u8; 32]) -> Self {
         Self(bytes)
     }
 
-    /// What the batches of one unit in one election derive from. The same file of a seed may have served at the rehearsal, or in the
-    /// hall and for the mobile box: under the same blindings, two commitments together would show how single papers were filled in.
+    /// Derives the seed for one unit in one election.
+    ///
+    /// The same seed file may have been used at a rehearsal, or for both the polling room and the mobile box. Without
+    /// this step the blindings would repeat, and two commitments together would reveal how individual ballots were
+    /// marked.
     #[must_use]
     pub fn of_unit(&self, election: &ElectionId, unit: UnitId) -> Self {
         let mut hasher = blake3::Hasher::new_derive_key("tamga 2026 seed of a unit's batches v1");
@@ -55,9 +59,9 @@ impl fmt::Debug for UnitSeed {
     }
 }
 
-/// Commits batch after batch of one unit and keeps the sums that may be opened at the end.
+/// Commits a unit's batches in sequence, and keeps the running totals that can be opened at the end.
 ///
-/// Invariant: `sums[i]` opens the sum of the commitments of constituency `i + 1` in all batches made so far.
+/// Invariant: `sums[i]` opens the sum of the commitments for constituency `i + 1` in all batches so far.
 #[derive(Debug, Clone)]
 pub struct BatchBuilder {
     seed: UnitSeed,
@@ -74,10 +78,10 @@ struct Sum {
 }
 
 impl BatchBuilder {
-    /// A unit that has counted nothing. The seed is this unit's alone: see [`UnitSeed`].
+    /// Creates a builder with no batches. The seed must not be shared with another unit; see [`UnitSeed`].
     ///
     /// # Errors
-    /// [`CountingError::Counts`] for a ballot with too many positions, which the definition does not allow.
+    /// [`CountingError::Counts`] if a ballot has too many positions, which a valid definition rules out.
     pub fn new(seed: UnitSeed, definition: &Definition) -> Result<Self, CountingError> {
         let sum = |constituency: &tamga_ledger::kinds::Constituency| {
             let number = constituency.number;
@@ -89,10 +93,10 @@ impl BatchBuilder {
         Ok(Self { seed, sums, number: 0, complete: false })
     }
 
-    /// Commits the papers taken since the last batch. Nothing changes when it fails.
+    /// Commits the ballots scanned since the previous batch. On error, the builder is unchanged.
     ///
     /// # Errors
-    /// [`CountingError`].
+    /// [`CountingError`] if the final batch was already made, or the counts do not fit the definition.
     pub fn batch(&mut self, counts: &CountsByConstituency, last: bool) -> Result<BallotBatch, CountingError> {
         if self.complete {
             return Err(CountingError::AfterLast);
@@ -114,32 +118,34 @@ impl BatchBuilder {
         Ok(BallotBatch { number, cells, last: u8::from(last) })
     }
 
-    /// Number of the last batch; 0 for none.
+    /// Returns the number of the latest batch, or 0 if there is none.
     #[must_use]
     pub const fn batches(&self) -> u32 {
         self.number
     }
 
-    /// Whether the last batch was made.
+    /// Returns whether the final batch has been made.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         self.complete
     }
 
-    /// What opens the sums of all constituencies' cells, in the definition's order; nothing before the first batch.
+    /// Returns the opening of each constituency's total, in definition order. Empty before the first batch.
     #[must_use]
     pub fn openings(&self) -> Vec<Opening> {
         self.sums.iter().filter_map(|sum| self.opening(sum.constituency)).collect()
     }
 
-    /// Papers of all constituencies so far.
+    /// Returns the number of ballots so far, across all constituencies.
     #[must_use]
     pub fn papers(&self) -> u64 {
         self.sums.iter().map(|sum| sum.counts.total()).sum()
     }
 
-    /// What opens the sum of one constituency's cells; none before the first batch. Only the own constituency's may be
-    /// published by the unit; the others go to the commission's [`super::Aggregator`].
+    /// Returns the opening of one constituency's total, or `None` before the first batch.
+    ///
+    /// A unit may only publish the opening for its own constituency. The others go to the commission's
+    /// [`super::Aggregator`].
     #[must_use]
     pub fn opening(&self, constituency: u32) -> Option<Opening> {
         let sum = self.sums.iter().find(|sum| sum.constituency == constituency)?;
@@ -161,7 +167,8 @@ impl Sum {
 mod tests {
     use super::*;
 
-    /// The due value comes from another program, written by FORMAT.md §11: later versions have to make lost parts again.
+    /// The expected value comes from an independent implementation of FORMAT.md §11. It must not change, because later
+    /// versions have to be able to recreate lost parts.
     #[test]
     fn the_seed_of_a_units_batches_is_that_of_the_format() {
         let of = |election, station, unit| {

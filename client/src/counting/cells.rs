@@ -1,4 +1,4 @@
-//! Committing single cells.
+//! Creates commitments for individual cells.
 
 use super::batch::UnitSeed;
 use super::{CountingError, CountsByConstituency, Opening};
@@ -8,12 +8,14 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Basis, Cell, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 
-/// Cells of a hand protocol: one a constituency, except `shown` (the own one where its counts stand in the protocol).
-/// `number` is the protocol's own: a correction takes another one, so that no two commitments share a blinding.
-/// [`protocol_number`] gives other units another one, too.
+/// Commits a hand protocol's cells, one per constituency, and returns them with their openings.
+///
+/// `shown` is skipped: it is the unit's own constituency, if the protocol lists its counts openly. `number` identifies
+/// the protocol. A correction must use a different number, so that no two commitments share a blinding.
+/// [`protocol_number`] also gives different units different numbers.
 ///
 /// # Errors
-/// [`CountingError`].
+/// [`CountingError`] if the counts name an unknown constituency, have the wrong number of positions or are too large.
 pub fn commit_cells(
     seed: &UnitSeed,
     number: u64,
@@ -35,9 +37,11 @@ pub fn commit_cells(
     Ok((cells, openings))
 }
 
-/// The number of a hand protocol for [`commit_cells`], out of what it counts: other counts take another one, so that no two
-/// cells ever share a blinding unless they are the same; and whoever has the unit's seed and the counts on the paper finds it
-/// again for the opening of the nation's sums, though nothing was kept when the protocol was drafted.
+/// Derives a hand protocol's number for [`commit_cells`] from its counts.
+///
+/// Different counts give different numbers, so two cells only share a blinding if they are identical. Anyone with the
+/// unit's seed and the paper counts can recompute the number to open the national totals, even if nothing was saved
+/// when the protocol was drafted.
 #[must_use]
 pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
     let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 hand protocol number v1");

@@ -1,8 +1,9 @@
-//! Encryption to a public key: HPKE (RFC 9180) in base mode, one message a key, with DHKEM(X25519, HKDF-SHA256), HKDF-SHA256 and
-//! ChaCha20-Poly1305.
+//! Public-key encryption with single-shot HPKE (RFC 9180) in base mode, using DHKEM(X25519, HKDF-SHA256), HKDF-SHA256
+//! and ChaCha20-Poly1305.
 //!
-//! The parts are those that the workspace has already: X25519 from `curve25519-dalek`, HMAC and the cipher from `ring`. What is here
-//! is the order in which the standard puts them together, tested with its own vector. Any HPKE library opens what this seals.
+//! The primitives come from existing dependencies: X25519 from `curve25519-dalek`, and HMAC and the cipher from `ring`.
+//! This module only combines them as the standard specifies, and is checked against the RFC's test vector. Any HPKE
+//! library can decrypt its output.
 
 use curve25519_dalek::MontgomeryPoint;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
@@ -11,17 +12,18 @@ use zeroize::Zeroizing;
 
 const KEM_SUITE: &[u8] = b"KEM\x00\x20";
 const SUITE: &[u8] = b"HPKE\x00\x20\x00\x01\x00\x03";
-/// Bytes of an ephemeral public key, which stands before the encrypted bytes.
+/// The length of the ephemeral public key that precedes the ciphertext.
 const PUBLIC: usize = 32;
 
 type Secret = Zeroizing<[u8; 32]>;
 
-/// The public key of a secret one.
+/// Returns the public key for a secret key.
 pub(super) fn public_of(secret: &[u8; 32]) -> [u8; 32] {
     MontgomeryPoint::mul_base_clamped(*secret).to_bytes()
 }
 
-/// Encrypts. `ephemeral` is 32 random bytes, used once. None for a key with which everybody would share the same secret.
+/// Encrypts `plain` to the key `to`. `ephemeral` must be 32 fresh random bytes. Returns `None` for a low-order key,
+/// whose shared secret everyone would know.
 pub(super) fn seal(to: &[u8; 32], ephemeral: &[u8; 32], info: &[u8], about: &[u8], plain: &[u8]) -> Option<Vec<u8>> {
     let public = public_of(ephemeral);
     let (key, nonce) = schedule(&shared(ephemeral, to, &public, to)?, info)?;
@@ -30,7 +32,7 @@ pub(super) fn seal(to: &[u8; 32], ephemeral: &[u8; 32], info: &[u8], about: &[u8
     Some([&public[..], &sealed].concat())
 }
 
-/// Decrypts. None if it was encrypted to another key, or anything was altered.
+/// Decrypts a message. Returns `None` if it was encrypted to another key or has been altered.
 pub(super) fn open(secret: &[u8; 32], info: &[u8], about: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let (public, rest) = sealed.split_first_chunk::<PUBLIC>()?;
     let (key, nonce) = schedule(&shared(secret, public, public, &public_of(secret))?, info)?;
@@ -50,7 +52,7 @@ fn shared(secret: &[u8; 32], theirs: &[u8; 32], ephemeral: &[u8; 32], recipient:
     Some(expand(KEM_SUITE, &extracted, b"shared_secret", &[&ephemeral[..], recipient].concat(), 32))
 }
 
-/// Key and nonce of the one message (§5.1).
+/// Derives the key and nonce for the single message (§5.1).
 fn schedule(shared: &Secret, info: &[u8]) -> Option<(LessSafeKey, Nonce)> {
     let about =
         [&[0], &extract(SUITE, &[], b"psk_id_hash", &[])[..], &extract(SUITE, &[], b"info_hash", info)[..]].concat();
@@ -65,7 +67,7 @@ fn extract(suite: &[u8], salt: &[u8], label: &[u8], from: &[u8]) -> Secret {
     mac(salt, &labelled)
 }
 
-/// At most 32 bytes: one round of HKDF's expansion. What is not asked for is not used.
+/// Runs one round of HKDF-Expand, which gives 32 bytes. The caller must use only the first `length`.
 fn expand(suite: &[u8], secret: &Secret, label: &[u8], about: &[u8], length: u8) -> Secret {
     mac(&**secret, &[&[0, length], &b"HPKE-v1"[..], suite, label, about, &[1]].concat())
 }

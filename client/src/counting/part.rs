@@ -1,7 +1,9 @@
-//! What one unit hands to the commission for the nation's sums: the openings of its committed cells, as a secret file.
+//! A unit's *part*: the secret file with the openings of its committed cells, which the commission needs for the
+//! national totals.
 //!
-//! Whoever has it can read the unit's cells, also those that are too small to be shown. It is kept like the paper, and destroyed when the
-//! sums are open. The unit's seed is not in it: of other commitments of the unit it opens nothing.
+//! Anyone who has it can read the unit's cells, including those too small to publish. It is guarded like the ballots,
+//! and destroyed once the totals are opened. It does not contain the unit's seed, so it cannot open any of the unit's
+//! other commitments.
 
 use super::{BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed};
 use serde::{Deserialize, Serialize};
@@ -15,7 +17,8 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{State, UnitState};
 use zeroize::Zeroizing;
 
-/// Longest part: 512 constituencies of 64 positions of 11 digits, and as many blindings, indented.
+/// Maximum size of a part file: 512 constituencies with 64 positions of 11 digits and a blinding each, as indented
+/// JSON.
 pub const PART_BYTES_MAX: usize = 2 << 20;
 const FORMAT: &str = "tamga part v1";
 
@@ -24,47 +27,47 @@ const FORMAT: &str = "tamga part v1";
 /// Invariant: all openings have the part's basis; a hand count's part is complete.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Part {
-    /// Of which election.
+    /// The election that the part belongs to.
     pub election: ElectionId,
-    /// Of which unit.
+    /// The unit that the part belongs to.
     pub unit: UnitId,
-    /// Of batches, or of a hand protocol.
+    /// Whether it opens machine batches or a hand protocol.
     pub basis: Basis,
-    /// Batches in it; 0 for a hand protocol.
+    /// The number of batches included, or 0 for a hand protocol.
     pub batches: u32,
-    /// Nothing will be added: the last batch is in it, or it is a protocol's.
+    /// Whether the part is final: it includes the last batch, or belongs to a protocol.
     pub complete: bool,
-    /// One a constituency; for a hand protocol without the one that it shows.
+    /// One opening per constituency, except the one whose counts a hand protocol shows openly.
     pub openings: Vec<Opening>,
 }
 
-/// Why bytes are no part, or a part does not go on as asked.
+/// The reason a part could not be read, extended or checked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PartError {
-    /// Not the file that it should be.
+    /// The file is not a valid part for this unit.
     #[error("this is not the part of a unit: {0}")]
     Malformed(String),
-    /// The counts of a batch made before are others now.
+    /// The counts of an already committed batch have changed.
     #[error(
         "the counts of batches 1 to {batches} are not those that were committed (constituency {constituency} differs): two \
          commitments under one blinding would show the difference; restore the counts, or correct them in the hand count"
     )]
     Changed {
-        /// Batches made before.
+        /// The number of batches already committed.
         batches: u32,
-        /// The first whose sums differ.
+        /// The first constituency whose totals differ.
         constituency: u32,
     },
-    /// A batch out of turn.
+    /// A batch was requested out of order.
     #[error("batch {asked} is not to be made now: the part has {batches}; make them one after the other, from 1")]
     OutOfTurn {
         /// The batch that was asked for.
         asked: u32,
-        /// Batches made before.
+        /// The number of batches already committed.
         batches: u32,
     },
-    /// A cell of the ledger that it does not open.
+    /// The part does not open one of the unit's cells in the ledger.
     #[error(
         "it does not open what unit {unit} has committed for constituency {constituency}: make it again from the unit's seed and \
          counts, or count the papers again"
@@ -81,11 +84,14 @@ pub enum PartError {
 }
 
 impl Part {
-    /// Makes batch `number` out of the counts of all batches up to it. `earlier` is the part as the batch before left it, or as an
-    /// earlier attempt at the same batch did: nothing that was committed before may have changed since.
+    /// Builds batch `number` from the counts of all batches up to it, and returns the updated part with the batch.
+    ///
+    /// `earlier` is the part from the previous batch, or from an earlier attempt at this one. Counts that were already
+    /// committed must not have changed.
     ///
     /// # Errors
-    /// [`PartError`].
+    /// [`PartError`] if the batch is out of order, `earlier` belongs to another unit, or the counts are invalid or have
+    /// changed.
     pub fn with_batch(
         (election, unit): (ElectionId, UnitId),
         earlier: Option<&Self>,
@@ -129,31 +135,32 @@ impl Part {
         Ok((Self { election, unit, basis: Basis::Machine, batches: number, complete, openings }, batch))
     }
 
-    /// The part of a hand protocol, out of what [`super::commit_cells`] gave.
+    /// Creates a hand protocol's part from the openings that [`super::commit_cells`] returned.
     #[must_use]
     pub const fn of_protocol(election: ElectionId, unit: UnitId, openings: Vec<Opening>) -> Self {
         Self { election, unit, basis: Basis::Hand, batches: 0, complete: true, openings }
     }
 
-    /// What opens the unit's cell of a constituency.
+    /// Returns the opening of the unit's cell for a constituency.
     #[must_use]
     pub fn opening(&self, constituency: u32) -> Option<&Opening> {
         self.openings.iter().find(|opening| opening.constituency == constituency)
     }
 
-    /// Whether nothing of its unit can follow by this ledger: the last batch is in it, or voting was sealed without one, since the
-    /// commission had closed the unit.
+    /// Returns whether no more batches can follow: either the part includes the last one, or the commission closed the
+    /// unit and voting was sealed without it.
     #[must_use]
     pub fn is_whole(&self, state: &State) -> bool {
         let ended = |unit: &UnitState| !unit.batches_complete && state.last_batch_is_in(unit);
         self.complete || state.unit(self.unit).is_some_and(ended)
     }
 
-    /// Whether it opens everything of its unit that an audited ledger holds committed and not shown. Tells no count. Returns how many
-    /// cells those are.
+    /// Checks that the part opens all of its unit's hidden cells in an audited ledger, and returns how many there are.
+    /// Reveals no counts.
     ///
     /// # Errors
-    /// [`PartError::Unopened`], [`PartError::Malformed`] for a part that cannot be compared.
+    /// [`PartError::Unopened`] if a cell does not open, or [`PartError::Malformed`] if the part is for another election
+    /// or the count is not final.
     pub fn check(&self, state: &State) -> Result<usize, PartError> {
         let malformed = |what: &str| Err(PartError::Malformed(what.to_owned()));
         if state.election_id() != self.election {
@@ -168,7 +175,7 @@ impl Part {
                 return malformed("the ledger does not have the unit's last count yet");
             };
             let own = state.definition().station(self.unit.station).map(|station| station.constituency);
-            // The own count is shown when members open it: until then the part has to open it, too.
+            // The unit's own count stays hidden until the members open it, so until then the part must open it too.
             let hidden = match (hidden, self.basis) {
                 (None, Basis::Machine) if own == Some(constituency) => state.own_cell_to_open(self.unit).ok(),
                 (hidden, _) => hidden,
@@ -185,7 +192,7 @@ impl Part {
         Ok(cells)
     }
 
-    /// The file, wiped from memory when dropped.
+    /// Serialises the part. The returned text is zeroed on drop.
     #[must_use]
     pub fn to_json(&self) -> Zeroizing<String> {
         let cell = |opening: &Opening| CellFile {
@@ -203,14 +210,14 @@ impl Part {
             complete: self.complete,
             cells: self.openings.iter().map(cell).collect(),
         };
-        // Numbers and hexadecimal digits: it cannot fail.
+        // Serialising numbers and hex strings cannot fail.
         Zeroizing::new(serde_json::to_string_pretty(&file).unwrap_or_default() + "\n")
     }
 
-    /// Reads the file.
+    /// Parses a part file.
     ///
     /// # Errors
-    /// [`PartError::Malformed`] with the place.
+    /// [`PartError::Malformed`], with the location of the problem, if the file is invalid.
     pub fn from_json(bytes: &[u8]) -> Result<Self, PartError> {
         let malformed = |what: &dyn fmt::Display| PartError::Malformed(what.to_string());
         if bytes.len() > PART_BYTES_MAX {

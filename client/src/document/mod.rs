@@ -1,12 +1,12 @@
-//! Files that people write (TOML): read value by value, with *every* fault by line and column, not only the first.
+//! Reads hand-written TOML files and reports *every* error with its line and column, not just the first.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `problem` | [`Problem`], [`Problems`]: what is wrong where |
-//! | `section` | [`Document`], [`Section`], [`At`]: tables and values that know where they stand |
+//! | `problem` | [`Problem`], [`Problems`]: errors and their locations |
+//! | `section` | [`Document`], [`Section`], [`At`]: tables and values with source locations |
 //!
-//! A reader takes from a [`Section`] what it knows; what is left over is a fault, so that a misspelt key is never silently
-//! ignored.
+//! A caller takes the keys it knows from a [`Section`]. Any remaining key is an error, so a misspelt key is never
+//! silently ignored.
 
 mod problem;
 mod section;

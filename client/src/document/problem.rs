@@ -1,12 +1,12 @@
-//! What is wrong in a file, and where.
+//! Errors in a file, with their locations.
 
 use serde::Serialize;
 use std::fmt;
 
-/// Problems that are kept; all are counted.
+/// Maximum number of problems stored. Further ones are only counted.
 pub const PROBLEMS_LISTED_MAX: usize = 1_000;
 
-/// A place in a file.
+/// A location in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Where {
     /// The file.
@@ -18,7 +18,7 @@ pub struct Where {
 }
 
 impl Where {
-    /// Something wrong here.
+    /// Creates a problem at this location.
     #[must_use]
     pub fn problem(&self, what: &str) -> Problem {
         Problem { file: self.file.clone(), line: self.line, column: self.column, what: what.to_owned() }
@@ -31,7 +31,7 @@ impl fmt::Display for Where {
     }
 }
 
-/// Something wrong in a file.
+/// An error in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Problem {
     /// The file.
@@ -40,7 +40,7 @@ pub struct Problem {
     pub line: usize,
     /// Column in characters, from 1.
     pub column: usize,
-    /// What is wrong and what the reader can do, for people.
+    /// A message that describes the error and how to fix it.
     pub what: String,
 }
 
@@ -50,18 +50,18 @@ impl fmt::Display for Problem {
     }
 }
 
-/// All problems of some files.
+/// The problems found in one or more files.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, thiserror::Error)]
 #[error("{}", listed(.list, *.total))]
 pub struct Problems {
     /// The first [`PROBLEMS_LISTED_MAX`], in the order in which they were found; sorted by [`Problems::sorted`].
     pub list: Vec<Problem>,
-    /// All of them.
+    /// The total number of problems, including those not stored.
     pub total: u64,
 }
 
 impl Problems {
-    /// Adds one.
+    /// Adds a problem.
     pub fn add(&mut self, problem: Problem) {
         self.total += 1;
         if self.list.len() < PROBLEMS_LISTED_MAX {
@@ -69,20 +69,20 @@ impl Problems {
         }
     }
 
-    /// Adds those of another file.
+    /// Adds the problems from another file.
     pub fn extend(&mut self, other: Self) {
         self.total += other.total;
         let room = PROBLEMS_LISTED_MAX.saturating_sub(self.list.len());
         self.list.extend(other.list.into_iter().take(room));
     }
 
-    /// Nothing is wrong.
+    /// Returns whether there are no problems.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.total == 0
     }
 
-    /// By file, line and column.
+    /// Sorts the problems by file, line and column.
     #[must_use]
     pub fn sorted(mut self) -> Self {
         self.list.sort();

@@ -1,4 +1,4 @@
-//! Tables and values that know where they stand.
+//! TOML tables and values with source locations.
 
 use super::problem::{Problem, Problems, Where};
 use std::cell::RefCell;
@@ -8,13 +8,13 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 use toml::value::{Date, Datetime, Offset, Time};
 
-/// Word processors put them in place of plain ones.
+/// The message for curly quotes, which word processors substitute for plain ones.
 const TYPOGRAPHIC: &str = "typographic quotation marks: write plain ones, like \"08:00\"";
 
-/// Most bytes of one file.
+/// Maximum file size.
 pub const DOCUMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
-/// A TOML file while it is read.
+/// A TOML file being read, and the problems found so far.
 #[derive(Debug)]
 pub struct Document<'t> {
     name: &'t str,
@@ -24,26 +24,27 @@ pub struct Document<'t> {
     problems: RefCell<Problems>,
 }
 
-/// A value and where it stands.
+/// A value with its source location.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct At<T> {
     /// The value.
     pub value: T,
-    /// Its bytes in the file.
+    /// Its byte range in the file.
     pub span: Range<usize>,
 }
 
 impl<'t> Document<'t> {
-    /// Starts reading; `name` is how problems call the file.
+    /// Creates a document. `name` is the file name shown in problems.
     #[must_use]
     pub fn new(name: &'t str, text: &'t str) -> Self {
         let starts = text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at + 1);
         Self { name, text, lines: [0].into_iter().chain(starts).collect(), problems: RefCell::default() }
     }
 
-    /// Reads the whole file with `read`; what was wrong meanwhile is in the second value.
+    /// Runs `read` on the root table, and returns its result with the problems found.
     ///
-    /// Of a file that is no TOML only that is told: what it lacks may stand behind the first wrong letter.
+    /// If the file is not valid TOML, only syntax errors are reported, because keys that seem to be missing may follow
+    /// the first error.
     pub fn read<T>(self, read: impl FnOnce(&Section<'_, '_>) -> T) -> (T, Problems) {
         let (table, errors) = DeTable::parse_recoverable(self.text);
         let root = Section::new(&self, table.get_ref(), 0..0, String::new());
@@ -57,7 +58,7 @@ impl<'t> Document<'t> {
         (read, self.into_problems())
     }
 
-    /// What makes the file no TOML.
+    /// Returns the file's TOML syntax errors.
     #[must_use]
     pub fn syntax(self) -> Problems {
         self.syntax_problems(&DeTable::parse_recoverable(self.text).1);
@@ -82,13 +83,13 @@ impl<'t> Document<'t> {
         (line, before.chars().count() + 1)
     }
 
-    /// What was noted.
+    /// Returns the problems recorded so far.
     #[must_use]
     pub fn into_problems(self) -> Problems {
         self.problems.into_inner()
     }
 
-    /// Notes a problem at a place of this file.
+    /// Records a problem at `span`.
     pub fn problem(&self, span: &Range<usize>, what: impl Into<String>) {
         let (line, column) = self.place(span.start);
         let file = self.name.to_owned();
@@ -102,15 +103,15 @@ pub struct Section<'d, 't> {
     document: &'d Document<'t>,
     table: &'d DeTable<'d>,
     span: Range<usize>,
-    /// How problems call it; empty for the file itself.
+    /// The table's path as shown in problems. Empty for the root table.
     path: String,
     taken: RefCell<Vec<String>>,
 }
 
-/// A text or a number: some values may be given as either.
+/// A value that may be written as either a string or a number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Item {
-    /// A text.
+    /// A string.
     Text(String),
     /// A number.
     Number(u64),
@@ -127,22 +128,22 @@ impl<'d, 't> Section<'d, 't> {
         self.span.clone()
     }
 
-    /// Notes a problem at a place of this file.
+    /// Records a problem at `span`.
     pub fn problem(&self, span: &Range<usize>, what: impl Into<String>) {
         self.document.problem(span, what);
     }
 
-    /// A place of this file, to note problems later.
+    /// Converts a span to a location, for reporting problems later.
     #[must_use]
     pub fn at(&self, span: &Range<usize>) -> Where {
         let (line, column) = self.document.place(span.start);
         Where { file: self.document.name.to_owned(), line, column }
     }
 
-    /// Notes a problem inside a text value: `character` is counted from 0 behind the opening quotation mark.
+    /// Records a problem inside a string value. `character` counts from 0, starting after the opening quote.
     pub fn problem_inside(&self, span: &Range<usize>, character: usize, what: impl Into<String>) {
         let inside = self.document.text.get(span.clone()).unwrap_or_default();
-        // Only a plain one-line text has its characters where they are counted.
+        // Character positions only map to the source for a single-line string without escapes.
         let plain = inside.starts_with(['"', '\'']) && !inside.starts_with("\"\"\"") && !inside.contains('\\');
         let skipped = inside.char_indices().nth(character + 1).map_or(0, |(at, _)| at);
         let at = span.start + if plain { skipped } else { 0 };
@@ -170,13 +171,13 @@ impl<'d, 't> Section<'d, 't> {
         self.problem(&value.span(), format!("{} is {expected}, not a value of type {found}", self.named(key)));
     }
 
-    /// Whether the key is there at all.
+    /// Returns whether the key is present.
     #[must_use]
     pub fn has(&self, key: &str) -> bool {
         self.table.iter().any(|(name, _)| name.get_ref() == key)
     }
 
-    /// All keys in the order of the file, each with its place.
+    /// Returns all keys with their locations, in file order.
     #[must_use]
     pub fn keys(&self) -> Vec<At<String>> {
         let mut keys: Vec<At<String>> =
@@ -185,7 +186,7 @@ impl<'d, 't> Section<'d, 't> {
         keys
     }
 
-    /// A text, if it is there.
+    /// Reads an optional string.
     #[must_use]
     pub fn text(&self, key: &str) -> Option<At<String>> {
         let value = self.take(key)?;
@@ -198,7 +199,7 @@ impl<'d, 't> Section<'d, 't> {
         }
     }
 
-    /// A text that has to be there.
+    /// Reads a required, non-empty string.
     #[must_use]
     pub fn text_due(&self, key: &str) -> Option<At<String>> {
         let text = self.due(key, self.text(key))?;
@@ -209,7 +210,7 @@ impl<'d, 't> Section<'d, 't> {
         Some(text)
     }
 
-    /// A number in `range`, if it is there.
+    /// Reads an optional integer that must be within `range`.
     #[must_use]
     pub fn number(&self, key: &str, range: RangeInclusive<u64>) -> Option<At<u64>> {
         let value = self.take(key)?;
@@ -227,13 +228,13 @@ impl<'d, 't> Section<'d, 't> {
         }
     }
 
-    /// A number that has to be there.
+    /// Reads a required integer that must be within `range`.
     #[must_use]
     pub fn number_due(&self, key: &str, range: RangeInclusive<u64>) -> Option<At<u64>> {
         self.due(key, self.number(key, range))
     }
 
-    /// `true` or `false`, if it is there.
+    /// Reads an optional boolean.
     #[must_use]
     pub fn flag(&self, key: &str) -> Option<At<bool>> {
         let value = self.take(key)?;
@@ -257,7 +258,7 @@ impl<'d, 't> Section<'d, 't> {
         }
     }
 
-    /// A date like `2025-11-30`, if it is there.
+    /// Reads an optional date such as `2025-11-30`.
     #[must_use]
     pub fn date(&self, key: &str) -> Option<At<Date>> {
         const EXPECTED: &str = "a date like 2025-11-30, without quotation marks";
@@ -271,7 +272,7 @@ impl<'d, 't> Section<'d, 't> {
         }
     }
 
-    /// Date, time of day and minutes east of Greenwich of an instant like `2025-12-01T10:00:00+06:00`, if it is there.
+    /// Reads an optional timestamp such as `2025-12-01T10:00:00+06:00`, as its date, time and UTC offset in minutes.
     #[must_use]
     pub fn instant(&self, key: &str) -> Option<At<(Date, Time, i64)>> {
         const EXPECTED: &str = "an instant like 2025-12-01T10:00:00+06:00, without quotation marks";
@@ -287,7 +288,7 @@ impl<'d, 't> Section<'d, 't> {
         Some(At { value: (date, time, minutes), span: found.span })
     }
 
-    /// One of some words, if it is there.
+    /// Reads an optional string that must be one of `words`, and returns the associated value.
     #[must_use]
     pub fn word<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<At<T>> {
         let text = self.text(key)?;
@@ -301,13 +302,13 @@ impl<'d, 't> Section<'d, 't> {
         }
     }
 
-    /// One of some words, which has to be there.
+    /// Reads a required string that must be one of `words`, and returns the associated value.
     #[must_use]
     pub fn word_due<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<At<T>> {
         self.due(key, self.word(key, words))
     }
 
-    /// A text or a number, if it is there.
+    /// Reads an optional value that may be a string or an integer.
     #[must_use]
     pub fn item(&self, key: &str) -> Option<At<Item>> {
         let value = self.take(key)?;
@@ -330,7 +331,7 @@ impl<'d, 't> Section<'d, 't> {
         self.table.iter().any(|(name, value)| name.get_ref() == key && value.get_ref().is_table())
     }
 
-    /// A list of texts and numbers; empty if it is not there.
+    /// Reads a list of strings and integers. A missing key gives an empty list.
     #[must_use]
     pub fn items(&self, key: &str) -> Vec<At<Item>> {
         let Some(value) = self.take(key) else { return Vec::new() };
@@ -347,7 +348,7 @@ impl<'d, 't> Section<'d, 't> {
         read.flatten().collect()
     }
 
-    /// A list of texts; empty if it is not there.
+    /// Reads a list of strings. A missing key gives an empty list.
     #[must_use]
     pub fn texts(&self, key: &str) -> Vec<At<String>> {
         let texts = self.items(key).into_iter().map(|item| match item.value {
@@ -360,7 +361,7 @@ impl<'d, 't> Section<'d, 't> {
         texts.flatten().collect()
     }
 
-    /// A table, if it is there.
+    /// Reads an optional table.
     #[must_use]
     pub fn section(&self, key: &str) -> Option<Self> {
         let value = self.take(key)?;
@@ -373,7 +374,7 @@ impl<'d, 't> Section<'d, 't> {
         }
     }
 
-    /// A table that has to be there.
+    /// Reads a required table.
     #[must_use]
     pub fn section_due(&self, key: &str) -> Option<Self> {
         self.due(key, self.section(key))
@@ -400,7 +401,7 @@ impl<'d, 't> Section<'d, 't> {
         sections
     }
 
-    /// A title in three languages, which has to be there; at most `bytes_max` bytes each.
+    /// Reads a required title in three languages, each at most `bytes_max` bytes long.
     #[must_use]
     pub fn title_due(&self, key: &str, bytes_max: usize) -> Option<Title> {
         let section = self.section_due(key)?;
@@ -416,7 +417,7 @@ impl<'d, 't> Section<'d, 't> {
         Some(Title { ky: ky?, ru: ru?, en: en? })
     }
 
-    /// Notes every key that was not asked for.
+    /// Records a problem for every key that was never read.
     pub fn finish(&self) {
         let taken = self.taken.borrow();
         for key in self.keys() {

@@ -1,21 +1,25 @@
-//! A shipped definition on another day, so that it can be rehearsed: only days and hours differ, comments and lists stay.
+//! Moves a built-in definition to another day for a rehearsal. Only dates and hours change; comments and lists are
+//! preserved.
 
 use super::instant::{instant_ms, offset_minutes, time_of_day};
 use super::shipped::{ELECTION_FILE, ShippedElection};
 use tamga_platform::calendar::iso_utc;
 use toml::value::{Date, Datetime, Time};
 
-/// A day and, if they differ from the definition's, hours of voting.
+/// A new election day, optionally with new voting hours.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AnotherDay {
     /// The day of voting.
     pub day: Date,
-    /// When all stations open and close, those abroad too, by the clock of the definition: `08:00`. Counts may be shown when they
-    /// have closed. Without hours each keeps its own, and the embargo moves with the day.
+    /// The opening and closing times (such as `08:00`) for all stations, including those abroad, in the definition's
+    /// time zone. The embargo then ends at closing time.
+    ///
+    /// If `None`, each station keeps its hours and the embargo moves with the day.
     pub hours: Option<(String, String)>,
 }
 
-/// The definition's files for that day, by name. None if an hour is no time of day or the definition has no day.
+/// Returns the names and contents of the definition's files for the new day. Returns `None` if a time is invalid or the
+/// definition has no day.
 #[must_use]
 pub fn on_another_day(election: &ShippedElection, asked: &AnotherDay) -> Option<Vec<(&'static str, Vec<u8>)>> {
     let main = election.files.iter().find(|(name, _)| *name == ELECTION_FILE)?;
@@ -34,7 +38,7 @@ pub fn on_another_day(election: &ShippedElection, asked: &AnotherDay) -> Option<
                 ("embargo", _) if head => format!("embargo = {embargo}"),
                 ("opens", Some((opens, _))) if head => format!("opens = \"{opens}\""),
                 ("closes", Some((_, closes))) if head => format!("closes = \"{closes}\""),
-                // A station's own clock and hours.
+                // Drop per-station time zones and hours.
                 ("utc_offset" | "opens" | "closes", Some(_)) if !head => continue,
                 _ => line.to_owned(),
             };
@@ -62,7 +66,7 @@ fn embargo(head: &toml::Table, asked: &AnotherDay, offset: &str) -> Option<Strin
         let day = head.get("day")?.as_datetime()?.date?;
         (instant_ms((*date)?, (*time)?, minutes)? + at(asked.day, midnight)?).checked_sub(at(day, midnight)?)?
     };
-    // The same instant by the definition's clock.
+    // Express the same instant in the definition's time zone.
     let local = iso_utc(ends.checked_add_signed(minutes * 60_000)?);
     Some(format!("{}{offset}", local.trim_end_matches(".000Z")))
 }

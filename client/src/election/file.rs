@@ -1,4 +1,4 @@
-//! An election as files say it, without what only [`ElectionPlan`] has.
+//! An election as described by its files, without the extra data in [`ElectionPlan`].
 
 use super::form::FormFile;
 use super::lists::NotOnBallot;
@@ -8,36 +8,39 @@ use crate::author::{DefinitionPlan, GenesisPlan};
 use crate::document::Problems;
 use tamga_ledger::kinds::{Decree, OfficialHour, Organisation, Title};
 
-/// How the titles of a rehearsal begin, in Kyrgyz, Russian and English; those of a real election do not.
+/// The prefixes of a rehearsal's title in Kyrgyz, Russian and English. A real election's title must not start with
+/// them.
 pub const REHEARSAL_TITLES: [&str; 3] = ["Машыгуу:", "Учения:", "Rehearsal:"];
 
-/// An election as a commission writes it down, checked. Whether a seat needs a majority, and which election this one follows, says
-/// [`ElectionPlan`] alone: found an election from that.
+/// A validated election definition, as written by a commission.
+///
+/// Only [`ElectionPlan`] records whether a seat needs a majority and which election this one follows, so use that to
+/// create an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ElectionFile {
-    /// Not a real election.
+    /// Whether this is a rehearsal rather than a real election.
     pub rehearsal: bool,
-    /// Its name.
+    /// The election's title.
     pub title: Title,
-    /// Start of the checkpoint origin.
+    /// The prefix of the checkpoint origin.
     pub origin_prefix: String,
-    /// The legal act that appoints it.
+    /// The legal act that calls the election.
     pub decree: Decree,
-    /// Until then no count may be shown, ms UTC.
+    /// The time before which no count may be shown, in Unix milliseconds.
     pub embargo_ms: u64,
     /// Times at which turnout is announced.
     pub official_hours: Vec<OfficialHour>,
     /// Parameters of the rules.
     pub rules: Rules,
-    /// Constituencies, stations, forms and the seat rule, as the ledger takes them.
+    /// The constituencies, stations, forms and seat rule, in the ledger's format.
     pub definition: DefinitionPlan,
-    /// The forms with what only people need, in the same order.
+    /// The same forms in the same order, with their human-readable details.
     pub forms: Vec<FormFile>,
-    /// Who is named and not on the ballot.
+    /// People who are listed but are not on the ballot.
     pub not_on_ballot: Vec<NotOnBallot>,
     /// How many units are mobile boxes.
     pub mobile_units: u64,
-    /// How many records the definition takes.
+    /// The number of records needed to submit the definition.
     pub parts: usize,
 }
 
@@ -54,23 +57,23 @@ pub struct Rules {
 }
 
 impl ElectionFile {
-    /// Reads a definition and everything it includes.
+    /// Reads a definition and all the files that it includes.
     ///
     /// # Errors
-    /// [`Problems`]: every fault of every file, by line and column.
+    /// [`Problems`] lists every error in every file, with line and column.
     pub fn read(files: &dyn Files, name: &str) -> Result<Self, Problems> {
         ElectionPlan::read(files, name).map(ElectionPlan::into_file)
     }
 
-    /// Reads a definition that comes with the program, by code.
+    /// Reads the built-in definition with the given code.
     ///
     /// # Errors
-    /// [`Problems`]; also if there is none with this code.
+    /// [`Problems`] if there is no such definition or it is invalid.
     pub fn shipped(code: &str) -> Result<Self, Problems> {
         ElectionPlan::shipped(code).map(ElectionPlan::into_file)
     }
 
-    /// What the genesis record is drafted from, once organisations have keys.
+    /// Returns the plan for drafting the genesis record, once the organisations have keys.
     #[must_use]
     pub fn genesis_plan(&self, organisations: Vec<Organisation>) -> GenesisPlan {
         GenesisPlan {

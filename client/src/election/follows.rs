@@ -1,4 +1,4 @@
-//! Which election a second round follows, and which result.
+//! Links a second round to the first round and its result.
 //!
 //! ```toml
 //! [follows]                     # `tamga election second-round` writes it
@@ -7,7 +7,7 @@
 //! sha256 = "…"                  # its root
 //! tally = "…"                   # digest of the result, as the Results seal carries it
 //! ```
-//! The origin has to name the first round, too: so every checkpoint and receipt of the second one does.
+//! The origin must also name the first round, so that every checkpoint and receipt of the second round refers to it.
 
 use crate::document::Section;
 use serde::Serialize;
@@ -15,17 +15,17 @@ use std::fmt::Write as _;
 use tamga_ledger::codec::INTEGER_MAX;
 use tamga_ledger::ids::{Digest, ElectionId};
 
-/// Digits of an election id that an origin names.
+/// How many hex digits of the first round's id appear in the origin.
 const ORIGIN_DIGITS: usize = 16;
 
 /// The first round and its result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Follows {
-    /// The first round.
+    /// The first round's election id.
     pub election: ElectionId,
-    /// Entries of the checkpoint whose result it is.
+    /// The size of the checkpoint that the result was computed at.
     pub size: u64,
-    /// The root of that size, SHA-256.
+    /// The SHA-256 root at that size.
     pub sha256: Digest,
     /// [`tamga_ledger::tally::Tally::digest`] of the result.
     pub tally: Digest,
@@ -49,7 +49,7 @@ impl Follows {
         Some(read)
     }
 
-    /// How an origin names the first round.
+    /// Returns the text that identifies the first round in an origin.
     pub(super) fn named(&self) -> String {
         let id = self.election.to_string();
         format!("after-{}", id.get(..ORIGIN_DIGITS).unwrap_or(&id))

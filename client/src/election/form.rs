@@ -21,38 +21,38 @@ use tamga_ledger::definition::RELATIONS_MAX;
 use tamga_ledger::forms::parse_relation;
 use tamga_ledger::kinds::{Form, FormLine, Relation};
 
-/// Most lines of a form.
+/// Maximum number of lines in a form.
 pub const FORM_LINES_MAX: usize = 200;
-/// Most bytes of a title in one language.
+/// Maximum length of a title in one language.
 pub(super) const TITLE_BYTES_MAX: usize = 400;
 
-/// A form with what only people need.
+/// A form, with human-readable details that the ledger does not store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FormFile {
-    /// As the ledger knows it.
+    /// The form as the ledger stores it.
     pub form: Form,
     /// Where the form comes from: the law and its article.
     pub source: String,
-    /// How its relations are called and written, in their order.
+    /// The names and source text of its relations, in order.
     pub relations: Vec<NamedRelation>,
 }
 
-/// How a relation is called and written.
+/// A relation's name and source text.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct NamedRelation {
     /// Its code; `R1`, `R2` … unless the file says otherwise.
     pub code: String,
-    /// As the file has it.
+    /// The expression as written in the file.
     pub expression: String,
     /// Whether a protocol that breaks it stays out of the summary.
     pub hard: bool,
 }
 
 impl FormFile {
-    /// Reads a form; `name` is how problems call the file.
+    /// Parses a form. `name` is the file name shown in problems.
     ///
     /// # Errors
-    /// [`Problems`]: every fault by line and column.
+    /// [`Problems`] lists every error with its line and column.
     pub fn parse(name: &str, text: &str) -> Result<Self, Problems> {
         let (form, problems) = Document::new(name, text).read(Self::read);
         match form {
@@ -82,7 +82,7 @@ fn lines(file: &Section<'_, '_>) -> Vec<At<FormLine>> {
         let discloses = section.flag("discloses").is_some_and(|flag| flag.value);
         section.finish();
         let Some(code) = code else { continue };
-        // The expression's grammar says what a code is.
+        // Validate the code with the expression parser, whose grammar defines it.
         if parse_relation(&format!("L{} = 0", code.value)).is_err() {
             section.problem(
                 &code.span,
@@ -126,7 +126,7 @@ fn relations(file: &Section<'_, '_>, lines: &[At<FormLine>]) -> (Vec<Relation>, 
             section.problem(&code.span, format!("relation {} is there twice", code.value));
         }
         let Some(expression) = expression else { continue };
-        // Faulty already if it is not there.
+        // A missing `hard` has already been reported.
         let hard = hard.unwrap_or(true);
         match parse_relation(&expression.value) {
             Err(error) => section.problem_inside(&expression.span, error.at, error.what),

@@ -1,17 +1,17 @@
-//! Dates and times of day as milliseconds of UTC. The proleptic Gregorian calendar, no leap seconds, no time zone names: a
-//! definition states offsets, which do not change with somebody's data base.
+//! Converts dates and times to Unix milliseconds, using the proleptic Gregorian calendar without leap seconds.
+//! Definitions give UTC offsets rather than zone names, so that they do not depend on a time zone database.
 
 use tamga_platform::calendar;
 use toml::value::{Date, Time};
 
-/// An instant; none before 1970.
+/// Converts a local date and time to Unix milliseconds. Returns `None` before 1970.
 pub(super) fn instant_ms(date: Date, time: Time, offset_minutes: i64) -> Option<u64> {
     let second = time.second.unwrap_or(0);
     let of_day = (time.hour.into(), time.minute.into(), second.into());
     calendar::instant((date.year, date.month.into(), date.day.into(), of_day.0, of_day.1, of_day.2), offset_minutes)
 }
 
-/// `+06:00`, `-03:30`, `Z` as minutes east of Greenwich.
+/// Parses an offset such as `+06:00`, `-03:30` or `Z` into minutes east of UTC.
 pub(super) fn offset_minutes(text: &str) -> Option<i64> {
     if text == "Z" {
         return Some(0);

@@ -1,28 +1,28 @@
-//! The election as data: files that a commission writes, checked as a whole. docs/ELECTION.md is the manual.
+//! Reads and validates the files in which a commission defines an election. See docs/ELECTION.md for the format.
 //!
 //! ```text
 //! election.toml ─┬─ include: lists of constituencies and stations
 //!                └─ forms                ─► ElectionPlan ─► definition parts, genesis plan (author)
 //! ```
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `plan` | [`ElectionPlan`]: head, lists and forms together, as the ledger will take them |
-//! | `file` | [`ElectionFile`]: what the files say |
-//! | `head` | the main file but for the lists |
-//! | `checks` | what has to hold between head and lists |
-//! | `trial` | what the ledger will say, before anybody signs |
-//! | `follows` | [`Follows`]: the first round, where this is a second one |
-//! | `second_round` | [`second_round`]: the files of a second round, made from the ledger of the first |
-//! | [`import`] | candidates and stations out of a spreadsheet |
-//! | `another_day` | [`on_another_day`]: a shipped definition, to be rehearsed on another day |
-//! | `stated` | [`Stated`]: the figures that a definition, a plan and a draft all have, compared |
-//! | `lists` | constituencies with candidates; stations, singly or in groups |
-//! | `hours`, `instant` | hours of voting by the clock of each place, as UTC |
-//! | `numbers` | `1-2492` and the like |
+//! | `plan` | [`ElectionPlan`]: settings, lists and forms combined, ready for the ledger |
+//! | `file` | [`ElectionFile`]: the contents of the files |
+//! | `head` | the main file's settings, without the lists |
+//! | `checks` | consistency checks between the settings and the lists |
+//! | `trial` | a dry run against the ledger's rules, before anyone signs |
+//! | `follows` | [`Follows`]: a second round's link to the first |
+//! | `second_round` | [`second_round`]: generates a second round's files from the first round's ledger |
+//! | [`import`] | imports candidates and stations from a spreadsheet |
+//! | `another_day` | [`on_another_day`]: moves a built-in definition to the day of a rehearsal |
+//! | `stated` | [`Stated`]: compares the values that a definition, a plan and a draft share |
+//! | `lists` | constituencies with their candidates; stations, singly or in groups |
+//! | `hours`, `instant` | converts local voting hours to UTC |
+//! | `numbers` | parses ranges such as `1-2492` |
 //! | `form` | [`FormFile`]: a protocol form with its control relations |
-//! | `sources` | [`Files`]: where included files come from |
-//! | `shipped` | forms and elections that come with the program |
+//! | `sources` | [`Files`]: loads included files |
+//! | `shipped` | the built-in forms and elections |
 
 mod another_day;
 mod checks;

@@ -1,9 +1,9 @@
 //! Numbers written as ranges: `1-2492`, `1, 3, 7-9`.
 
-/// The numbers of a text in its order, each from 1 to `max`.
+/// Expands a list of numbers and ranges, in the order written. Each number must be between 1 and `max`.
 ///
 /// # Errors
-/// What is wrong, for people; also if there are more than `count_max`.
+/// Returns a message if the text is invalid or has more than `count_max` numbers.
 pub(super) fn numbers(text: &str, max: u32, count_max: usize) -> Result<Vec<u32>, String> {
     let mut all = Vec::new();
     for part in text.split(',').map(str::trim) {

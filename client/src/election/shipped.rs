@@ -1,9 +1,9 @@
-//! Files that come with the program.
+//! The forms and elections that are built into the program.
 
-/// A file that comes with the program.
+/// A built-in file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Shipped {
-    /// What it is asked for by.
+    /// The code that selects it.
     pub code: &'static str,
     /// Its file name.
     pub name: &'static str,
@@ -11,16 +11,16 @@ pub struct Shipped {
     pub text: &'static str,
 }
 
-/// An election that comes with the program, with all its files.
+/// A built-in election with all its files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ShippedElection {
-    /// What it is asked for by.
+    /// The code that selects it.
     pub code: &'static str,
-    /// Names and bytes.
+    /// The name and contents of each file.
     pub files: &'static [(&'static str, &'static [u8])],
 }
 
-/// The main file of an election that comes with the program.
+/// The name of a built-in election's main file.
 pub(super) const ELECTION_FILE: &str = "election.toml";
 
 macro_rules! forms {
@@ -51,25 +51,25 @@ const ELECTIONS: &[ShippedElection] = elections![
     "example-local": ["election.toml"],
 ];
 
-/// Protocol forms, by code.
+/// Returns all built-in protocol forms.
 #[must_use]
 pub const fn shipped_forms() -> &'static [Shipped] {
     FORMS
 }
 
-/// A protocol form by code.
+/// Returns the built-in protocol form with the given code.
 #[must_use]
 pub fn shipped_form(code: &str) -> Option<Shipped> {
     FORMS.iter().find(|form| form.code == code).copied()
 }
 
-/// Elections.
+/// Returns all built-in elections.
 #[must_use]
 pub const fn shipped_elections() -> &'static [ShippedElection] {
     ELECTIONS
 }
 
-/// An election by code.
+/// Returns the built-in election with the given code.
 #[must_use]
 pub fn shipped_election(code: &str) -> Option<ShippedElection> {
     ELECTIONS.iter().find(|election| election.code == code).copied()

@@ -1,5 +1,5 @@
-//! The figures that a definition, a plan and a draft of the genesis record all have. One source is right: the definition. Where
-//! another one says something else, nobody signs.
+//! Compares the values that a definition, a plan and a genesis draft all contain. The definition is authoritative: if
+//! another source disagrees with it, nobody should sign.
 
 use crate::author::GenesisPlan;
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// Something that the genesis record says of an election and a definition says, too.
+/// A value that appears in both the genesis record and the definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "each is the field of the same name in `Election`")]
@@ -68,12 +68,12 @@ impl Figure {
     }
 }
 
-/// What one of them says, each figure as people read it.
+/// The values from one source, formatted for display.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Stated(BTreeMap<Figure, String>);
 
-/// `GenesisPlan` and `Election` name their fields alike.
+/// Extracts the values from a `GenesisPlan` or an `Election`, which use the same field names.
 macro_rules! stated_by {
     ($source:expr, $real:expr) => {
         Stated::of(|figure| {
@@ -98,38 +98,38 @@ macro_rules! stated_by {
 }
 
 impl Stated {
-    /// What a source says of each figure; nothing where it is silent.
+    /// Collects each value from `says`, which returns `None` for values that the source does not give.
     #[must_use]
     pub fn of(says: impl Fn(Figure) -> Option<String>) -> Self {
         Self(Figure::ALL.into_iter().filter_map(|figure| Some((figure, says(figure)?))).collect())
     }
 
-    /// What a plan says, also one made from a definition.
+    /// Collects the values from a plan, including one derived from a definition.
     #[must_use]
     pub fn by_plan(plan: &GenesisPlan) -> Self {
         stated_by!(plan, plan.real)
     }
 
-    /// What a genesis record says.
+    /// Collects the values from a genesis record.
     #[must_use]
     pub fn by_election(election: &Election) -> Self {
         stated_by!(election, (election.real == 1))
     }
 
-    /// A title as [`Figure::Title`] has it.
+    /// Formats a title for [`Figure::Title`].
     #[must_use]
     pub fn title(title: &Title) -> String {
         format!("{} / {} / {}", title.ky, title.ru, title.en)
     }
 
-    /// Hours as [`Figure::OfficialHours`] has them.
+    /// Formats official hours for [`Figure::OfficialHours`].
     #[must_use]
     pub fn hours(hours: &[OfficialHour]) -> String {
         let one = |hour: &OfficialHour| format!("{} ({})", hour.label, iso_utc(hour.at_ms));
         hours.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 
-    /// The first figure that both state and that is not the same in the definition.
+    /// Returns the first value that both sources give but that differs from the definition.
     #[must_use]
     pub fn contradiction(&self, definition: &Self) -> Option<Contradiction> {
         self.0.iter().find_map(|(figure, stated)| {
@@ -139,19 +139,19 @@ impl Stated {
     }
 }
 
-/// A figure with two values.
+/// A value on which two sources disagree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Contradiction {
-    /// Which.
+    /// Which value differs.
     pub figure: Figure,
-    /// As the plan or the draft has it.
+    /// The value in the plan or draft.
     pub stated: String,
-    /// As the definition has it.
+    /// The value in the definition.
     pub defined: String,
 }
 
 impl Contradiction {
-    /// Both values in a sentence.
+    /// Describes the disagreement in one sentence.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         let Self { figure, stated, defined } = self;

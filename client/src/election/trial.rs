@@ -1,5 +1,5 @@
-//! What the ledger will say to a definition, before anybody signs it: an election is founded in memory, with keys made up for it,
-//! and judged by the ledger's own rules.
+//! Dry-runs a definition before anyone signs it, by creating the election in memory with dummy keys and judging it
+//! under the ledger's own rules.
 
 use super::file::ElectionFile;
 use crate::author::{GenesisDraft, Scribe};
@@ -15,7 +15,8 @@ use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::OsEntropy;
 
-/// Why the ledger would refuse a genesis record of this definition or one of its parts; none if it takes all.
+/// Returns why the ledger would refuse this definition's genesis record or one of its parts, or `None` if it accepts
+/// them all.
 pub(super) fn refusal(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Option<String> {
     found(file, parts, rules_version).err()
 }
@@ -46,7 +47,7 @@ fn judge(state: &mut State, submission: &Submission) -> Result<(), String> {
     }
 }
 
-/// An organisation that is nobody's.
+/// Returns a dummy organisation.
 fn organisation(record_key: &SigningKey) -> Organisation {
     let key = |number: u8| public_key(&SigningKey::from_bytes(&[number; 32]));
     let name = "trial".to_owned();

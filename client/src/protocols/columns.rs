@@ -1,4 +1,4 @@
-//! A mapping applied to a table: the place of every column, from 0.
+//! Resolves a mapping against a table, giving the zero-based index of every column.
 
 use super::mapping::{Candidates, ColumnRef, Mapping, Named};
 use crate::document::{Document, Problems};
@@ -7,27 +7,27 @@ use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::places_of;
 
-/// Where everything stands in a row.
+/// The column index of each value in a row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Columns {
-    /// How many cells each row has.
+    /// The number of cells in a full row.
     pub(super) width: usize,
-    /// How many it has at least: some programs leave out empty cells at a row's end.
+    /// The minimum number of cells in a row. Some programs omit trailing empty cells.
     pub(super) due: usize,
-    /// Names of the columns; empty texts without a header.
+    /// The column names, which are empty if the table has no header.
     pub(super) names: Vec<String>,
     pub(super) identity: [Option<usize>; 4],
-    /// By line of the form.
+    /// The column for each line of the form.
     pub(super) lines: Vec<Option<usize>>,
     pub(super) candidates: Option<Vec<usize>>,
     pub(super) against_all: Option<usize>,
     pub(super) invalid: Option<usize>,
-    /// Columns and texts.
+    /// The rules for skipping rows: a column and the texts to match in it.
     pub(super) skip: Vec<(usize, Vec<String>)>,
 }
 
 impl Columns {
-    /// Finds all columns in a header, or in the width of the first row where there is no header.
+    /// Resolves all columns against the header, or against the first row's width if there is no header.
     pub(super) fn resolve(mapping: &Mapping, names: Vec<String>) -> Result<Self, Problems> {
         let (name, text) = &mapping.file;
         let finder = Finder { document: Document::new(name, text), names: &names };
@@ -41,7 +41,7 @@ impl Columns {
         Ok(Self { names, due, ..columns })
     }
 
-    /// How a column is called in messages.
+    /// Formats a column for use in messages.
     pub(super) fn name(&self, place: usize) -> String {
         match self.names.get(place) {
             Some(name) if !name.is_empty() => format!("{} ({})", place + 1, shortened(name)),
@@ -49,7 +49,8 @@ impl Columns {
         }
     }
 
-    /// Columns of figures: those of the lines, of candidates, against all, invalid papers. None for a line that is absent.
+    /// Returns the numeric columns: form lines, candidates, "against all" and invalid ballots. Unmapped ones are
+    /// `None`.
     pub(super) fn figures(&self) -> impl Iterator<Item = Option<usize>> {
         let candidates = self.candidates.iter().flatten().copied().map(Some);
         self.lines.iter().copied().chain(candidates).chain([self.against_all, self.invalid])
@@ -61,13 +62,13 @@ impl Columns {
         used.extend(self.candidates.iter().flatten().copied());
         used.extend(self.against_all.iter().chain(&self.invalid).copied());
         used.extend(self.skip.iter().map(|(column, _)| *column));
-        // Spreadsheets save empty columns behind the last one: where columns have names, only those with one are told.
+        // Spreadsheets save trailing empty columns, so if the table has a header, only report named columns.
         let named = self.names.iter().any(|name| !name.is_empty());
         let told = |place: &usize| !used.contains(place) && (!named || !self.names[*place].is_empty());
         (0..self.width).filter(told).map(|place| self.name(place)).collect()
     }
 
-    /// Why an operand of the form has no figure in this table; none if it has one.
+    /// Explains why this table has no value for an operand of the form. Returns `None` if it has one.
     pub(super) fn lacks(&self, form: &Form, operand: Operand<'_>) -> Option<String> {
         let lacking = |there: bool, what: &str| (!there).then(|| what.to_owned());
         match operand {
@@ -91,7 +92,7 @@ fn shortened(name: &str) -> String {
 }
 
 struct Finder<'a> {
-    /// The mapping's text, to say where a reference stands.
+    /// The mapping file, for reporting the location of a bad reference.
     document: Document<'a>,
     names: &'a [String],
 }
@@ -118,7 +119,7 @@ impl Finder<'_> {
         columns
     }
 
-    /// A figure that counts twice makes sums that nobody meant.
+    /// Reports columns that are mapped twice, which would be double-counted in sums.
     fn check_twice(&self, mapping: &Mapping, columns: &Columns) {
         let mut seen = BTreeSet::new();
         let lines =
@@ -139,7 +140,7 @@ impl Finder<'_> {
         match candidates {
             Candidates::Listed(list) => list.iter().filter_map(|named| self.find(named)).collect(),
             Candidates::Range { from, to } => {
-                // Spreadsheets save empty columns behind the last one.
+                // Ignore the trailing empty columns that spreadsheets save.
                 let named = self.names.iter().rposition(|name| !name.is_empty());
                 let end = named.or_else(|| self.names.len().checked_sub(1));
                 let last = to.as_ref().map_or(end, |to| self.find(to));

@@ -1,83 +1,83 @@
-//! The mapping: which column of a table is which line of a form. docs/PROTOCOLS.md is the manual.
+//! Parses a mapping file, which assigns a table's columns to a form's lines. See docs/PROTOCOLS.md for the format.
 
 use crate::document::{At, Document, Item, Problems, Section};
 use std::ops::Range;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::{Encoding, Format};
 
-/// Most columns of a table.
+/// Maximum number of columns in a table.
 pub const COLUMNS_MAX: usize = tamga_tables::read::COLUMNS_MAX;
-/// Most rows above the figures.
+/// Maximum number of header rows.
 pub const HEADER_ROWS_MAX: u64 = 100;
 
-/// A column by place or by name.
+/// A reference to a column, by number or by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ColumnRef {
-    /// Place, from 1.
+    /// The column number, starting at 1.
     Number(usize),
     /// The text of its header cell; `*` stands for any text.
     Header(String),
 }
 
-/// A reference and where the mapping file has it, as `line:column`.
+/// A column reference and its byte range in the mapping file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Named {
     pub(super) column: ColumnRef,
     pub(super) span: Range<usize>,
 }
 
-/// What stands between cells.
+/// The byte that separates cells.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Separator(pub u8);
 
-/// What an empty cell of a candidate is.
+/// How to interpret an empty cell in a candidate's column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EmptyCells {
-    /// A fault of the row.
+    /// The row is malformed.
     Malformed,
-    /// Zero: where tables of many constituencies have more columns than a constituency has candidates.
+    /// The cell counts as zero. This suits tables of many constituencies, some with fewer candidates than columns.
     Zero,
 }
 
 /// The columns of candidates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Candidates {
-    /// One after the other.
+    /// An explicit list of columns.
     Listed(Vec<Named>),
-    /// From one to another, both included; to the last one if none is named.
+    /// An inclusive range, which extends to the last column if `to` is omitted.
     Range { from: Named, to: Option<Named> },
-    /// All whose header fits.
+    /// All columns whose header matches a pattern.
     Matching(Named),
 }
 
-/// Rows that are no protocols: sums, sub-headings.
+/// A rule for skipping rows that are not protocols, such as totals and subheadings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Skip {
     pub(super) column: Named,
-    /// Texts, `*` for any.
+    /// The patterns to match, in which `*` matches any text.
     pub(super) equals: Vec<String>,
 }
 
-/// Names of the columns that say whose protocol a row is.
+/// The keys for the columns that identify a row's polling station.
 pub(super) const IDENTITY: [&str; 4] = ["region", "constituency", "commission", "precinct"];
 
-/// What a mapping file says.
+/// A parsed mapping file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mapping {
-    /// Name and text of the file, for problems that only show beside a table.
+    /// The file's name and text, for reporting problems that only appear once a table is read.
     pub(super) file: (String, String),
-    /// What is not said here is found out.
+    /// The table's format. Unspecified settings are detected.
     pub(super) format: Format,
-    /// Rows above the figures; found out if it is not said.
+    /// The number of header rows, or `None` to detect it.
     pub(super) header_rows: Option<u64>,
     pub(super) names_row: u64,
     pub(super) thousands: Vec<char>,
     pub(super) decimal: Option<char>,
-    /// As [`IDENTITY`].
+    /// The identifying columns, in the order of [`IDENTITY`].
     pub(super) identity: [Option<Named>; 4],
-    /// Which of them are unique together.
+    /// Which of those columns together form a unique key.
     pub(super) unique: [bool; 4],
-    /// By line of the form; none if absent.
+    /// The column for each line of the form, or `None` if the table lacks that line.
     pub(super) lines: Vec<Option<Named>>,
     pub(super) candidates: Option<Candidates>,
     pub(super) empty: EmptyCells,
@@ -87,17 +87,18 @@ pub struct Mapping {
 }
 
 impl Mapping {
-    /// Reads a mapping for a form; `name` is how problems call the file.
+    /// Parses a mapping for `form`. `name` is the file name shown in problems.
     ///
     /// # Errors
-    /// [`Problems`]: every fault by line and column, lines that the form does not have among them.
+    /// [`Problems`] lists every error with its line and column, including references to lines that the form does not
+    /// have.
     pub fn parse(name: &str, text: &str, form: &Form) -> Result<Self, Problems> {
         let read = |file: &Section<'_, '_>| Self::read(name, text, file, form);
         let (mapping, problems) = Document::new(name, text).read(read);
         if problems.is_empty() { Ok(mapping) } else { Err(problems.sorted()) }
     }
 
-    /// Takes another sheet of a workbook than the mapping says.
+    /// Overrides which sheet of a workbook is read.
     #[must_use]
     pub fn with_sheet(mut self, name: Option<&str>) -> Self {
         self.format.sheet = name.map(ToOwned::to_owned).or(self.format.sheet);
@@ -151,7 +152,7 @@ impl Mapping {
         self.names_row = self.header_rows.unwrap_or(1);
         if let Some(row) = file.number("names_row", 1..=HEADER_ROWS_MAX) {
             self.names_row = row.value;
-            // Whoever says where the names stand and no more means that they end the heading.
+            // If only `names_row` is given, it is the last header row.
             let rows = *self.header_rows.get_or_insert(row.value);
             if row.value > rows {
                 file.problem(&row.span, format!("names_row lies below the {rows} header rows"));
@@ -265,7 +266,7 @@ impl Mapping {
         self.skip.extend(column.map(|column| Skip { column, equals }));
     }
 
-    /// All columns that it names in words, each of which stands for one.
+    /// Returns the header patterns that each refer to a single column.
     pub(super) fn named_columns(&self) -> Vec<&str> {
         let candidates = self.candidates.iter().flat_map(|candidates| match candidates {
             Candidates::Listed(list) => list.iter().collect(),

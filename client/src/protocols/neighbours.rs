@@ -1,21 +1,23 @@
-//! Votes that stand one column too far to the left or right. All sums hold, and a candidate has a neighbour's votes.
+//! Detects votes that were entered one column too far left or right. All sums still hold, but each candidate gets a
+//! neighbour's votes.
 //!
-//! A protocol is told if its votes are far from those of its constituency so far, and close to them once a column is
-//! moved. In another constituency other candidates stand in the same columns.
+//! A protocol is reported if its vote shares are far from its constituency's so far, but close to them when shifted by
+//! one column. Constituencies are tracked separately, because the same columns hold different candidates in each.
 
 use std::collections::HashMap;
 
-/// Protocols before which nothing is said: a few stations may well vote alike.
+/// Nothing is reported until a constituency has this many protocols, since a few stations may vote alike by chance.
 const ROWS_MIN: u64 = 10;
-/// Votes below which a station says nothing.
+/// Stations with fewer votes than this are never reported.
 const VOTES_MIN: u64 = 50;
-/// Constituencies that are kept at once, so that memory does not grow with the table. Then all begin anew.
+/// Maximum number of constituencies tracked, to bound memory use. At the limit, all totals are reset.
 const CONSTITUENCIES_MAX: usize = 512;
 
-/// Region and number or name, as they stand in the table: some regions count their constituencies from 1.
+/// A region and a constituency's number or name, as written in the table. Some regions number their constituencies from
+/// 1.
 type Constituency = [Vec<u8>; 2];
 
-/// The votes of the table so far.
+/// Running vote totals for each constituency in the table.
 #[derive(Debug, Default)]
 pub(super) struct Neighbours {
     votes: HashMap<Constituency, Votes>,
@@ -23,7 +25,8 @@ pub(super) struct Neighbours {
 }
 
 impl Neighbours {
-    /// Goes on to a row of this region and constituency. An empty cell means the one above: merged cells are saved so.
+    /// Sets the current row's region and constituency. An empty cell repeats the one above, which is how merged cells
+    /// are saved.
     pub(super) fn go_on_to(&mut self, cells: [&[u8]; 2]) {
         for (current, cell) in self.current.iter_mut().zip(cells) {
             if !cell.is_empty() {
@@ -32,7 +35,7 @@ impl Neighbours {
         }
     }
 
-    /// Whether the row's votes fit only if they are moved by one column; then they are not added.
+    /// Returns whether the row's votes only fit when shifted by one column. Otherwise adds them to the totals.
     pub(super) fn moved(&mut self, votes: &[u64]) -> bool {
         if self.votes.len() >= CONSTITUENCIES_MAX && !self.votes.contains_key(&self.current) {
             self.votes.clear();
@@ -41,7 +44,7 @@ impl Neighbours {
     }
 }
 
-/// Those of one constituency.
+/// Running vote totals for one constituency.
 #[derive(Debug, Default)]
 struct Votes {
     votes: Vec<u64>,
@@ -57,7 +60,8 @@ impl Votes {
             let last = votes.len() - 1;
             let left = self.distance(votes, total, |place| if place == last { 0 } else { place + 1 });
             let right = self.distance(votes, total, |place| place.checked_sub(1).unwrap_or(last));
-            // Half of all votes stand elsewhere than in the table, and a quarter of that once they are moved.
+            // Report if at least half of the votes deviate from the totals, and shifting cuts that to a quarter or
+            // less.
             let whole = u128::from(total) * u128::from(self.votes.iter().sum::<u64>());
             if here >= whole && left.min(right) * 4 <= here {
                 return true;
@@ -68,7 +72,8 @@ impl Votes {
         false
     }
 
-    /// How far the shares are apart: 0 if they are the same, twice the product of both totals if nothing is.
+    /// Returns the scaled L1 distance between the vote shares: 0 if they are equal, and twice the product of both
+    /// totals if they are disjoint.
     fn distance(&self, votes: &[u64], total: u64, from: impl Fn(usize) -> usize) -> u128 {
         let all = u128::from(self.votes.iter().sum::<u64>());
         let apart = |(place, sum): (usize, &u64)| {

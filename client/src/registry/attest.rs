@@ -1,4 +1,4 @@
-//! Attestations: the registry's word on one voter at one unit through one device, for one use.
+//! Issues attestations: single-use statements by the registry that a voter is present at a given unit and device.
 
 use ed25519_dalek::SigningKey;
 use std::fmt;
@@ -16,7 +16,7 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// A service that signs with the key registered for class `Registry`.
+    /// Creates a service that signs with `key`, which must be registered with class `Registry`.
     #[must_use]
     pub fn new(election: ElectionId, key: SigningKey, entropy: Arc<dyn Entropy>) -> Self {
         Self { election, key, entropy }
@@ -28,14 +28,16 @@ impl Registry {
         sign::public_key(&self.key).id()
     }
 
-    /// The key itself, to sign the roll with.
+    /// Returns the signing key, which also signs the roll.
     #[must_use]
     pub const fn key(&self) -> &SigningKey {
         &self.key
     }
 
-    /// Attests that this voter stands at this unit before this device, at `now_ms`. Each call gives a fresh nonce: a device
-    /// that did not get an answer asks again and uses one of them.
+    /// Attests that the voter is present at the given unit and device at `now_ms`.
+    ///
+    /// Each call uses a fresh nonce, so a device that got no response can ask again and use any one of the
+    /// attestations.
     #[must_use]
     pub fn attest(&self, voter: &AttestedVoter, now_ms: u64) -> Attestation {
         let nonce = Nonce(random_bytes(&*self.entropy));

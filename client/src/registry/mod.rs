@@ -1,14 +1,15 @@
-//! The population register's side: who is on the roll, under which tag, and that a voter stands at a unit now.
+//! The population register's side of an election: who is on the roll, under which tag, and attesting that a voter is
+//! present at a unit.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
 //! | `number` | [`PersonalNumber`]: 14 digits (ПИН) |
-//! | `tag` | [`TagKeys`]: personal number → voter tag, under keys of registry *and* commission |
-//! | `roll_file` | a roll from a table, streamed; faults reported by line, nothing half imported |
-//! | `roll_fault` | what can be wrong with such a table, in three languages |
-//! | `import` | [`ImportedRoll`]: roll leaves by station in a file, written whole or not at all |
-//! | `adapter` | [`RegistryAdapter`] and its file-backed form [`FileRegistry`] |
-//! | `attest` | [`Registry`]: attestations, each for one voter, unit, device and use |
+//! | `tag` | [`TagKeys`]: derives a voter's tag from their number, using the registry's *and* the commission's key |
+//! | `roll_file` | streams a roll from a table; reports errors by line and never imports partially |
+//! | `roll_fault` | the errors that such a table can have, in three languages |
+//! | `import` | [`ImportedRoll`]: a file of roll leaves by station, written atomically |
+//! | `adapter` | [`RegistryAdapter`] and its file-backed implementation, [`FileRegistry`] |
+//! | `attest` | [`Registry`]: single-use attestations for one voter, unit and device |
 //!
 //! Keys and personal numbers never reach a node and are never printed.
 

@@ -4,20 +4,20 @@ use std::fmt;
 use std::str::FromStr;
 use zeroize::{Zeroize as _, Zeroizing};
 
-/// Text that is not a personal number. Does not repeat it: error texts end up in logs.
+/// The error for text that is not a personal number. It omits the text, because error messages end up in logs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a personal number is 14 decimal digits")]
 pub struct NumberError;
 
-/// 14 digits; wiped when dropped, never printed.
+/// A 14-digit personal number. It is zeroed on drop and never printed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PersonalNumber([u8; 14]);
 
 impl PersonalNumber {
-    /// As people write it: 14 digits, also in groups with blanks or hyphens between (`1 0101 1990 00001`).
+    /// Parses a number as people write it: 14 digits, optionally grouped with spaces or hyphens (`1 0101 1990 00001`).
     ///
     /// # Errors
-    /// [`NumberError`].
+    /// [`NumberError`] if the text is not in that form.
     pub fn typed(text: &str) -> Result<Self, NumberError> {
         if let Ok(number) = text.parse() {
             return Ok(number);
@@ -30,12 +30,12 @@ impl PersonalNumber {
         &self.0
     }
 
-    /// For the registry, over an encrypted line. Whoever asks for it wipes it.
+    /// Returns the digits, for sending to the registry over an encrypted connection. The caller must zero the string.
     pub(crate) fn to_text(&self) -> String {
         self.0.iter().copied().map(char::from).collect()
     }
 
-    /// A keyed hash of it, by which a station's pack finds a voter.
+    /// Returns a keyed hash of the number, which a station's offline voter list uses for lookups.
     pub(crate) fn keyed(&self, key: &[u8; 32], what: &[u8]) -> [u8; 32] {
         *blake3::Hasher::new_keyed(key).update(what).update(&self.0).finalize().as_bytes()
     }

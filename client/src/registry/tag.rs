@@ -1,14 +1,16 @@
-//! Voter tags: a keyed hash of the personal number under two keys, per election.
+//! Derives voter tags by hashing the personal number under two keys, separately for each election.
 //!
 //! ```text
-//! blinded = BLAKE3 keyed with the registry's key    over "tamga 2025 voter tag registry v1\n"   ‖ election id ‖ 14 digits
-//! tag     = BLAKE3 keyed with the commission's key  over "tamga 2025 voter tag commission v1\n" ‖ election id ‖ blinded
+//! blinded = BLAKE3 keyed with the registry's key
+//!           over "tamga 2025 voter tag registry v1\n"   ‖ election id ‖ 14 digits
+//! tag     = BLAKE3 keyed with the commission's key
+//!           over "tamga 2025 voter tag commission v1\n" ‖ election id ‖ blinded
 //! ```
 //!
-//! Personal numbers are few (some 6·10⁹), so an unkeyed hash is undone in seconds; with two keys neither holder alone can
-//! go from numbers to tags or try numbers out. The steps can run in two places: the commission sees only `blinded`, and
-//! the registry need not hold the commission's key. Both keys are destroyed after the appeals: nobody can then say whose a
-//! tag was, not even the registry.
+//! There are only about 6·10⁹ possible personal numbers, so an unkeyed hash could be brute-forced in seconds. With two
+//! keys, neither holder alone can compute tags or test guesses. The steps can run in separate places: the commission
+//! sees only `blinded`, and the registry need not hold the commission's key. Both keys are destroyed after the appeals,
+//! and then not even the registry can link a tag to a person.
 
 use super::number::PersonalNumber;
 use std::fmt;
@@ -22,7 +24,7 @@ macro_rules! tag_key {
         pub struct $name([u8; 32]);
 
         impl $name {
-            /// Takes 32 uniformly random bytes.
+            /// Creates a key from 32 uniformly random bytes.
             #[must_use]
             pub const fn new(bytes: [u8; 32]) -> Self {
                 Self(bytes)
@@ -44,11 +46,11 @@ macro_rules! tag_key {
 }
 
 tag_key!(
-    /// The registry's half.
+    /// The registry's key, used in the first step.
     RegistryKey
 );
 tag_key!(
-    /// The commission's half.
+    /// The commission's key, used in the second step.
     CommissionKey
 );
 
@@ -56,7 +58,7 @@ const REGISTRY_LINE: &[u8] = b"tamga 2025 voter tag registry v1\n";
 const COMMISSION_LINE: &[u8] = b"tamga 2025 voter tag commission v1\n";
 
 impl RegistryKey {
-    /// The first step: what may be shown to the commission.
+    /// Computes the first step, a blinded value that is safe to show to the commission.
     #[must_use]
     pub fn blind(&self, election: &ElectionId, number: &PersonalNumber) -> [u8; 32] {
         keyed(&self.0, REGISTRY_LINE, election, number.digits())
@@ -64,7 +66,7 @@ impl RegistryKey {
 }
 
 impl CommissionKey {
-    /// The second step.
+    /// Computes the second step, turning a blinded value into the tag.
     #[must_use]
     pub fn tag(&self, election: &ElectionId, blinded: &[u8; 32]) -> Tag {
         Tag(keyed(&self.0, COMMISSION_LINE, election, blinded))
@@ -75,7 +77,8 @@ fn keyed(key: &[u8; 32], line: &[u8], election: &ElectionId, value: &[u8]) -> [u
     *blake3::Hasher::new_keyed(key).update(line).update(election.as_ref()).update(value).finalize().as_bytes()
 }
 
-/// Both halves for one election, where one place may hold both (a rehearsal, a sealed device of the registry).
+/// Both keys for one election, for cases where one party may hold both (a rehearsal, or a sealed device at the
+/// registry).
 #[derive(Debug, Clone)]
 pub struct TagKeys {
     election: ElectionId,

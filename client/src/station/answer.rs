@@ -1,70 +1,70 @@
-//! The one answer that the desk gets for a voter: in large letters what to do, below it why.
+//! The answer that the desk shows for a voter: a large headline saying what to do, with the reason below it.
 
 use super::hour;
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
-/// What to do with the voter who stands there.
+/// The instruction that the desk shows for a voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Answer {
     /// Admitted now: hand out the ballot of this constituency.
     Ballot {
-        /// Whose ballot.
+        /// The constituency whose ballot the voter gets.
         constituency: u32,
-        /// The voter is at home elsewhere.
+        /// Whether the voter is registered in another constituency.
         remote: bool,
     },
     /// Admitted earlier, at this desk, and the ballot was not handed out.
     StillDue {
-        /// When, ms UTC.
+        /// When the voter was admitted, in Unix milliseconds.
         at_ms: u64,
-        /// Whose ballot.
+        /// The constituency whose ballot the voter gets.
         constituency: u32,
     },
-    /// Admitted earlier, at this desk, with the ballot.
+    /// Admitted earlier at this desk, and already given the ballot.
     HadBallot {
-        /// When, ms UTC.
+        /// When the voter was admitted, in Unix milliseconds.
         at_ms: u64,
     },
     /// Admitted earlier, at another station.
     Elsewhere,
-    /// Admitted earlier in this unit, by the machine whose place this one took: only the paper list says whether the voter
-    /// has the ballot.
+    /// Admitted earlier in this unit, on the machine that this one replaced. Only the paper list shows whether the
+    /// voter received the ballot.
     SeePaperList {
-        /// Whose ballot is due without a signature.
+        /// The constituency whose ballot the voter gets if they have not signed the paper list.
         constituency: u32,
     },
     /// On the list of another station of this constituency.
     OtherStation {
-        /// Which.
+        /// The station's number.
         station: u32,
-        /// Where it is.
+        /// The station's title.
         title: String,
     },
-    /// On no list.
+    /// The voter is not on any roll.
     NotListed,
-    /// Not a personal number.
+    /// The input is not a personal number.
     NotANumber,
-    /// The unit has not opened, or is interrupted.
+    /// The unit has not opened, or voting is suspended.
     NotOpen,
     /// The unit has closed.
     Closed,
-    /// The registry, or every node, does not answer. Nobody was asked about.
+    /// The registry or all nodes are unreachable. Nothing was submitted for this voter.
     NoLine,
-    /// The question is on its way, and nobody knows yet what the ledger says.
+    /// The identification was sent, but its verdict is not known yet.
     NoAnswer,
-    /// Without a line, and without the list of the station's voters.
+    /// The station is offline and has no offline voter list.
     NoPack,
-    /// Without a line only the station's own voters are identified.
+    /// The station is offline, so it can only identify its own voters.
     OnlyOwn,
-    /// As many without a line as the election allows.
+    /// The election's limit on offline identifications has been reached.
     OfflineLimit(u32),
-    /// The ledger refuses.
+    /// The ledger refused the identification.
     Refused(Refusal),
-    /// Every node refuses to take the record; what they say.
+    /// Every node rejected the record, with this message.
     NotTaken(String),
-    /// The device's disk fails or is full; what it says.
+    /// The device's disk has failed or is full, with this message.
     Disk(String),
 }
 
@@ -75,7 +75,7 @@ impl Answer {
         matches!(self, Self::Ballot { .. } | Self::StillDue { .. })
     }
 
-    /// For programs.
+    /// Returns a machine-readable name for the answer.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {
@@ -99,7 +99,7 @@ impl Answer {
         }
     }
 
-    /// Whose ballot is to be handed out, at once or after a look into the paper list.
+    /// Returns the constituency whose ballot to hand out, either now or after checking the paper list.
     #[must_use]
     pub const fn constituency(&self) -> Option<u32> {
         match self {
@@ -110,7 +110,7 @@ impl Answer {
         }
     }
 
-    /// In large letters.
+    /// Returns the headline, which is shown in large type.
     #[must_use]
     pub fn headline(&self, language: Language) -> String {
         match self {
@@ -133,7 +133,7 @@ impl Answer {
         }
     }
 
-    /// One sentence below it.
+    /// Returns the explanation shown below the headline.
     #[must_use]
     pub fn reason(&self, language: Language) -> String {
         match self {

@@ -1,5 +1,5 @@
-//! The registry's word that a voter stands here, however it comes: from a server ([`super::line`]), or from whatever a
-//! country has.
+//! The interface for getting the registry's attestation that a voter is present, from a server ([`super::line`]) or
+//! from a country's own system.
 
 use crate::registry::{PersonalNumber, Registry, RegistryAdapter, RegistryError, RollEntry};
 use std::pin::Pin;
@@ -7,10 +7,10 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Attestation, AttestedVoter};
 use tamga_ledger::record::UnitId;
 
-/// Who asks, and how the voter was recognised.
+/// The source of an attestation request, and how the voter was recognised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Asking {
-    /// Where the voter stands.
+    /// The unit where the voter is present.
     pub unit: UnitId,
     /// The device.
     pub device: KeyId,
@@ -18,39 +18,40 @@ pub struct Asking {
     pub method: u8,
 }
 
-/// A voter whom the registry knows, and its word for this one use. Not `Debug`: it holds the tag.
+/// A voter known to the registry, with a single-use attestation. It does not implement `Debug`, because it holds the
+/// tag.
 #[derive(Clone)]
 pub struct Attested {
-    /// Who, and on whose roll.
+    /// The voter's tag and home station.
     pub voter: RollEntry,
-    /// For the identification.
+    /// The attestation to include in the identification.
     pub attestation: Attestation,
 }
 
-/// What asking the registry gives.
+/// The future returned by an attestation request.
 pub type Attesting<'a> = Pin<Box<dyn Future<Output = Result<Option<Attested>, RegistryError>> + Send + 'a>>;
 
-/// Attests voters. Asking again is always safe: each answer has a nonce of its own, and one of them is used.
+/// A source of attestations. Retrying is always safe: each has its own nonce, and only one is used.
 pub trait Attestor: Send + Sync {
-    /// The registry's word on this voter; `None` if the voter is on no roll.
+    /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
     fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a>;
 }
 
-/// A registry in the same process: the one behind `tamga registry serve`, and in tests.
+/// An in-process registry, used by `tamga registry serve` and in tests.
 pub struct LocalRegistry<A> {
-    /// Who is on the rolls.
+    /// The source of roll entries.
     pub voters: A,
-    /// Signs.
+    /// The service that signs attestations.
     pub registry: Registry,
     /// The registry's clock.
     pub clock: std::sync::Arc<dyn tamga_platform::clock::Clock>,
 }
 
 impl<A: RegistryAdapter> LocalRegistry<A> {
-    /// As [`Attestor::attest`].
+    /// The synchronous form of [`Attestor::attest`].
     ///
     /// # Errors
-    /// [`RegistryError::Unavailable`].
+    /// [`RegistryError::Unavailable`] if the voter cannot be looked up.
     pub fn attest_now(&self, number: &PersonalNumber, asking: &Asking) -> Result<Option<Attested>, RegistryError> {
         let Some(voter) = self.voters.find(number)? else { return Ok(None) };
         let Asking { unit, device, method } = *asking;

@@ -1,4 +1,4 @@
-//! A device's card: what the registry has to know of it before the day. Nothing on it is secret.
+//! A device's card: the public details that the registry needs before election day.
 
 use crate::counting::OpeningKey;
 use ed25519_dalek::SigningKey;
@@ -7,28 +7,28 @@ use tamga_ledger::ids::{Digest, PublicKey, Signature};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{self, Domain};
 
-/// Longest file.
+/// Maximum size of a card file.
 pub const CARD_BYTES_MAX: u64 = 4_096;
 
-/// Signed with the key that the commission registers for the device.
+/// A device's location and public keys, signed with the key that the commission registers for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StationCard {
     format: String,
-    /// Where the device stands.
+    /// The device's station.
     pub station: u32,
-    /// In which unit.
+    /// The device's unit within the station.
     pub unit: u32,
-    /// Signs identifications.
+    /// The key that signs identifications.
     pub record_key: PublicKey,
-    /// The station's pack is encrypted to it.
+    /// The key to which the station's offline voter list is encrypted.
     pub opening_key: Digest,
-    /// SHA-256 of the public key with which the device speaks to the registry.
+    /// The SHA-256 of the TLS public key that the device presents to the registry.
     pub tls_spki_sha256: Digest,
     proof: Signature,
 }
 
-/// A card that nobody signed, or another file.
+/// The error for a file that is not a validly signed card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("this is no device's card, or it was altered; make it again with tamga station card")]
 pub struct CardInvalid;
@@ -36,7 +36,7 @@ pub struct CardInvalid;
 impl StationCard {
     const FORMAT: &str = "tamga-station-card/v1";
 
-    /// The card of the device that has this key.
+    /// Creates and signs the card for the device that holds `record`.
     #[must_use]
     pub fn make(unit: UnitId, record: &SigningKey, tls_spki_sha256: Digest) -> Self {
         let mut card = Self {
@@ -52,17 +52,17 @@ impl StationCard {
         card
     }
 
-    /// Reads a card and verifies its signature.
+    /// Parses a card and verifies its signature.
     ///
     /// # Errors
-    /// [`CardInvalid`].
+    /// [`CardInvalid`] if the format or the signature is wrong.
     pub fn from_json(bytes: &[u8]) -> Result<Self, CardInvalid> {
         let card: Self = serde_json::from_slice(bytes).map_err(|_| CardInvalid)?;
         let signed = sign::verify(&card.record_key, Domain::Card, card.text().as_bytes(), &card.proof);
         if signed && card.format == Self::FORMAT { Ok(card) } else { Err(CardInvalid) }
     }
 
-    /// Where the device stands.
+    /// Returns the device's unit.
     #[must_use]
     pub const fn unit_id(&self) -> UnitId {
         UnitId { station: self.station, unit: self.unit }

@@ -1,9 +1,8 @@
-//! What the ledger has of this unit's day that was not signed on this machine: with commands, or on another one.
+//! Imports this unit's records that were not signed on this machine, but with the command line or on another machine.
 //!
-//! ```text
-//! a node lists the station's records ─► receipt of each, verified ─► book: reports, numbers that members have used
-//! a node counts the unit's voters ────► book: proposed to the members, who confirm it with their signatures
-//! ```
+//! - A node lists the station's records. Each receipt is verified, and the station journal learns the reports and the
+//!   sequence numbers that members have used.
+//! - A node counts the unit's voters. The journal proposes that count to the members, who confirm it by signing.
 
 use super::attestor::Attested;
 use super::book::{Day, Elsewhere, Progress, Report, Visit, named};
@@ -21,7 +20,7 @@ use tamga_ledger::kinds::{ActEffect, Body as _, IdentificationVoid, Kind, LegalA
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 
-/// Scanners sign these, and they say nothing here.
+/// The kind name of ballot batches. Scanners sign these, and they are irrelevant here.
 const BATCH: &str = "ballot-batch";
 
 #[derive(Deserialize)]
@@ -56,10 +55,11 @@ struct Unit {
 }
 
 impl Desk {
-    /// Reads what the ledger has of this unit, and goes on from there. Everything but the number of voters is proven.
+    /// Reads this unit's records from the ledger and updates the station journal. Everything except the voter count is
+    /// verified.
     ///
     /// # Errors
-    /// [`DeskError::Device`] without a line.
+    /// [`DeskError::Device`] if the station is offline.
     pub async fn catch_up(&self) -> Result<(), DeskError> {
         let station = self.unit().station;
         loop {
@@ -82,7 +82,7 @@ impl Desk {
                 break;
             }
         }
-        // Only where nothing is under way both sides speak of the same voters.
+        // The node's count is only comparable with ours when no records are in flight.
         if self.waiting().is_empty() {
             let StationView { checkpoint, units } = self.read(&format!("/api/v1/stations/{station}")).await?;
             let own = units.into_iter().find(|one| one.unit == self.unit());
@@ -93,11 +93,11 @@ impl Desk {
         Ok(())
     }
 
-    /// Members correct how many voters were admitted in this unit until now: own constituency's, and others'. For a machine
-    /// that took the place of another one.
+    /// Corrects the number of voters admitted in this unit so far, as own and other constituencies. Members use this on
+    /// a replacement machine.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the station journal cannot be written.
     pub fn correct_admitted(&self, counted: [u32; 2]) -> Result<(), DeskError> {
         Ok(self.book().change(|day| {
             if day.before.is_some() {
@@ -106,8 +106,8 @@ impl Desk {
         })?)
     }
 
-    /// Whether a voter whom the ledger has admitted before was admitted in this unit, by the machine whose place this one took.
-    /// Then nothing here says whether the voter got the ballot. False without an answer.
+    /// Returns whether an already admitted voter was admitted in this unit, on the machine that this one replaced. If
+    /// so, this machine cannot know whether they got a ballot. Returns false if no node answers.
     pub(super) async fn was_on_failed_machine(&self, attested: Attested, method: u8) -> Result<bool, DeskError> {
         if self.day().before.is_none() {
             return Ok(false);
@@ -130,7 +130,7 @@ impl Desk {
         Ok(here)
     }
 
-    /// Whether the ledger was read since the program has started.
+    /// Returns whether the ledger has been read since the program started.
     #[must_use]
     pub fn knows_the_ledger(&self) -> bool {
         self.has_read.load(Ordering::Relaxed)
@@ -145,7 +145,7 @@ impl Desk {
 }
 
 impl Day {
-    /// An entry about this station. Hearing it twice changes nothing.
+    /// Applies an entry about this station. Applying it again has no effect.
     fn learn(&mut self, record: RecordId, entry: &Entry, leaf: LeafIndex, unit: UnitId) {
         let Payload::Full(signed) = &entry.payload else { return };
         let Ok(parsed) = signed.parse() else { return };
@@ -174,7 +174,7 @@ impl Day {
         }
         let phase = match Kind::from_number(parsed.kind) {
             Some(Kind::StationPhase) => StationPhase::from_bytes(&parsed.body).ok(),
-            // By the commission.
+            // The commission closed the unit.
             Some(Kind::UnitClosure) => Some(crate::author::phase(Phase::Close)),
             _ => None,
         };
@@ -183,22 +183,23 @@ impl Day {
             self.list_total = Some(phase.list_total);
         }
         if parsed.kind == Kind::UnitClosure as u16 {
-            // It has no figures, and those of a balance earlier in the day are not how the day has ended.
+            // A closure has no counters, and those of an earlier balance report are not the final ones.
             self.counters = self.counters.filter(|_| self.is_closed());
         } else if phase.phase == Phase::Balance as u8 || phase.phase == Phase::Close as u8 {
             self.counters = Some(phase.counters);
         }
         let (elsewhere, about, named) = (Some(true), None, named(&phase));
         self.reports.push(Report { record, phase: phase.phase, at_ms, leaf, refusal: 0, elsewhere, about, named });
-        // As the ledger has them; what it does not have yet comes last.
+        // Sort in ledger order, with unrecorded reports last.
         self.reports.sort_by_key(|report| report.leaf.unwrap_or(u64::MAX));
     }
 
-    /// So many voters of this unit are published: those who were not admitted here, were elsewhere.
+    /// Derives how many voters were admitted elsewhere, by subtracting this machine's admissions from the published
+    /// counts.
     fn count_elsewhere(&mut self, counted: [u32; 2], published: &Published) {
         let mut elsewhere = counted;
         for visit in self.visits.values() {
-            // A second vote is not counted there.
+            // The published counts exclude a voter's second admission.
             let first =
                 |leaf: &u64| *leaf < published.size && self.conflicts.iter().all(|conflict| conflict.leaf != *leaf);
             if matches!(visit.progress(), Progress::Due | Progress::Given) && visit.leaves.iter().any(first) {
@@ -252,7 +253,7 @@ mod tests {
         assert!(day.is_declared_offline() && !day.is_offline(), "this machine has a line");
         assert_eq!(day.numbers.as_ref().unwrap().values().copied().collect::<Vec<_>>(), [3]);
 
-        // Of five voters in the ledger this machine has admitted one; another one of its own is not published yet.
+        // This machine admitted one of the ledger's five voters, plus another who is not published yet.
         for (voter, leaf) in [(1, 10), (2, 30)] {
             let (records, leaves, progress) = (Vec::new(), vec![leaf], Progress::Given as u8);
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
@@ -281,7 +282,7 @@ mod tests {
         hear(&mut day, 40, UNIT, &phase(Phase::Close));
         assert!(day.is_closed());
 
-        // The commission closes a unit whose members cannot: the balance at noon is not copied into the protocol.
+        // When the commission closes a unit for its members, the midday balance must not be copied into the protocol.
         let mut day = Day::default();
         hear(&mut day, 5, UNIT, &open_phase(40));
         hear(&mut day, 6, UNIT, &balance_phase(40, Counters { printed_own: 12, ..Counters::default() }));

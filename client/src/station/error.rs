@@ -1,4 +1,4 @@
-//! Why a desk fails, and what became of a report.
+//! Desk errors, and the outcome of submitting a report.
 
 use crate::author::AuthorError;
 use std::io;
@@ -6,33 +6,33 @@ use tamga_device::DeliveryError;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::Refusal;
 
-/// Why a desk cannot be opened, or a report not be signed.
+/// The reason a desk could not be opened or a report could not be signed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DeskError {
     /// A unit that is not in the definition.
     #[error("the election has no unit {0}")]
     UnknownUnit(UnitId),
-    /// The device's folder.
+    /// The device could not store or deliver a record.
     #[error(transparent)]
     Device(#[from] DeliveryError),
-    /// The station's book.
+    /// The station journal could not be read or written.
     #[error("the station's book: {0}")]
     Book(#[from] io::Error),
-    /// The record cannot be written.
+    /// The record could not be built.
     #[error(transparent)]
     Author(#[from] AuthorError),
 }
 
-/// What became of a report.
+/// The outcome of submitting a report.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reported {
-    /// It is in the ledger; with the numbers of the flags that it got.
+    /// The report is in the ledger, with these flag codes.
     Recorded(Vec<u16>),
-    /// There is no line: it is kept, and sent later.
+    /// The station is offline, so the report is stored and will be sent later.
     Kept,
     /// The ledger refuses it.
     Refused(Refusal),
-    /// The nodes do not take it; nothing was recorded.
+    /// The nodes rejected it, so nothing was recorded.
     NotTaken(String),
 }

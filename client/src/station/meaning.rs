@@ -1,13 +1,13 @@
-//! Which lines of a protocol's form the station knows itself.
+//! Recognises the lines of a protocol form that the station can fill in itself.
 //!
-//! A form has codes, titles and relations, and nothing that says what a line counts; forms in the ledger do not change. So a
-//! line is recognised by its title, in any of the three languages: a title that was reworded in one of them is still known by the
-//! others. Titles that mean different things in two languages are not trusted. The titles stand in
+//! A form has codes, titles and relations, but nothing that says what a line counts, and forms in the ledger cannot
+//! change. A line is therefore recognised by its title in any of the three languages, so rewording one translation does
+//! no harm. A line whose titles have different meanings is not recognised. The known titles are in
 //! `client/data/known-lines.txt`.
 
 use tamga_ledger::kinds::FormLine;
 
-/// What a line counts, as far as the station can know it.
+/// A quantity that a form line can hold and that the station already knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Meaning {
     Listed,
@@ -18,11 +18,11 @@ pub(super) enum Meaning {
     Spoiled,
 }
 
-/// Titles as forms have them.
+/// The known line titles, as they appear in forms.
 const TITLES: &str = include_str!("../../data/known-lines.txt");
 
 impl Meaning {
-    /// By its name in the file.
+    /// Parses a meaning's name in the titles file.
     fn named(name: &str) -> Option<Self> {
         Some(match name {
             "listed" => Self::Listed,
@@ -36,7 +36,7 @@ impl Meaning {
     }
 }
 
-/// What a line counts; none if no title says it, or two titles say different things.
+/// Returns what a line counts, or `None` if no title is recognised or two titles disagree.
 pub(super) fn meaning(line: &FormLine) -> Option<Meaning> {
     let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| plain(title));
     let rows = || TITLES.lines().filter_map(|row| row.split_once(": "));
@@ -47,7 +47,7 @@ pub(super) fn meaning(line: &FormLine) -> Option<Meaning> {
     found.all(|other| other == first).then_some(first)
 }
 
-/// Words in small letters with one space between; Russian has two ways to write one letter.
+/// Normalises a title to lower-case words with single spaces, treating Russian ё as е.
 fn plain(title: &str) -> String {
     let one = |letter| if letter == '\u{451}' { '\u{435}' } else { letter };
     let title: String = title.to_lowercase().chars().map(one).collect();

@@ -1,32 +1,33 @@
-//! Record numbers for members who sign on several machines, which know nothing of each other without a line.
+//! Picks sequence numbers for members who sign on several machines, which cannot coordinate while offline.
 //!
-//! Each record of an author has a number of its own, and the ledger takes numbers up to 255 below the highest one that it has
-//! seen (docs/RULES.md §3). Two machines that choose one number lose a report: voters who were identified honestly without a line are
-//! flagged then, because the report that says so was refused. So each machine keeps to its lane:
+//! Each of an author's records needs a unique number, and the ledger accepts numbers up to 255 below the highest it has
+//! seen (docs/RULES.md §3). If two machines pick the same number, one report is refused. If that was the report of
+//! going offline, voters who were legitimately identified offline get flagged. Each machine therefore uses its own
+//! lane:
 //!
 //! ```text
-//! unit 1    0 . . . 4 . . .   8 . …      its first machine; which of the two: by the device's key
+//! unit 1    0 . . . 4 . . .   8 . …      the original machine; the device's key picks one of the two lanes
 //! unit 2    . 1 . . . 5 . .   . 9 …
-//! unit 1    . . 2 . . . 6 .   . . …      a machine that takes another one's place
+//! unit 1    . . 2 . . . 6 .   . . …      a replacement machine
 //! unit 2    . . . 3 . . . 7   . . …
 //! ```
-//! So the hall and the mobile box never meet, nor do a machine and the one that takes its place. One author can sign some 30
-//! reports elsewhere before one that still waits on a machine becomes too old.
+//! The polling room and the mobile box never collide, and neither do a machine and its replacement. An author can sign
+//! about 30 reports elsewhere before one still waiting on a machine becomes too old.
 
 use tamga_ledger::ids::KeyId;
 
-/// Numbers from one of a machine to its next.
+/// The gap between one machine's consecutive numbers.
 const LANES: u64 = 8;
-/// Hours after which numbers do not grow with the clock any more.
+/// Numbers stop growing with the clock this many hours after opening.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 
-/// Where a machine's numbers come from.
+/// The inputs that determine a machine's lane.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lane {
     pub(super) unit: u32,
-    /// It took the place of a machine that failed.
+    /// Whether this machine replaced one that failed.
     pub(super) takes_over: bool,
     pub(super) device: KeyId,
     /// When the station opens, ms UTC: the same for all its machines.
@@ -34,11 +35,12 @@ pub(super) struct Lane {
 }
 
 impl Lane {
-    /// The author's next number here. `used` is the highest one that is known of, here or in the ledger.
+    /// Returns the author's next number in this lane. `used` is the highest known number, locally or in the ledger.
     pub(super) fn next(&self, used: u64, now_ms: u64) -> u64 {
         let (unit, device) = (u64::from(self.unit.is_multiple_of(2)), u64::from(self.device.0[0] % 2));
         let lane = unit + 2 * u64::from(self.takes_over) + 4 * device;
-        // Far above the numbers that commands have used before the day, and above those of a machine that is gone.
+        // Start far above the numbers used on the command line before election day, and above those of a failed
+        // machine.
         let hours = (now_ms.saturating_sub(self.opens_ms) / HOUR_MS).min(HOURS_MAX);
         let first = (self.opens_ms / MINUTE_MS / LANES + hours) * LANES;
         let least = first.max(used.saturating_add(1));
@@ -50,7 +52,7 @@ impl Lane {
 mod tests {
     use super::*;
 
-    /// What the ledger takes, in the order of arrival.
+    /// Returns whether the ledger would accept all these numbers in this order.
     fn taken(numbers: &[u64]) -> bool {
         let (mut used, mut highest) = (Vec::new(), 0);
         numbers.iter().all(|number| {

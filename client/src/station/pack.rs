@@ -1,15 +1,15 @@
-//! A station's own voters for a day without a line: a file that only this station's device can open.
+//! The offline voter list ("pack"): a station's own voters, in a file that only its device can decrypt.
 //!
 //! ```text
-//! sealed to the device's key (HPKE): pack key (32) ‖ per voter, ascending: place (16) ‖ masked tag (32)
+//! encrypted to the device's key (HPKE): pack key (32) ‖ per voter, ascending: place (16) ‖ masked tag (32)
 //! place  = BLAKE3 keyed with the pack key over "place" ‖ 14 digits, 16 bytes
 //! masked = tag ⊕ BLAKE3 keyed with the pack key over "tag" ‖ 14 digits
 //! ```
-//! A second version has the voters' names after them, in the same order: for the list on paper.
+//! Version 2 appends the voters' names in the same order, for printing a paper list.
 //!
-//! No personal number is in it, and neither key that makes tags: with them a stolen device could try out the voters of the
-//! whole country. Whoever has the device, its passphrase and the file can try numbers out for this one station. So packs are
-//! made shortly before the day, for one device each, and are destroyed after it.
+//! The file contains no personal numbers and neither tag key, since those would let a stolen device test guesses for
+//! the whole country. Someone with the device, its passphrase and the file can still test guesses for this one station.
+//! Lists are therefore made for a single device shortly before election day, and destroyed afterwards.
 
 use super::card::StationCard;
 use crate::counting::{HolderError, OpeningKey, seal_to};
@@ -27,45 +27,45 @@ const HEADER: &[u8] = b"tamga station pack v1\n";
 const HEADER_NAMES: &[u8] = b"tamga station pack v2\n";
 const PLACE: usize = 16;
 const ENTRY: usize = PLACE + 32;
-/// Most voters of one station; the largest have some 3,000.
+/// Maximum number of voters per station. The largest have about 3,000.
 const VOTERS_MAX: usize = 100_000;
-/// Most bytes of a name.
+/// Maximum length of a name.
 const NAME_BYTES_MAX: usize = 200;
-/// Longest file.
+/// Maximum file size.
 pub const PACK_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY + NAME_BYTES_MAX + 2) + 4_096) as u64;
 
-/// Why a pack cannot be made or used.
+/// The reason an offline voter list could not be created or used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PackError {
-    /// The table of voters.
+    /// The table of voters is unreadable or invalid.
     #[error(transparent)]
     Table(#[from] RollFileError),
-    /// The table of names.
+    /// The table of names is unreadable or invalid.
     #[error(transparent)]
     Names(#[from] TableError),
-    /// The key on the device's card.
+    /// The key on the device's card is unusable.
     #[error(transparent)]
     Key(#[from] HolderError),
     /// Nobody is on that station's list.
     #[error("the table has no voters of station {0}")]
     NoVoters(u32),
-    /// More than a station has.
+    /// The station has too many voters.
     #[error("more than {VOTERS_MAX} voters for one station")]
     TooMany,
-    /// Another file, election, station or device; or an altered one.
+    /// The file is not a list for this election, station and device, or it has been altered.
     #[error(
         "this pack is of another election, station or device, or it is damaged; ask the registry for this device's"
     )]
     NotOpened,
 }
 
-/// The voters of one station, as its device finds them.
+/// A station's offline voter list, which its device uses to look up tags.
 pub struct StationPack {
     key: Zeroizing<[u8; 32]>,
-    /// By place, ascending.
+    /// Each voter's lookup hash (`place`) and masked tag, sorted by hash.
     voters: Vec<([u8; PLACE], [u8; 32])>,
-    /// In the same order; empty without names.
+    /// The names in the same order, or empty if there are none.
     names: Vec<String>,
 }
 
@@ -83,18 +83,19 @@ impl Drop for StationPack {
 }
 
 impl StationPack {
-    /// The registry makes a pack from the table of voters (docs/ROLL.md). Other stations' voters are passed over.
+    /// Builds a station's list from the registry's table of voters (docs/ROLL.md), skipping other stations' voters.
     ///
     /// # Errors
-    /// [`PackError::Table`] with the first fault; [`PackError::NoVoters`], [`PackError::TooMany`].
+    /// [`PackError::Table`] for the first error in the table, or [`PackError::NoVoters`] or [`PackError::TooMany`] if
+    /// the station has no voters or too many.
     pub fn make(table: impl BufRead, keys: &TagKeys, station: u32, entropy: &dyn Entropy) -> Result<Self, PackError> {
         Self::make_of(RollFile::new(table), keys, station, entropy)
     }
 
-    /// As [`make`](Self::make), from a table of which two columns or one sheet are wanted.
+    /// Like [`make`](Self::make), but for a table with specific columns or a sheet selected.
     ///
     /// # Errors
-    /// As [`make`](Self::make).
+    /// The same as for [`make`](Self::make).
     pub fn make_of(
         table: RollFile<impl Read>,
         keys: &TagKeys,
@@ -119,11 +120,11 @@ impl StationPack {
         if voters.is_empty() { Err(PackError::NoVoters(station)) } else { Ok(Self { key, voters, names }) }
     }
 
-    /// Adds the voters' names from a table with the columns `pin` and `name`, as registers call them. Other voters are passed
-    /// over; how many of the station's own have a name then.
+    /// Adds names from a table with `pin` and `name` columns, or the headings that registers use for them. Other
+    /// stations' voters are skipped. Returns how many of this station's voters now have a name.
     ///
     /// # Errors
-    /// [`PackError::Names`].
+    /// [`PackError::Names`] if the table cannot be read or lacks those columns.
     pub fn add_names(&mut self, table: impl Read) -> Result<usize, PackError> {
         let mut table = Table::open(table, &Format::default())?;
         let (pin, names) = named_voters(&mut table)?;
@@ -141,10 +142,10 @@ impl StationPack {
         Ok(self.names.iter().filter(|name| !name.is_empty()).count())
     }
 
-    /// Seals it for one device.
+    /// Encrypts the list for one device.
     ///
     /// # Errors
-    /// [`PackError::Key`].
+    /// [`PackError::Key`] if the key on the card is unusable.
     pub fn seal(
         &self,
         device: &StationCard,
@@ -160,17 +161,17 @@ impl StationPack {
         let header = if self.names.is_empty() { HEADER } else { HEADER_NAMES };
         if !self.names.is_empty() {
             plain.extend_from_slice(&codec::encode(&self.names));
-            // So that the end of the voters is found: they have one length each.
+            // Append the voter count, so that a reader can find the end of the fixed-length entries.
             plain.extend_from_slice(&(self.voters.len() as u64).to_be_bytes());
         }
         let sealed = seal_to(&device.opening_key, &plain, &about(header, election, device.station), entropy)?;
         Ok([header, &sealed].concat())
     }
 
-    /// Opens the pack of this device and station.
+    /// Decrypts the list for this device and station.
     ///
     /// # Errors
-    /// [`PackError::NotOpened`].
+    /// [`PackError::NotOpened`] if it is for another election, station or device, or is damaged.
     pub fn open(bytes: &[u8], device: &SigningKey, election: &ElectionId, station: u32) -> Result<Self, PackError> {
         let header = if bytes.starts_with(HEADER_NAMES) { HEADER_NAMES } else { HEADER };
         let sealed = bytes.strip_prefix(header).ok_or(PackError::NotOpened)?;
@@ -207,12 +208,12 @@ impl StationPack {
         self.voters.binary_search_by_key(&place(&self.key, number), |(place, _)| *place).ok()
     }
 
-    /// How one of the station's own voters is called in this pack, and in no other.
+    /// Returns a voter's lookup hash, which identifies them in this list only.
     pub(super) fn listed(&self, number: &PersonalNumber) -> Option<[u8; PLACE]> {
         Some(self.voters.get(self.place_of(number)?)?.0)
     }
 
-    /// The names, each with how the voter is called in this pack. None without names.
+    /// Returns each voter's lookup hash and name. Empty if the list has no names.
     pub(super) fn names(&self) -> impl Iterator<Item = (&[u8; PLACE], &String)> {
         self.voters.iter().map(|(place, _)| place).zip(&self.names)
     }
@@ -228,7 +229,7 @@ fn place(key: &[u8; 32], number: &PersonalNumber) -> [u8; PLACE] {
     place
 }
 
-/// There and back.
+/// Masks or unmasks a tag; the operation is its own inverse.
 fn masked(key: &[u8; 32], number: &PersonalNumber, tag: &[u8; 32]) -> [u8; 32] {
     let mut masked = number.keyed(key, b"tag");
     masked.iter_mut().zip(tag).for_each(|(byte, other)| *byte ^= other);

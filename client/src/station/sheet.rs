@@ -1,4 +1,4 @@
-//! The unit's protocol as people type it from the paper: its fields, and what is wrong with the figures in them.
+//! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
 
 use super::meaning::meaning;
 use crate::counting::{CountingError, CountsByConstituency, Opening, UnitSeed, commit_cells, protocol_number};
@@ -16,34 +16,34 @@ use tamga_words::{Language, say};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(array)]
 pub struct Field {
-    /// Whose ballot; 0 for the form's own lines.
+    /// The constituency whose ballot this field belongs to, or 0 for a line of the form.
     #[n(0)]
     pub constituency: u32,
-    /// Its place among them, from 0.
+    /// The zero-based index of the line or ballot position.
     #[n(1)]
     pub place: u32,
 }
 
-/// What was typed.
+/// The typed figures, by field.
 pub type Figures = BTreeMap<Field, u32>;
 
-/// The paper of one unit: the form, and the ballots that were counted with it.
+/// The layout of a unit's paper protocol: the form, and the constituencies whose ballots were counted.
 #[derive(Debug, Clone)]
 pub struct Sheet<'a> {
-    /// Lines and relations.
+    /// The form, with its lines and relations.
     pub form: &'a Form,
-    /// The station's own constituency; none where it has none.
+    /// The station's own constituency, if it has one.
     pub own: Option<&'a Constituency>,
-    /// Other constituencies whose papers were in the boxes.
+    /// The other constituencies whose ballots were in the boxes.
     pub others: Vec<&'a Constituency>,
 }
 
 /// A relation that does not hold.
 #[derive(Debug, Clone)]
 pub struct Remark<'a> {
-    /// Beside which field it is said.
+    /// The field next to which the message is shown.
     pub field: Field,
-    /// Nobody may sign before it holds.
+    /// Whether the protocol cannot be signed until the relation holds.
     pub hard: bool,
     relation: &'a Relation,
     sides: Sides,
@@ -79,7 +79,7 @@ impl<'a> Sheet<'a> {
         Some(Field { constituency: 0, place: u32::try_from(place).ok()? })
     }
 
-    /// Relations that do not hold. Those with a figure that is not typed yet are not tested.
+    /// Returns the relations that do not hold. Those that need an untyped figure are skipped.
     #[must_use]
     pub fn remarks(&self, figures: &Figures) -> Vec<Remark<'a>> {
         let votes = self.own.and_then(|own| {
@@ -103,11 +103,13 @@ impl<'a> Sheet<'a> {
         self.form.relations.iter().filter_map(broken).collect()
     }
 
-    /// The record's body, and what opens the counts that it does not show: those of other constituencies, and the own ones
-    /// if so few papers would tell who voted how. Lines that tell the same are 0 then.
+    /// Builds the record's body and the openings of its hidden counts.
+    ///
+    /// Other constituencies' counts are always hidden. The unit's own are hidden if there are so few ballots that they
+    /// would reveal votes, and lines that would reveal the same are then set to 0.
     ///
     /// # Errors
-    /// [`CountingError`].
+    /// [`CountingError`] if the hidden counts cannot be committed.
     pub(super) fn protocol(
         &self,
         figures: &Figures,
@@ -152,7 +154,7 @@ fn fields_of(constituency: u32, count: usize) -> impl Iterator<Item = Field> {
 }
 
 impl Remark<'_> {
-    /// One sentence, for the people who type.
+    /// Describes the broken relation for the members who are typing.
     #[must_use]
     pub fn text(&self, language: Language) -> String {
         let side = |terms: &[Term], sum: u128| {

@@ -1,11 +1,11 @@
-//! Voters about whom the ledger was asked when the line broke, and who got the ballot without a line then.
+//! Handles voters whose identification was in flight when the connection dropped, and who were then given a ballot
+//! offline.
 //!
-//! ```text
-//! the line is back: the same record goes out again ─► accepted: the voter is admitted once
-//!                                                  └► refused: it came too late, and a second record says what happened
-//! ```
-//! The second record cannot be written before: if only the answer was lost, the ledger would have two admissions of one voter
-//! by this unit.
+//! Once the connection is back, the same record is resent. If it is accepted, the voter is admitted exactly once. If it
+//! is refused for arriving too late, a second record reports the offline identification.
+//!
+//! The second record cannot be written earlier: if only the response was lost, the ledger would have two admissions of
+//! one voter by this unit.
 
 use super::desk::{Desk, permission};
 use super::error::DeskError;
@@ -13,10 +13,10 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::IdentificationSecret;
 
 impl Desk {
-    /// Learns what the ledger says of them.
+    /// Resends the unanswered identifications and acts on their verdicts.
     ///
     /// # Errors
-    /// [`DeskError::Device`] without a line: it is asked again later.
+    /// [`DeskError::Device`] if the station is offline. They are retried later.
     pub(super) async fn hear_unanswered(&self) -> Result<(), DeskError> {
         for record in self.day().unanswered.unwrap_or_default() {
             if let Some(asked) = self.device().submission(&record)? {
@@ -24,12 +24,12 @@ impl Desk {
                 if !answered.outcome.is_accepted()
                     && let Some(secret) = permission(&asked)
                 {
-                    // As while a voter is identified: no two identifications get one number.
+                    // Take the same lock as a normal identification, so that no two get the same number.
                     let _one_at_a_time = self.in_hand.lock().await;
                     self.report_fact(&record, &secret)?;
                 }
                 if answered.outcome.judged().is_none() {
-                    // No node takes it: it is in no ledger.
+                    // Every node rejected it, so it is not in the ledger.
                     self.device().withdraw(&record)?;
                 }
             }
@@ -38,12 +38,12 @@ impl Desk {
         Ok(())
     }
 
-    /// Writes that the voter was identified without a line, in place of the record that was refused.
+    /// Writes an offline identification to replace the refused record.
     fn report_fact(&self, refused: &RecordId, secret: &IdentificationSecret) -> Result<(), DeskError> {
         let voter = secret.tag.roll_leaf();
         let newest = self.day().visits.get(&voter).and_then(|visit| visit.records.last().copied());
         if newest.is_some_and(|newest| newest != *refused && self.device().waiting().contains(&newest)) {
-            // Written before a power cut.
+            // It was already written before a power cut.
             return Ok(());
         }
         let fact = self.fact(secret.tag, secret.method)?;

@@ -113,7 +113,7 @@ fn on_one_roll(changes: &Changes, recorded: &BTreeMap<u32, RecordedRoll>) -> Don
     Ok(())
 }
 
-/// What the amendments do to each station's roll.
+/// A summary of how the amendments change each station's roll.
 #[derive(Serialize)]
 struct Preview {
     struck: usize,

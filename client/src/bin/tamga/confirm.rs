@@ -4,7 +4,7 @@ use crate::failure::{Done, failed, said};
 use std::io::{self, BufRead as _, IsTerminal as _};
 use tamga_client::evidence::Language;
 
-/// What counts as a yes, in any language.
+/// The accepted ways to answer "yes", in all three languages.
 const YES: [&str; 6] = ["yes", "y", "да", "ооба", "oba", "ooba"];
 
 /// Succeeds if the user confirms. `what` is a sentence describing the irreversible effect.

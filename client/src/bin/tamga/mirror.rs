@@ -34,7 +34,7 @@ struct Content<'a> {
 #[derive(Serialize)]
 struct Fault {
     error: String,
-    /// What the audit found, if it found something.
+    /// The audit report, if the audit failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     audit: Option<serde_json::Value>,
 }

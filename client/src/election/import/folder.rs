@@ -1,4 +1,4 @@
-//! Lists in the files of a definition.
+//! Reads and replaces the lists in a definition's files.
 
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::Title;
@@ -7,17 +7,17 @@ use toml_edit::{Array, DocumentMut, Item, TomlError, value};
 /// The files of a definition, by name; the main one is among them.
 pub type DefinitionFiles = BTreeMap<String, String>;
 
-/// Files that the main one includes.
+/// Returns the names of the files that the main file includes.
 ///
 /// # Errors
-/// It is no TOML.
+/// Returns an error if `main` is not valid TOML.
 pub fn includes(main: &str) -> Result<Vec<String>, TomlError> {
     let main: DocumentMut = main.parse()?;
     let names = main.get("include").and_then(Item::as_array);
     Ok(names.into_iter().flatten().filter_map(|name| name.as_str()).map(str::to_owned).collect())
 }
 
-/// Seats and titles of the constituencies that the files have, by number. What cannot be read is left out.
+/// Returns the seats and title of each constituency in the files, by number. Unreadable entries are skipped.
 #[must_use]
 pub fn known_constituencies(files: &DefinitionFiles) -> BTreeMap<u32, (u32, Title)> {
     let mut known = BTreeMap::new();
@@ -36,11 +36,11 @@ pub fn known_constituencies(files: &DefinitionFiles) -> BTreeMap<u32, (u32, Titl
     known
 }
 
-/// Puts a list (`constituency` or `stations`) into a file of its own, which the main file includes. It is taken out of the others;
-/// everything else in them stays, comments too.
+/// Stores a list (`constituency` or `stations`) in its own file, and includes that file from the main one. The list is
+/// removed from the other files, whose remaining content and comments are preserved.
 ///
 /// # Errors
-/// A file is no TOML.
+/// Returns an error if a file is not valid TOML.
 pub fn with_list(
     files: &mut DefinitionFiles,
     main: &str,

@@ -1,7 +1,8 @@
-//! The hours of the first round on another day, as a definition writes them: times of day by the clock of the place.
+//! Moves the first round's voting hours to another day, expressed as local times for a definition.
 //!
-//! The ledger has instants. A station abroad opens at the same time of day as those at home, so that its clock follows from when it
-//! opened. Whatever is written gives the same instants again, a number of whole days later.
+//! The ledger only has absolute times. A station abroad opens at the same local time as domestic stations, so its time
+//! zone can be inferred from when it opened. The generated times always give the same instants, shifted by a whole
+//! number of days.
 
 use crate::election::instant::instant_ms;
 use std::collections::BTreeMap;
@@ -9,14 +10,14 @@ use tamga_ledger::kinds::Station;
 use tamga_platform::calendar::iso_utc;
 use toml::value::{Date, Time};
 
-/// Kyrgyz clocks: UTC+6 without summer time since 2005.
+/// Kyrgyzstan has been on UTC+6 without daylight saving time since 2005.
 const HOME_OFFSET: i64 = 6 * 60;
 const DAY_MINUTES: i64 = 24 * 60;
 const MINUTE_MS: i64 = 60_000;
-/// No place is further from Greenwich.
+/// The largest UTC offset in use, in minutes.
 const OFFSET_MAX: i64 = 14 * 60;
 
-/// From and until when a station is open, and by which clock.
+/// A station's UTC offset and local opening and closing times, in minutes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Voting {
     pub(super) offset: i64,
@@ -24,17 +25,17 @@ pub(super) struct Voting {
     pub(super) closes: i64,
 }
 
-/// Both days, each as its midnight in Greenwich.
+/// The days of both rounds, each stored as its midnight in UTC.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Clock {
     first_ms: i64,
     second_ms: i64,
-    /// How stations at home vote.
+    /// The voting hours of domestic stations.
     pub(super) home: Voting,
 }
 
 impl Clock {
-    /// The day of the first round is the one on which most stations opened.
+    /// Creates the mapping. The first round's day is taken from the most common opening time.
     pub(super) fn new(stations: &BTreeMap<u32, Station>, day: Date) -> Option<Self> {
         let mut common: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         stations.values().for_each(|one| *common.entry((one.opens_ms, one.closes_ms)).or_default() += 1);
@@ -48,7 +49,7 @@ impl Clock {
         Some(Self { home: clock.by(HOME_OFFSET, opens_ms, closes_ms)?, ..clock })
     }
 
-    /// A station's hours; none if they are no times of one day.
+    /// Returns a station's local hours, or `None` if they do not fall within one day.
     pub(super) fn voting(&self, station: &Station) -> Option<Voting> {
         let (opens, closes) = (station.opens_ms, station.closes_ms);
         let greenwich = (i64::try_from(opens).ok()? - self.first_ms).div_euclid(MINUTE_MS);
@@ -67,12 +68,13 @@ impl Clock {
         (offset.abs() <= OFFSET_MAX).then_some(Voting { offset, opens, closes })
     }
 
-    /// A time of the first day, by the clock at home; none if it is no minute of that day.
+    /// Formats a time on the first round's day in the domestic time zone. Returns `None` unless it is a whole minute of
+    /// that day.
     pub(super) fn time(&self, ms: u64) -> Option<String> {
         self.by(HOME_OFFSET, ms, ms).map(|voting| time_of_day(voting.opens))
     }
 
-    /// An instant so many days later, by the clock at home, as TOML has it. Rounded up to a second.
+    /// Shifts an instant to the second round and formats it for TOML in the domestic time zone, rounded up to a second.
     pub(super) fn later(&self, ms: u64) -> String {
         let later = i64::try_from(ms).unwrap_or(i64::MAX).saturating_add(self.second_ms - self.first_ms);
         let local = later.saturating_add(HOME_OFFSET * MINUTE_MS + 999);

@@ -1,11 +1,12 @@
-//! Who had a key in the first round. A registration names its election, so each holder asks again, with the key that is there.
+//! Lists the first round's key holders. A registration is tied to one election, so each holder must request a new one
+//! for their existing key.
 
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{HolderClass, Station};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 
-/// The number of keys, and a row for each: what its holder runs once the second round has an id.
+/// Returns the number of keys, and a CSV file with the command that each holder runs once the second round has an id.
 pub(super) fn list(state: &State, renumbered: &BTreeMap<u32, u32>, stations: &[Station]) -> (usize, Vec<u8>) {
     let votes_again = |number: u32| stations.iter().any(|station| station.number == number);
     let mut rows: Vec<[String; 4]> = Vec::new();
@@ -33,7 +34,8 @@ pub(super) fn list(state: &State, renumbered: &BTreeMap<u32, u32>, stations: &[S
     (rows.len(), table.into_inner().unwrap_or_default())
 }
 
-/// As `tamga key request --class` has it; organisations and nodes have their keys from the genesis record.
+/// Returns the class name for `tamga key request --class`. Organisations and nodes have none, because their keys are in
+/// the genesis record.
 const fn class_word(class: HolderClass) -> Option<&'static str> {
     Some(match class {
         HolderClass::Organisation | HolderClass::Node => return None,

@@ -1,11 +1,11 @@
-//! A second round, founded from the ledger of the first: the two candidates of each constituency in which nobody had a majority, on
-//! the stations, units, forms and hours of the first round, on another day.
+//! Generates a second round from the first round's ledger. In each constituency where nobody won a majority, two
+//! candidates stand again on another day, with the same stations, units, forms and hours.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `clock` | instants of the ledger as times of day on the other day |
-//! | `write` | the definition as text |
-//! | `keys` | who has a key that is to be registered again |
+//! | `clock` | converts the ledger's timestamps to local times on the new day |
+//! | `write` | formats the definition as text |
+//! | `keys` | lists the keys that must be registered again |
 
 mod clock;
 mod keys;
@@ -29,10 +29,10 @@ use toml::value::Date;
 
 /// The list of keys.
 const KEYS_FILE: &str = "keys.csv";
-/// What the first round came to, for people.
+/// A human-readable summary of the first round's result.
 const RESULT_FILE: &str = "first-round.txt";
 
-/// What appoints the second round.
+/// The date of the second round and the act that calls it.
 #[derive(Debug, Clone)]
 pub struct Appointed {
     /// The day of voting.
@@ -41,7 +41,7 @@ pub struct Appointed {
     pub number: String,
     /// Its date.
     pub date: String,
-    /// The file with its text, beside the definition.
+    /// The name of the file with the act's text, next to the definition.
     pub file: String,
 }
 
@@ -50,88 +50,90 @@ pub struct Appointed {
 pub struct SecondRoundFile {
     /// Its name.
     pub name: String,
-    /// What stands in it.
+    /// The file's contents.
     pub bytes: Vec<u8>,
 }
 
-/// A second round, ready to be founded.
+/// A generated second-round definition and its summary.
 #[derive(Debug, Clone, Serialize)]
 pub struct SecondRound {
-    /// Every file.
+    /// The definition's files.
     #[serde(skip)]
     pub files: Vec<SecondRoundFile>,
     /// The first round and its result.
     pub follows: Follows,
     /// Whether the first round's result is sealed: before that it may change.
     pub sealed: bool,
-    /// Numbers of the constituencies that vote again, as the first round has them.
+    /// The first-round numbers of the constituencies that vote again.
     pub constituencies: Vec<u32>,
-    /// Names in Russian of those who go on.
+    /// The Russian names of the candidates who advance.
     pub candidates: Vec<String>,
-    /// Stations that vote again.
+    /// The number of stations that vote again.
     pub stations: usize,
-    /// Voters on their rolls in the first round.
+    /// The number of voters on their first-round rolls.
     pub voters: u64,
-    /// Whether stations of the first round do not vote again: their voters are on no roll.
+    /// Whether some first-round stations do not vote again. Their voters must not be on any roll.
     pub fewer_stations: bool,
-    /// Keys that are to be registered again.
+    /// The number of keys that must be registered again.
     pub keys: usize,
 }
 
-/// Why no second round can be made of a ledger.
+/// The reason a second round cannot be generated from a ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SecondRoundError {
-    /// Somebody is elected everywhere, or no majority is needed.
+    /// Every constituency has a winner, or no majority is required.
     #[error("no constituency of this election needs a second round")]
     NotNeeded,
     /// The result is not known yet.
     #[error("constituency {constituency}: counts are missing or may still change who goes on")]
     Open {
-        /// Which.
+        /// The constituency's number.
         constituency: u32,
     },
-    /// A tie about who goes on.
+    /// A tie for advancing has not been decided by lot yet.
     #[error("constituency {constituency}: a lot decides who goes on; record it with `tamga act draft … lot` first")]
     Lot {
-        /// Which.
+        /// The constituency's number.
         constituency: u32,
     },
-    /// Fewer than two have votes.
+    /// Fewer than two candidates received votes.
     #[error("constituency {constituency}: {count} candidates have votes, and a second round is between two")]
     TooFew {
-        /// Which.
+        /// The constituency's number.
         constituency: u32,
-        /// How many.
+        /// The number of candidates who did.
         count: usize,
     },
-    /// Hours that are not of one day.
+    /// A station's hours do not fall within one day.
     #[error("station {station}: its hours are no times of one day, which a definition needs")]
     Hours {
-        /// Which.
+        /// The station's number.
         station: u32,
     },
-    /// Something in the ledger that no definition can say.
+    /// The ledger contains something that a definition cannot express.
     #[error("the first round cannot be written as a definition: {0}")]
     Unwritable(&'static str),
-    /// The definition has faults: the day, or the act.
+    /// The generated definition is invalid, because of the day or the act.
     #[error("{0}")]
     Unsound(Problems),
 }
 
 impl SecondRoundError {
-    /// What it says, in a language.
+    /// Returns the error message in the given language.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         language.fault(&self.to_string())
     }
 }
 
-/// Makes the files of the second round from the first one's audited state; `election` is its id, `sha256` the root of the state's size.
-/// `act` is the text of what appoints the second round; none if that is the first round's result itself, which a rehearsal may do.
+/// Generates the second round's files from the first round's audited `state` and its genesis body, `election`.
+///
+/// `act` is the text of the act that calls the second round. A rehearsal may pass `None` to use the first round's
+/// result instead.
 ///
 /// # Errors
-/// [`SecondRoundError`].
+/// [`SecondRoundError`] if no second round is needed, the first is undecided, or no valid definition can be written.
 pub fn second_round(
     state: &State,
     election: &Election,
@@ -181,7 +183,7 @@ pub fn second_round(
     })
 }
 
-/// Constituencies that vote again, each with those who go on in the order of the first ballot.
+/// The constituencies that vote again, each with its advancing candidates in first-round ballot order.
 type GoingOn<'a> = Vec<(&'a Constituency, Vec<&'a Candidate>)>;
 
 fn going_on<'a>(constituencies: &'a [Constituency], tally: &Tally) -> Result<GoingOn<'a>, SecondRoundError> {
@@ -202,7 +204,7 @@ fn going_on<'a>(constituencies: &'a [Constituency], tally: &Tally) -> Result<Goi
     if found.is_empty() { Err(SecondRoundError::NotNeeded) } else { Ok(found) }
 }
 
-/// Stations whose constituency votes again, under its new number, and all that have none of their own.
+/// Returns the stations whose constituency votes again, with its new number, plus all stations without a constituency.
 fn again<'a>(stations: impl Iterator<Item = &'a Station>, renumbered: &BTreeMap<u32, u32>) -> Vec<Station> {
     let new = |station: &Station| match station.constituency {
         0 => Some(station.clone()),
@@ -211,7 +213,7 @@ fn again<'a>(stations: impl Iterator<Item = &'a Station>, renumbered: &BTreeMap<
     stations.filter_map(new).collect()
 }
 
-/// What the first round came to, in a few lines that everybody can check.
+/// Summarises the first round's result in a few lines that anyone can verify.
 fn first_round(follows: &Follows, tally: &Tally, going_on: &GoingOn<'_>) -> String {
     let Follows { election, size, sha256, tally: digest } = follows;
     let mut text = format!(
@@ -235,7 +237,7 @@ fn first_round(follows: &Follows, tally: &Tally, going_on: &GoingOn<'_>) -> Stri
     text
 }
 
-/// The files just made, to be read as anybody will read them.
+/// The generated files, so that they can be validated with the normal reader.
 struct Made<'a>(&'a [SecondRoundFile]);
 
 impl Files for Made<'_> {

@@ -12,10 +12,10 @@ use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Form, Station, Title};
 use tamga_words::Language;
 
-/// Most units that a definition gives to the polling room; those above are written as mobile boxes.
+/// Maximum number of polling-room units in a definition. Any further units are written as mobile boxes.
 const HALL_UNITS_MAX: usize = 16;
 
-/// A text in quotation marks, with everything escaped that TOML needs escaped.
+/// Quotes and escapes a string for TOML.
 pub(in crate::election) fn quoted(text: &str) -> String {
     toml::Value::String(text.to_owned()).to_string()
 }
@@ -24,7 +24,7 @@ pub(in crate::election) fn title(title: &Title) -> String {
     format!("{{ ky = {}, ru = {}, en = {} }}", quoted(&title.ky), quoted(&title.ru), quoted(&title.en))
 }
 
-/// The head of the main file.
+/// Formats the main file's settings.
 pub(super) fn head(
     election: &Election,
     forms: &[String],
@@ -59,7 +59,7 @@ pub(super) fn head(
     Ok(text)
 }
 
-/// The first round's title and that this is the second. A rehearsal's begins as a definition demands it.
+/// Appends "second round" to the first round's title. A rehearsal's title also gets the required prefix.
 fn named(first: &Title, rehearsal: bool) -> Title {
     let named = |title: &str, mark: &str, round: &str| {
         let mark = if rehearsal && !title.starts_with(mark) { format!("{mark} ") } else { String::new() };
@@ -73,7 +73,7 @@ fn named(first: &Title, rehearsal: bool) -> Title {
     }
 }
 
-/// Those of the first round, but for the majority: of two candidates the one with more votes is elected.
+/// Writes the first round's rules, without the majority requirement: the candidate with more votes wins.
 fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
     let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.named())));
@@ -84,7 +84,7 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "retention_months = {}\n", election.retention_months);
 }
 
-/// A constituency under its new number, with those who go on.
+/// Writes a constituency with its new number and its advancing candidates.
 pub(super) fn constituency(text: &mut String, number: u32, known: &Constituency, going_on: &[&Candidate]) {
     let _ = writeln!(text, "[[constituency]]\nnumber = {number}\nseats = 1\ntitle = {}", title(&known.title));
     let _ = writeln!(text, "candidate = [");
@@ -96,7 +96,7 @@ pub(super) fn constituency(text: &mut String, number: u32, known: &Constituency,
     let _ = writeln!(text, "]\n");
 }
 
-/// What stations of one group have in common.
+/// The settings that the stations of one group share.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Group {
     kind: u8,
@@ -106,7 +106,7 @@ struct Group {
     title: String,
 }
 
-/// Stations, those that differ in their number alone together. Constituencies have their new numbers.
+/// Writes the stations, grouping those that differ only by number. Their constituencies must already be renumbered.
 pub(super) fn stations(text: &mut String, stations: &[Station], clock: &Clock) -> Result<(), SecondRoundError> {
     let mut groups: BTreeMap<Group, Vec<u32>> = BTreeMap::new();
     for station in stations {
@@ -164,7 +164,7 @@ fn ranges(numbers: &[u32]) -> String {
     runs.iter().map(run).collect::<Vec<_>>().join(", ")
 }
 
-/// Names by which the main file finds the forms, and the files of those that do not come with the program.
+/// Returns the names by which the main file refers to the forms, and files for the forms that are not built in.
 pub(super) fn forms<'a>(forms: impl Iterator<Item = &'a Form>) -> (Vec<String>, Vec<SecondRoundFile>) {
     let (mut names, mut files) = (Vec::new(), Vec::new());
     for form in forms {

@@ -1,4 +1,4 @@
-//! The key with which a program speaks TLS. It has no other purpose, and its certificate says nothing: the key is known.
+//! A key used only for TLS. Its certificate's contents are irrelevant, because the other side pins the key.
 
 use rcgen::{CertificateParams, KeyPair, PublicKeyData as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -11,19 +11,19 @@ use tamga_platform::disk::Disk;
 const NAME: &str = "tls.pem";
 const BYTES_MAX: u64 = 4_096;
 
-/// Why there is no such key.
+/// The reason the TLS key could not be loaded or created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
-    /// The file.
+    /// The key file could not be read or written.
     #[error("{path}: {error}")]
     File {
-        /// Which.
+        /// The file's path.
         path: PathBuf,
-        /// Cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
-    /// What is in it.
+    /// The key is invalid or could not be generated.
     #[error("the TLS key cannot be used: {0}")]
     Key(#[from] rcgen::Error),
 }
@@ -35,10 +35,10 @@ pub struct TlsIdentity {
 }
 
 impl TlsIdentity {
-    /// The key in a folder, which is made at the first use, readable by its owner only.
+    /// Loads the key from `folder`. On first use, creates it in a file that only its owner can read.
     ///
     /// # Errors
-    /// [`IdentityError`].
+    /// [`IdentityError`] if the file cannot be read or written, or holds no usable key.
     pub fn open(disk: &dyn Disk, folder: &Path) -> Result<Self, IdentityError> {
         let path = folder.join(NAME);
         let fault = |error| IdentityError::File { path: path.clone(), error };
@@ -56,7 +56,7 @@ impl TlsIdentity {
         Ok(Self { certificate: certificate.der().clone(), key })
     }
 
-    /// By which the other side knows it.
+    /// Returns the digest by which the other side pins this key.
     #[must_use]
     pub fn spki_sha256(&self) -> Digest {
         Digest(Sha256::digest(self.key.subject_public_key_info()).into())

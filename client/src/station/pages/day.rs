@@ -1,4 +1,4 @@
-//! The unit's day: how it stands, and what turned out later.
+//! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
 use super::Site;
 use super::frame::{code_of, language, page};
@@ -34,8 +34,10 @@ async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respon
     page(&site, language, "/day", &content(&site, language, &Fields::new(), notice))
 }
 
-/// What became of the report that was signed last, and whether that is good. One that was kept may have arrived since: the ledger
-/// has refused it, or the list of reports says where it is.
+/// Returns the current outcome of the last signed report, and whether it is a success.
+///
+/// A report stored offline may have been delivered since. If it was accepted, this returns `None`, because the list of
+/// reports shows it.
 fn by_now(day: &Day, kind: Phase, reported: Reported) -> Option<(bool, Reported)> {
     if reported != Reported::Kept {
         return Some((true, reported));
@@ -96,8 +98,8 @@ fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool
     }
 }
 
-/// Why nodes refuse at the door what is kept here: a member's key is not registered, for example. It is in no ledger then, and is
-/// tried again.
+/// Returns the reasons why nodes reject stored records at admission, such as an unregistered member key. Those records
+/// are not in the ledger and will be retried.
 fn refusals(waiting: Vec<Waiting>) -> BTreeSet<String> {
     let refusal = |one: Waiting| match one.stage {
         Stage::Refused { text, .. } => Some(text),
@@ -106,7 +108,7 @@ fn refusals(waiting: Vec<Waiting>) -> BTreeSet<String> {
     waiting.into_iter().filter_map(refusal).collect()
 }
 
-/// Says that the unit was opened or closed with commands or on another machine.
+/// Returns a notice if the unit was opened or closed with the command line or on another machine.
 fn elsewhere(day: &Day, language: Language) -> Option<String> {
     let about =
         |report: &&Report| [Phase::Open as u8, Phase::Close as u8].contains(&report.phase) && report.refusal == 0;
@@ -122,7 +124,7 @@ fn elsewhere(day: &Day, language: Language) -> Option<String> {
     })
 }
 
-/// The running balance: what the boxes and the printer have to show.
+/// Renders the running balance, which the ballot boxes and the printer should match.
 fn balance(day: &Day, language: Language) -> Markup {
     let ([own, other], due, left) = (day.admitted(), day.due(), day.without_ballot().iter().sum::<u32>());
     let handed_out = (own + other).saturating_sub(left).saturating_sub(u32::try_from(due.len()).unwrap_or(u32::MAX));
@@ -147,7 +149,7 @@ fn balance(day: &Day, language: Language) -> Markup {
     }
 }
 
-/// What has to be settled by people, in words.
+/// Describes a conflict that the commission must resolve.
 fn in_words(conflict: &Conflict, language: Language) -> String {
     let (time, leaf) = (time_in_words(conflict.at_ms), conflict.leaf);
     match (conflict.first, Refusal::from_number(conflict.refusal)) {
@@ -214,7 +216,7 @@ async fn admitted(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(
     written(&site, language, counted.and_then(corrected))
 }
 
-/// The page with what members have said without a signature, or with the reason why it was not taken.
+/// Responds to an unsigned correction: redirects on success, or shows the page with the error.
 fn written(site: &Site, language: Language, said: Result<(), String>) -> Response {
     match said {
         Ok(()) => Redirect::to(&format!("/{}/day", code_of(language))).into_response(),
@@ -229,7 +231,7 @@ async fn report(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fi
             site.shown().signed = Some(signed);
             Redirect::to(&format!("/{}/day", code_of(language))).into_response()
         }
-        // Shown at once, with what was typed, so that it can be put right.
+        // Render the form directly with the typed values, so that they can be corrected.
         Err(text) => page(&site, language, "/day", &content(&site, language, &fields, Some((false, text)))),
     }
 }

@@ -1,4 +1,4 @@
-//! What all pages have in common.
+//! The layout that all station pages share.
 
 use super::Site;
 use axum::http::{HeaderName, header};
@@ -7,7 +7,7 @@ use maud::{DOCTYPE, Markup, html};
 use tamga_device::{Stage, Waiting};
 use tamga_words::{Language, say};
 
-/// Pages by address and title.
+/// Returns the path and title of each page in the navigation.
 const fn pages(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("", language.say("Identify")),
@@ -17,7 +17,7 @@ const fn pages(language: Language) -> [(&'static str, &'static str); 4] {
     ]
 }
 
-/// A language by its place in an address.
+/// Parses the language code in a URL.
 pub(super) fn language(code: &str) -> Option<Language> {
     Language::ALL.into_iter().find(|language| code_of(*language) == code)
 }
@@ -28,7 +28,7 @@ pub(super) const fn code_of(language: Language) -> &'static str {
 
 pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -> Response {
     let desk = site.desk();
-    // The last one that fits: a page to print belongs to the page that leads to it.
+    // Take the last matching prefix, so that a printable page belongs to the page that links to it.
     let pages = pages(language);
     let own = pages.iter().rfind(|(address, _)| path.starts_with(address)).copied();
     let (here, title) = own.unwrap_or_default();
@@ -81,7 +81,8 @@ pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -
     (headers, whole.into_string()).into_response()
 }
 
-/// Whether members can switch the machine off. What one node has promised is lost with that node, unless this machine sends it again.
+/// Renders whether it is safe to switch the machine off. A record promised by only one node is lost with that node,
+/// unless this machine resends it.
 fn arrived(not_sent: usize, waiting: &[Waiting], language: Language) -> Markup {
     html! {
         @if not_sent > 0 {

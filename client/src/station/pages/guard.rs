@@ -1,13 +1,14 @@
-//! Who may ask.
+//! Access control for the station's pages.
 //!
-//! The pages listen on the loopback address, and every program and every web page on this machine can reach that. So:
+//! They listen on the loopback address, which every program and web page on this machine can reach. These checks
+//! therefore apply:
 //!
-//! | check | keeps out |
+//! | check | blocks |
 //! |---|---|
-//! | `Host` is this address | a foreign page whose name was made to point here |
-//! | the token of this start, once in the address, then in a cookie | other users and programs of this machine |
-//! | `Origin` is this address, where something is changed | forms on foreign pages |
-//! | a token of its own, in `Authorization` | anything but the identification device |
+//! | `Host` matches this address | DNS rebinding |
+//! | a per-run token, first in the URL and then in a cookie | other users and programs on this machine |
+//! | `Origin` matches this address, for requests that change state | cross-site form submissions |
+//! | a separate token in `Authorization` | everything except the identification device |
 
 use super::Site;
 use axum::Router;
@@ -18,21 +19,21 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use std::sync::Arc;
 use tamga_words::Language;
 
-/// Nothing is loaded from elsewhere, only these pages' own script runs, and nothing is sent elsewhere.
+/// The Content Security Policy. Only the station's own scripts run, and nothing is loaded from or sent to other sites.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; \
                       base-uri 'none'; frame-ancestors 'none'";
 
-/// Applies to everything.
+/// Adds the `Host` check and security headers, which apply to all routes.
 pub(super) fn machine(router: Router<Arc<Site>>, site: &Arc<Site>) -> Router<Arc<Site>> {
     router.layer(from_fn_with_state(Arc::clone(site), this_machine))
 }
 
-/// Applies to what a browser shows.
+/// Adds the token and `Origin` checks for browser pages.
 pub(super) fn pages(router: Router<Arc<Site>>, site: &Arc<Site>) -> Router<Arc<Site>> {
     router.layer(from_fn_with_state(Arc::clone(site), this_browser))
 }
 
-/// Applies to identification devices.
+/// Adds the bearer token check for identification devices.
 pub(super) fn device(router: Router<Arc<Site>>, site: &Arc<Site>) -> Router<Arc<Site>> {
     router.layer(from_fn_with_state(Arc::clone(site), this_device))
 }
@@ -47,7 +48,7 @@ async fn this_machine(State(site): State<Arc<Site>>, request: Request, next: Nex
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::CACHE_CONTROL, "no-store"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        // Without any referrer browsers would not say the origin of a form either.
+        // With `no-referrer`, browsers would also hide the origin of form submissions.
         (header::REFERRER_POLICY, "same-origin"),
     ] {
         headers.insert(name, HeaderValue::from_static(value));
@@ -60,14 +61,14 @@ async fn this_browser(State(site): State<Arc<Site>>, request: Request, next: Nex
     let token = &site.plan.browser_token;
     let started = request.uri().query().and_then(|query| query.strip_prefix("start="));
     if started.is_some_and(|given| same(given, token)) {
-        // Out of the address bar, where it could be read.
+        // Move the token out of the address bar, where others could read it.
         let kept = format!("{cookie}={token}; Path=/; HttpOnly; SameSite=Strict");
         return ([(header::SET_COOKIE, kept)], Redirect::to("/")).into_response();
     }
     let cookies = text(request.headers(), &header::COOKIE).unwrap_or_default();
     let given = cookies.split("; ").find_map(|one| one.strip_prefix(&cookie)?.strip_prefix('='));
     if !given.is_some_and(|given| same(given, token)) {
-        // A page that was open before a power cut, for example. Whose language it was is not known.
+        // This may be a page left open from before a power cut. Its language is unknown, so answer in all three.
         let what = Language::ALL.map(|language| {
             language.say("Open the address that the program tamga station shows now: it is a new one after each start.")
         });
@@ -82,7 +83,7 @@ async fn this_browser(State(site): State<Arc<Site>>, request: Request, next: Nex
 
 async fn this_device(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
     let given = text(request.headers(), &header::AUTHORIZATION).and_then(|given| given.strip_prefix("Bearer "));
-    // A browser says an origin, a device has none.
+    // Browsers send `Origin`; devices do not.
     let foreign = request.headers().contains_key(header::ORIGIN);
     if foreign || !given.is_some_and(|given| same(given, &site.plan.device_token)) {
         return (StatusCode::FORBIDDEN, "the token in device.token is missing\n").into_response();
@@ -94,7 +95,7 @@ fn text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> Option<&'a str
     headers.get(name)?.to_str().ok()
 }
 
-/// Digests are compared, so that the time it takes says nothing about the token.
+/// Compares digests rather than the strings, so that timing reveals nothing about the token.
 fn same(given: &str, token: &str) -> bool {
     blake3::hash(given.as_bytes()) == blake3::hash(token.as_bytes())
 }

@@ -1,4 +1,5 @@
-//! Members sign with their own key files, each with the own passphrase, which is forgotten at once.
+//! Signing by commission members. Each has their own key file and passphrase, and the passphrase is discarded
+//! immediately.
 
 use super::Site;
 use maud::{Markup, html};
@@ -9,16 +10,17 @@ use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_words::{Language, say};
 
-/// Somebody who can sign the unit's reports on this machine.
+/// A member who can sign the unit's reports on this machine.
 #[derive(Debug, Clone)]
 pub struct Member {
-    /// As people call them: chair, secretary.
+    /// The member's display name, such as "chair" or "secretary".
     pub name: String,
-    /// The `record.key`.
+    /// The path of the member's `record.key`.
     pub key: PathBuf,
 }
 
-/// A field for each member's passphrase, in one of several forms of a page. `sent` is the form that could not be signed.
+/// Renders a checkbox and passphrase field for each member. `form` distinguishes the forms on a page, and `sent` holds
+/// the values of a failed submission.
 pub(super) fn fields(site: &Site, language: Language, form: u8, sent: Option<&HashMap<String, String>>) -> Markup {
     let quorum = site.plan.quorum;
     html! {
@@ -38,12 +40,12 @@ pub(super) fn fields(site: &Site, language: Language, form: u8, sent: Option<&Ha
     }
 }
 
-/// Whether a member's box is ticked: as it was sent, or else as it usually is.
+/// Returns whether a member's checkbox is ticked: as previously submitted, or else the default.
 fn ticked(sent: Option<&HashMap<String, String>>, place: usize, usually: bool) -> bool {
     sent.map_or(usually, |sent| sent.contains_key(&format!("signs{place}")))
 }
 
-/// A box for each member: who will sign. `sent` as in [`fields`].
+/// Renders a checkbox per member for choosing the signers. `sent` is as in [`fields`].
 pub(super) fn choice(site: &Site, language: Language, sent: Option<&HashMap<String, String>>) -> Markup {
     let quorum = site.plan.quorum;
     html! {
@@ -60,14 +62,14 @@ pub(super) fn choice(site: &Site, language: Language, sent: Option<&HashMap<Stri
     }
 }
 
-/// The members whose key files can be read, by place.
+/// Returns the index and key id of each member whose key file is readable.
 pub(super) fn by_key(site: &Site) -> Vec<(usize, KeyId)> {
     let key = |member: &Member| KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record).ok();
     let keys = site.plan.members.iter().enumerate();
     keys.filter_map(|(place, member)| Some((place, key(member)?.public_key().id()))).collect()
 }
 
-/// The public keys of those who will sign, or what is wrong.
+/// Returns the public keys of the chosen signers, or an error message.
 pub(super) fn chosen(
     site: &Site,
     form: &HashMap<String, String>,
@@ -93,7 +95,7 @@ fn not_signed(member: &Member, error: &dyn Display, language: Language) -> Strin
     say!(language, "{name} has not signed: {error}", name = member.name, error)
 }
 
-/// One member's key.
+/// Unlocks one member's key.
 pub(super) fn unlock_one(site: &Site, place: usize, passphrase: &str, language: Language) -> Result<Key, String> {
     let member = &site.plan.members[place];
     let file = KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record);
@@ -101,7 +103,7 @@ pub(super) fn unlock_one(site: &Site, place: usize, passphrase: &str, language: 
     key.map_err(|error| not_signed(member, &error, language))
 }
 
-/// The keys of those who sign, in the order of the members. Or what is wrong, for people.
+/// Unlocks the chosen signers' keys, in member order, or returns an error message.
 pub(super) fn unlock(
     site: &Site,
     form: &HashMap<String, String>,

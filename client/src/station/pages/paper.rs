@@ -1,4 +1,4 @@
-//! Paper to go on with when machines fail: the voters' list with who was admitted, and an empty protocol. Ready to print.
+//! Printable fallbacks for when machines fail: the voter list, showing who was admitted, and a blank protocol.
 
 use super::Site;
 use super::frame::{code_of, language, page};
@@ -45,7 +45,7 @@ async fn index(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respo
     page(&site, language, "/paper", &main)
 }
 
-/// Where it is, and when it was printed.
+/// Renders a heading with the station, unit and time of printing.
 fn heading(site: &Site, language: Language, title: &str) -> Markup {
     let (unit, now) = (site.desk().unit(), time_in_words(site.desk().now_ms()));
     html! {

@@ -1,4 +1,5 @@
-//! The protocol of the count by hand: typed by two members, settled where they differ, signed by one after the other, printed.
+//! The pages for the hand-count protocol. Two members type it independently and resolve any differences. The members
+//! then sign it in turn, and it is printed.
 
 use super::Site;
 use super::frame::{code_of, language, page};
@@ -30,17 +31,17 @@ pub(super) fn routes() -> Router<Arc<Site>> {
         .route("/{language}/protocol/print", get(print))
 }
 
-/// The page works without it; then relations are checked when a member has typed everything.
+/// Serves the live validation script. Without it, relations are checked once a member submits all figures.
 async fn script() -> Response {
     ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], include_str!("protocol.js")).into_response()
 }
 
-/// A field by its name in a form, and back.
+/// Returns a field's name in the HTML form.
 fn name_of(field: Field) -> String {
     format!("f{}-{}", field.constituency, field.place)
 }
 
-/// The sheet that a form or an address asks for.
+/// Returns the sheet selected by the form fields or query parameters.
 pub(super) fn sheet<'a>(site: &'a Site, asked: &Fields) -> Option<Sheet<'a>> {
     let also = asked.get("also").map_or("", String::as_str);
     let also: Vec<u32> = also.split(|sign: char| !sign.is_ascii_digit()).filter_map(|one| one.parse().ok()).collect();
@@ -56,12 +57,12 @@ async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(ask
     page(&site, language, "/protocol", &content(&site, language, &asked, notice))
 }
 
-/// What is to be done next.
+/// Renders the next step of the workflow.
 fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool, String)>) -> Markup {
     let (day, sheet) = (site.desk().day(), sheet(site, asked));
     let closed = day.is_closed() || asked.contains_key("closed");
     let (count, corrected) = (day.count.unwrap_or_default(), day.corrected);
-    // What a form said, if it could not be used.
+    // The submitted values, if this step's form was rejected.
     let sent = |step: &str| asked.get("step").is_some_and(|sent| sent == step).then_some(asked);
     html! {
         h1 { (language.say("Protocol of the count by hand")) }
@@ -96,7 +97,7 @@ fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool
     }
 }
 
-/// A group of fields, as on the paper, each with what it is called.
+/// A group of fields as on the paper form, each with its label.
 pub(super) struct Group {
     pub(super) title: String,
     pub(super) fields: Vec<(Field, String)>,
@@ -119,7 +120,7 @@ pub(super) fn groups(sheet: &Sheet<'_>, language: Language) -> Vec<Group> {
     std::iter::once(lines).chain(sheet.own.iter().chain(&sheet.others).map(ballot)).collect()
 }
 
-/// Candidates by name, against all, invalid papers.
+/// Returns the labels of a ballot's positions: the candidates, "against all" and invalid ballots.
 fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
     let candidates = constituency.candidates.iter();
     let names =
@@ -127,7 +128,7 @@ fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
     names.chain([language.say("Against all").to_owned(), language.say("Invalid papers").to_owned()]).collect()
 }
 
-/// A row: what the field is called, the field, and a sentence if a relation does not hold.
+/// Renders a field with its label, and a message if a relation does not hold.
 fn row(
     (field, title): (Field, &str),
     value: Option<String>,
@@ -147,7 +148,7 @@ fn row(
     }
 }
 
-/// Sentences by field.
+/// Returns the validation messages, keyed by field name.
 fn remarks(sheet: &Sheet<'_>, figures: &Figures, language: Language) -> BTreeMap<String, String> {
     let mut said = BTreeMap::<String, String>::new();
     for remark in sheet.remarks(figures) {
@@ -160,7 +161,7 @@ fn remarks(sheet: &Sheet<'_>, figures: &Figures, language: Language) -> BTreeMap
     said
 }
 
-/// One member types the paper. What the other one has typed is not shown.
+/// Renders the form in which one member types the protocol. The other member's figures are hidden.
 fn typing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, asked: &Fields) -> Markup {
     let known = site.desk().known_figures(sheet);
     let typed = |field: Field| {
@@ -219,8 +220,8 @@ fn numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// Another form, and papers of constituencies whose ballots were not handed out at this desk. Members find them while they type:
-/// the script sends along what stands in the fields.
+/// Renders the controls for choosing another form, or adding constituencies whose ballots were not issued at this desk.
+/// Members may find such ballots while typing, so the script resubmits the figures entered so far.
 fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -> Markup {
     let forms = site.desk().forms();
     html! {
@@ -243,7 +244,7 @@ fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -
     }
 }
 
-/// Fields in which the two members differ, or that break a relation: looked up on the paper again.
+/// Renders the fields on which the two members disagree, or that break a relation, for rechecking against the paper.
 fn settling(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
     let (open, figures) = (count.open(), count.figures());
     let differ = !open.is_empty();
@@ -293,7 +294,7 @@ fn again(language: Language) -> Markup {
     }
 }
 
-/// What both members have typed.
+/// Renders the figures that both members agree on.
 fn agreed(language: Language, sheet: &Sheet<'_>, figures: &Figures) -> Markup {
     html! {
         @for group in groups(sheet, language) {
@@ -307,7 +308,7 @@ fn agreed(language: Language, sheet: &Sheet<'_>, figures: &Figures) -> Markup {
     }
 }
 
-/// Both agree: who signs?
+/// Renders the agreed figures for review, and asks who will sign.
 fn review(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
     let figures = count.figures();
     let said = remarks(sheet, &figures, language);
@@ -328,14 +329,14 @@ fn review(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, sen
     }
 }
 
-/// Who signs the protocol.
+/// A member who is to sign the protocol.
 struct Signer {
     name: String,
     key: KeyId,
     signed: bool,
 }
 
-/// The chair first, as on the paper.
+/// Returns the signers with the chair first, as on the paper form.
 fn signers(site: &Site, count: &Count) -> Vec<Signer> {
     let members = members::by_key(site);
     let place = |key: KeyId| members.iter().find(|(_, id)| *id == key).map(|(place, _)| *place);
@@ -348,7 +349,7 @@ fn signers(site: &Site, count: &Count) -> Vec<Signer> {
     signers.into_iter().map(signer).collect()
 }
 
-/// One member after the other signs the figures that stand here; then what has become of it.
+/// Renders the signing step, in which members sign in turn, and then the protocol's status.
 fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) -> Markup {
     let signers = signers(site, count);
     let due = signers.iter().find(|signer| !signer.signed).map(|signer| signer.key);
@@ -409,7 +410,7 @@ fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) ->
     }
 }
 
-/// Why a protocol is replaced, in the order of its numbers from 1.
+/// Returns the reasons for replacing a protocol, in the order of their codes, starting at 1.
 fn reasons(language: Language) -> [&'static str; 7] {
     [
         language.say("arithmetic"),
@@ -439,12 +440,12 @@ fn correcting(language: Language) -> Markup {
     }
 }
 
-/// On the ballot of another constituency.
+/// Returns whether a field belongs to another constituency's ballot.
 fn is_foreign(sheet: &Sheet<'_>, field: Field) -> bool {
     sheet.others.iter().any(|one| one.number == field.constituency)
 }
 
-/// The figures of a form, and the first field without one.
+/// Parses the submitted figures, and returns them with the first field that has no valid number.
 fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
     let (mut figures, mut missing) = (Figures::new(), None);
     for field in sheet.fields() {
@@ -452,7 +453,7 @@ fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
         let digits: String = typed.chars().filter(|sign| !sign.is_whitespace()).collect();
         match digits.parse::<u32>() {
             Ok(figure) => drop(figures.insert(field, figure)),
-            // Most positions of a foreign ballot have no vote: there nobody types zeros.
+            // Most positions on another constituency's ballot have no votes, so an empty field there means zero.
             Err(_) if typed.is_empty() && is_foreign(sheet, field) => drop(figures.insert(field, 0)),
             Err(_) => missing = missing.or(Some(field)),
         }
@@ -460,7 +461,7 @@ fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
     (figures, missing)
 }
 
-/// What is wrong with the figures that are typed so far: sentences by field.
+/// Validates the figures typed so far, and returns messages by field.
 async fn check(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
     let (Some(language), Some(sheet)) = (language(&code), sheet(&site, &fields)) else {
         return StatusCode::NOT_FOUND.into_response();
@@ -491,7 +492,7 @@ async fn act(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(field
             site.shown().remark = notice;
             Redirect::to(&format!("/{}/protocol", code_of(language))).into_response()
         }
-        // Shown at once, so that nothing of what was typed is lost.
+        // Render directly instead of redirecting, so that the typed values are not lost.
         Err(text) => page(&site, language, "/protocol", &content(&site, language, &fields, Some((false, text)))),
     }
 }
@@ -516,7 +517,7 @@ fn typed(site: &Site, fields: &Fields, language: Language) -> Done {
         return Err(missing(gap, &sheet, language));
     }
     let by = fields.get("by").filter(|by| site.plan.members.iter().any(|member| member.name == **by));
-    // The button was pressed twice. With an error the figures would stay in the fields, and the next member has to type alone.
+    // Ignore a double submit. An error page would show these figures to the next member, who must type independently.
     let same = |typed: &Typed| Some(&typed.by) == by && typed.figures == figures;
     if site.desk().day().count.is_some_and(|count| count.typed.iter().any(same)) {
         return Ok(None);
@@ -552,7 +553,7 @@ async fn signed(site: &Site, fields: &Fields, language: Language) -> Done {
     let Some((place, _)) = member else {
         return Err(language.say("This member's key is not on this machine.").to_owned());
     };
-    // In another window the figures may have been typed anew since this page was opened.
+    // The figures may have been retyped in another window since this page was opened.
     let shown = fields.get("record").and_then(|record| record.parse::<RecordId>().ok());
     let drafted = site.desk().day().count.and_then(|count| count.record());
     let Some(shown) = shown.filter(|shown| drafted == Some(*shown)) else {
@@ -569,12 +570,12 @@ async fn signed(site: &Site, fields: &Fields, language: Language) -> Done {
             Ok(Some(say!(language, "Recorded, with a remark: {remarks}", remarks)))
         }
         Some(Reported::NotTaken(reason)) => Err(say!(language, "No node takes the protocol: {reason}", reason)),
-        // The page itself says the rest.
+        // The page itself shows the other outcomes.
         _ => Ok(None),
     }
 }
 
-/// The protocol as the ledger has it, for the station's own paper, with its code and an address for telephones.
+/// Renders the recorded protocol for printing, with its short code and a QR code for phones.
 async fn print(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
     let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let (Some(count), Some(sheet)) = (site.desk().day().count, site.desk().sheet(None, &[])) else {
@@ -618,7 +619,7 @@ async fn print(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respo
     page(&site, language, "/protocol/print", &main)
 }
 
-/// Lines and votes as recorded. So few papers that they would tell who voted how are not on the paper either.
+/// Renders the recorded lines and votes. Counts so small that they would reveal votes are left off the paper too.
 fn figures_of(protocol: &Protocol, sheet: &Sheet<'_>, language: Language) -> Markup {
     let hidden = protocol.counts.is_empty();
     let papers = protocol.cells.iter().filter(|cell| cell.papers > 0);

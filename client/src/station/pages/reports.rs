@@ -1,4 +1,4 @@
-//! What the unit's members can report next, and what they sign.
+//! The forms for the reports that a unit's members can make next, and the signing of those reports.
 
 use super::Site;
 use super::frame::code_of;
@@ -18,7 +18,7 @@ use tamga_words::{Language, say};
 
 pub(super) type Fields = HashMap<String, String>;
 
-/// What people count.
+/// A figure that members count by hand.
 #[derive(Clone, Copy)]
 enum Figure {
     PrintedOwn,
@@ -57,7 +57,7 @@ impl Figure {
     }
 }
 
-/// A phase as people call it.
+/// Returns a phase's display name.
 pub(super) const fn name(phase: Phase, language: Language) -> &'static str {
     match phase {
         Phase::Open => language.say("Opening"),
@@ -73,7 +73,7 @@ pub(super) const fn name(phase: Phase, language: Language) -> &'static str {
     }
 }
 
-/// A form with what was typed in it, if it was sent and nothing was signed.
+/// A report's form, with the typed values if it was submitted but not signed.
 struct ReportForm<'a> {
     site: &'a Site,
     language: Language,
@@ -123,14 +123,15 @@ impl ReportForm<'_> {
     }
 }
 
-/// The check box with which members sign in spite of a warning. If the form could not be signed, the page comes back with the
-/// box as it was: with it empty, the same warning would stop them again.
+/// Renders the checkbox for signing despite a warning. It keeps its state if signing fails, since otherwise the same
+/// warning would stop the members again.
 fn anyway(sheet: &ReportForm<'_>, name: &str, text: &str) -> Markup {
     let ticked = sheet.typed.is_some_and(|typed| typed.contains_key(name));
     html! { label { input type="checkbox" name=(name) value="yes" checked[ticked]; " " (text) } }
 }
 
-/// The reports that can come next; of a unit that has closed, the one with which it goes on. `typed` is what was sent and not signed.
+/// Renders the forms for the reports that can come next. A closed unit can only resume. `typed` holds the values of a
+/// failed submission.
 pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) -> Markup {
     let sheet = |phase: Phase| {
         let sent = typed.get("phase").is_some_and(|sent| *sent == (phase as u8).to_string());
@@ -209,7 +210,7 @@ fn opening(sheet: &ReportForm<'_>) -> Markup {
     )
 }
 
-/// A piece of equipment; or this machine itself, which takes over in the middle of the day.
+/// Renders the form for replacing a piece of equipment, or for this machine to take over during the day.
 fn replacing(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
     let (language, listed) = (sheet.language, sheet.site.desk().listed().map(|listed| listed.to_string()));
     let listed = day.list_total.map(|total| total.to_string()).or(listed);
@@ -232,10 +233,10 @@ fn replacing(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
     )
 }
 
-/// How many voters were admitted, for the members to confirm. `said` is what they have said before.
+/// Renders the number of admitted voters for the members to confirm. `said` is what they entered before.
 fn admitted(sheet: &ReportForm<'_>, day: &Day, said: Option<[u32; 2]>) -> Markup {
     let language = sheet.language;
-    // The ledger's word. Where it has no opening, the other machine had no line either.
+    // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
     let read = day.elsewhere.filter(|_| day.has_begun());
     let known = read.and(day.in_ledger()).or(said);
     let [own, other] = [0, 1].map(|place| known.map(|known| known[place].to_string()));
@@ -254,7 +255,8 @@ fn admitted(sheet: &ReportForm<'_>, day: &Day, said: Option<[u32; 2]>) -> Markup
     }
 }
 
-/// For members who typed a wrong number when this machine took the place of another one: it would be in every report that follows.
+/// Renders the form for correcting a mistyped voter count after a takeover. The error would otherwise carry into every
+/// later report.
 pub(super) fn correcting(site: &Site, day: &Day, language: Language) -> Markup {
     let sheet = ReportForm { site, language, phase: Phase::Replace, typed: None };
     let title = language.say("Correct how many voters were admitted");
@@ -273,7 +275,7 @@ fn balance(sheet: &ReportForm<'_>) -> Markup {
     sheet.form(sheet.language.say("Report the balance"), &html! { (sheet.figures()) (different(sheet)) })
 }
 
-/// Shown once other numbers were typed than before.
+/// Renders the override for seal or serial numbers that differ from earlier ones, after a failed submission.
 fn others(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     html! {
         @if sheet.typed.is_some() && day.named_before(sheet.phase).is_some() {
@@ -282,7 +284,7 @@ fn others(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     }
 }
 
-/// Shown once the figures did not add up.
+/// Renders the override for figures that do not add up, after a failed submission.
 fn different(sheet: &ReportForm<'_>) -> Markup {
     html! {
         @if sheet.typed.is_some() {
@@ -308,8 +310,8 @@ fn closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     )
 }
 
-/// Voters who have no ballot. That they left without it is signed with the closing: it cannot be taken back, and until then they
-/// may come again for the ballot.
+/// Renders the admitted voters who have no ballot yet. Members only sign that they left when closing, because that is
+/// irreversible and they may still return for their ballot.
 fn leaving(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let due = day.due().into_iter().filter_map(|visit| Some((visit.at_ms, visit.records.last()?.to_string())));
     let (language, due) = (sheet.language, due.collect::<Vec<_>>());
@@ -331,7 +333,7 @@ fn early(site: &Site) -> bool {
     !site.desk().unit().is_mobile() && site.desk().nodes_ms() < site.desk().closes_ms()
 }
 
-/// Signs what the form says and hands it in. What became of it, or why it was not done, for people.
+/// Signs and submits the report in the form. Returns its outcome, or a message explaining why it was not submitted.
 pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Result<(Phase, Reported), String> {
     let number = fields.get("phase").and_then(|phase| phase.parse().ok()).and_then(Phase::from_number);
     let kind = number.ok_or_else(|| language.say("This form is not of these pages.").to_owned())?;
@@ -352,17 +354,18 @@ pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Re
     }
     let keys = members::unlock(site, fields, language)?;
     let body = if kind == Phase::Open { StationPhase { roles: roles(&keys), ..body } } else { body };
-    // Without an answer from the nodes people press the button again, while the first report is on its way.
+    // If the nodes are slow, people press the button again while the first report is still in flight.
     if !can_follow(kind, &site.desk().day()) {
         return Err(language.say("This was reported already. Nothing was signed.").to_owned());
     }
-    // The ledger judges it by its arrival: one that is kept comes after the hour, and the second closing is refused with it.
+    // Resuming needs a connection. The ledger judges by arrival time, so a stored report would arrive after closing
+    // time and be refused, along with the second closing.
     if kind == Phase::Resume && site.desk().day().is_closed() && site.desk().catch_up().await.is_err() {
         return Err(language.say("Not possible without a line").to_owned());
     }
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
     for (identification, ballot) in left {
-        // If the ledger refuses it, the list of reports says so.
+        // If the ledger refuses this record, the list of reports shows it.
         let signed = site.desk().left_without_ballot(&signers, &identification, ballot).await;
         signed.map_err(|error| language.fault(&error.to_string()))?;
     }
@@ -374,7 +377,8 @@ pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Re
     }
 }
 
-/// Of whom members sign that they left without a ballot: as the form showed them, without those who got it since.
+/// Returns the voters recorded as leaving without a ballot: those that the form showed, minus any who have received one
+/// since.
 fn left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
     let shown = fields.get("left").map_or("", String::as_str);
     let due = day.due().into_iter().filter_map(|visit| visit.records.last().copied());
@@ -393,7 +397,7 @@ fn can_follow(kind: Phase, day: &Day) -> bool {
         Phase::Suspend => day.is_open(),
         Phase::Resume => day.has_begun() && !day.is_open(),
         Phase::OfflineStart => day.is_open() && !day.is_offline(),
-        // The ledger refuses it while voting is interrupted.
+        // The ledger refuses it while voting is suspended.
         Phase::OfflineEnd => day.is_open() && day.is_declared_offline(),
         Phase::BoxOut => day.is_open() && !day.is_box_out(),
         Phase::BoxIn => day.is_box_out(),
@@ -402,7 +406,7 @@ fn can_follow(kind: Phase, day: &Day) -> bool {
     }
 }
 
-/// What became of a report with this name.
+/// Describes the outcome of the report called `name`.
 pub(super) fn became(name: &str, reported: &Reported, language: Language) -> String {
     match reported {
         Reported::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
@@ -420,15 +424,15 @@ pub(super) fn became(name: &str, reported: &Reported, language: Language) -> Str
     }
 }
 
-/// The numbers that were named before, if these are not the same. For the ledger a seal with one wrong letter is another
-/// seal, and it remarks that.
+/// Returns the previously reported seal or serial numbers if the new ones differ. The ledger treats a seal number with
+/// one typo as a different seal, and flags it.
 fn named_otherwise(kind: Phase, body: &StationPhase, day: &Day) -> Option<String> {
     let mut before = day.named_before(kind)?;
     let mut now: Vec<&String> = body.seals.iter().collect();
     before.sort_unstable();
     now.sort_unstable();
     let is_same = match kind {
-        // Where the opening named no equipment, there is no right number to type.
+        // If the opening report listed no equipment, there is nothing to match.
         Phase::Replace => before.is_empty() || body.equipment.first().is_some_and(|old| before.contains(&old)),
         _ => before == now,
     };
@@ -436,7 +440,8 @@ fn named_otherwise(kind: Phase, body: &StationPhase, day: &Day) -> Option<String
     (!is_same).then(|| if before.is_empty() { "–".to_owned() } else { before.join(", ") })
 }
 
-/// What does not add up, as the ledger would remark it. So many voters are signed to have left without a ballot.
+/// Returns the discrepancies that the ledger would flag. `leaving` is how many more voters are about to be recorded as
+/// leaving without a ballot.
 fn wrong(counters: &Counters, day: &Day, leaving: usize) -> Vec<Discrepancy> {
     let [identified_local, identified_remote] = day.admitted();
     let left = day.without_ballot().iter().sum::<u32>() as usize + leaving;
@@ -465,13 +470,13 @@ fn in_words(&Discrepancy { term, reported, due }: &Discrepancy, language: Langua
 fn roles(keys: &[(usize, Key)]) -> Vec<MemberRole> {
     let role = |(place, key): &(usize, Key)| MemberRole {
         key: key.signer().public_key().id(),
-        // Chair, secretary, and then members.
+        // The roles are chair, secretary, and then ordinary members.
         role: u8::try_from(place + 1).unwrap_or(3).min(3),
     };
     keys.iter().map(role).collect()
 }
 
-/// A number as people type it, in groups or not.
+/// Parses a typed number, allowing spaces between digit groups.
 pub(super) fn figure(fields: &Fields, name: &str, language: Language) -> Result<u32, String> {
     let typed = fields.get(name).map_or("", String::as_str).trim();
     let digits: String = typed.split_whitespace().collect();
@@ -481,7 +486,7 @@ pub(super) fn figure(fields: &Fields, name: &str, language: Language) -> Result<
 fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language) -> Result<StationPhase, String> {
     let typed = |name: &str| fields.get(name).map_or("", String::as_str).trim();
     let figure = |name: &str| figure(fields, name, language);
-    // People type commas, too: a seal with a comma at its end would be another seal in the evening.
+    // Split on commas too. Otherwise a trailing comma would make the seal number differ in the evening.
     let listed = |name: &str| {
         let numbers = typed(name).split(|sign: char| sign.is_whitespace() || sign == ',' || sign == ';');
         numbers.filter(|number| !number.is_empty()).map(str::to_owned).collect::<Vec<_>>()
@@ -489,7 +494,7 @@ fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language
     let counters = || -> Result<Counters, String> {
         let mut admitted = day.admitted();
         if kind == Phase::Balance {
-            // Without those whose ballot is still due: ballots and voters would differ.
+            // Exclude voters who are still waiting for a ballot, or the ballot and voter counts would differ.
             day.due().iter().for_each(|visit| admitted[usize::from(visit.remote)] -= 1);
         }
         let [identified_local, identified_remote] = admitted;

@@ -181,7 +181,7 @@ struct Progress {
     next: String,
     #[serde(skip)]
     lines: Vec<String>,
-    /// Who should run that command.
+    /// The party that should run that command.
     #[serde(skip)]
     who: &'static str,
 }
