@@ -1,5 +1,5 @@
 //! Computes a [`View`] from the judging state. This runs in apply for every pending checkpoint. Each view shares its
-//! unchanged parts with the previous one, so many unpublished views cost little.
+//! unchanged parts with the previous one, which keeps unpublished views cheap.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -69,7 +69,8 @@ pub struct ActView {
     pub issuer: Option<Issuer>,
     /// The number of the issuing constituency, station or court, or 0 if there is only one such issuer.
     pub issuer_number: u32,
-    /// What it does, by name: `annul`, `cancel`, `suspend`, `strike`, `withdraw`, `recount`, `lot`, `extend`, `elect`, `succeed`.
+    /// The name of its effect: `annul`, `cancel`, `suspend`, `strike`, `withdraw`, `recount`, `lot`, `extend`, `elect`
+    /// or `succeed`.
     pub effect: String,
     /// The record id of the act that this one cancels or suspends.
     pub act: Option<String>,

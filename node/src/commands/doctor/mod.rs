@@ -35,9 +35,9 @@ struct Check {
     /// A short name that stays the same between versions.
     check: &'static str,
     state: State,
-    /// What was found, in one sentence.
+    /// The finding, in one sentence.
     found: String,
-    /// What to do about it.
+    /// The action that the operator should take.
     #[serde(skip_serializing_if = "Option::is_none")]
     todo: Option<String>,
 }
