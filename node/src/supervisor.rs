@@ -1,6 +1,6 @@
 //! Starts and supervises the node's long-lived tasks, each under a name that operators see.
 //!
-//! | kind | if it panics or ends before it is told to |
+//! | kind | if it panics or ends before shutdown |
 //! |---|---|
 //! | essential | the node stops and reports the task's name and the reason |
 //! | side | it restarts with exponential backoff; `/status` and `tamga_task_failures_total` show the failure |

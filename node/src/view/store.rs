@@ -95,7 +95,7 @@ pub struct SledViews {
     database: sled::Db,
     folder: PathBuf,
     disk: Arc<dyn Disk>,
-    /// What was written last, so that only what changed is written.
+    /// The last view written, so that the next write can skip unchanged parts.
     last: Mutex<Option<Arc<View>>>,
 }
 
