@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::{Store, StoreError, StoredTree};
@@ -56,15 +57,16 @@ impl Receipts for ReceiptsService {
         });
         let ids = ids.collect::<Result<Vec<_>, _>>()?;
         let none = || Response::new(GetReceiptsReply::default());
-        let mut leaves: Vec<LeafIndex> = ids.iter().filter_map(|id| self.site.core.lookup(id)).collect();
+        let find = |id: RecordId| Some((id, self.site.core.lookup_by_prefix(&id)?));
+        let mut leaves: Vec<(RecordId, LeafIndex)> = ids.into_iter().filter_map(find).collect();
         // After a failed read, records would seem to be missing.
         self.site.serves().map_err(Problem::into_grpc)?;
-        let Some(last) = leaves.iter().copied().max() else { return Ok(none()) };
+        let Some(last) = leaves.iter().map(|(_, leaf)| *leaf).max() else { return Ok(none()) };
         let wait = self.site.wait(wait_ms).unwrap_or(Duration::ZERO);
         let covering = self.site.core.covering(last, wait).await;
         let covering = covering.map_err(|error| Problem::receipt(&error).into_grpc())?;
         let Some(published) = covering.or_else(|| self.site.published().ok()) else { return Ok(none()) };
-        leaves.retain(|leaf| leaf.within(published.checkpoint.size).is_ok());
+        leaves.retain(|(_, leaf)| leaf.within(published.checkpoint.size).is_ok());
         let cache = Arc::clone(&self.site.tile_cache);
         let store = Arc::clone(self.site.core.store());
         let receipts = self.site.capacity.device_threads.run(move || many(&cache, &store, leaves, &published)).await;
@@ -77,16 +79,19 @@ impl Receipts for ReceiptsService {
 fn many(
     cache: &TileCache,
     store: &Store,
-    leaves: Vec<LeafIndex>,
+    leaves: Vec<(RecordId, LeafIndex)>,
     published: &Published,
 ) -> Result<Vec<Bytes>, ProveError<StoreError>> {
     let (mut receipts, mut total) = (Vec::with_capacity(leaves.len()), 0);
-    for leaf in leaves {
+    for (id, leaf) in leaves {
+        let entry = store.entry(leaf).map_err(ProveError::Read)?;
+        if !Entry::from_bytes(&entry).is_ok_and(|entry| entry.record_id() == id) {
+            continue;
+        }
         let proof = TwinInclusionProof {
             sha256: prove(cache, store, leaf, published.checkpoint.size)?,
             blake3: prove(cache, store, leaf, published.checkpoint.size)?,
         };
-        let entry = store.entry(leaf).map_err(ProveError::Read)?;
         let receipt = Receipt { leaf, entry, proof, checkpoint: published.note.clone() }.to_bytes();
         total += receipt.len();
         receipts.push(receipt.into());

@@ -84,7 +84,7 @@ impl Ledger {
 
     /// The leaf that the index has for the first half of an id. One that is judged but not yet stored does not count: a
     /// waiting caller gets its verdict from apply.
-    fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
+    pub(crate) fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.state.read().leaf_of(id)?;
         LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())
     }

@@ -194,6 +194,12 @@ impl Core {
         self.parts.ledger.lookup(id)
     }
 
+    /// Like [`lookup`](Self::lookup), but matches only the first half of the id and reads no entry. The caller must
+    /// compare the whole id with the entry.
+    pub(crate) fn lookup_by_prefix(&self, id: &RecordId) -> Option<LeafIndex> {
+        self.parts.ledger.stored_leaf(id)
+    }
+
     /// A receipt against the latest published checkpoint; waits until one covers the leaf.
     ///
     /// # Errors
