@@ -21,6 +21,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
@@ -200,8 +201,15 @@ impl Consensus {
             return Ok(applied);
         }
         let patience = Duration::from_millis(self.0.config.read_timeout_ms);
-        let read = tokio::time::timeout(patience, self.read_position_applied()).await;
+        let read = tokio::time::timeout(patience, self.read_position_applied_boxed()).await;
         read.unwrap_or_else(|_| Err(ReadError::Unavailable(format!("no answer within {patience:?}"))))
+    }
+
+    /// Boxes openraft's deeply nested future. Inlined, it enlarges every submission's future and makes callers exceed
+    /// the compiler's recursion limit.
+    #[inline(never)]
+    fn read_position_applied_boxed(&self) -> BoxFuture<'_, Result<LogPosition, ReadError>> {
+        Box::pin(self.read_position_applied())
     }
 
     async fn read_position_applied(&self) -> Result<LogPosition, ReadError> {
