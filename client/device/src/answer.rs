@@ -1,4 +1,4 @@
-//! What nodes say, verified before anybody acts on it.
+//! Verifies the nodes' answers before the caller acts on them.
 
 use crate::proto::submit_reply::Answer;
 use std::iter::once;
@@ -10,19 +10,19 @@ use tamga_ledger::submission::submission_digest;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
 
-/// A node's word on a submission, its signature verified.
+/// A node's answer to a submission, with its signature verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// The record will be in the ledger, or is, with a verdict.
+    /// The node promised that the record is, or will be, in the ledger with a verdict.
     Promised {
-        /// What was promised.
+        /// The decoded promise.
         promise: Promise,
-        /// The signed bytes: evidence, if the promise is broken.
+        /// The signed bytes, which serve as evidence if the promise is broken.
         bytes: Vec<u8>,
     },
-    /// The node did not take it; it is not in the ledger and will not be by this.
+    /// The node refused the submission, so this attempt does not add the record to the ledger.
     Refused {
-        /// Why, for programs and people.
+        /// The reason, as a code for programs and a text for people.
         refusal: NodeRefusal,
         /// The signed bytes.
         bytes: Vec<u8>,
@@ -30,7 +30,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Where the record is and what the rules said, if that is known already.
+    /// Returns the record's position and verdict, if it has been judged.
     #[must_use]
     pub const fn judged(&self) -> Option<&Judged> {
         match self {
@@ -39,7 +39,7 @@ impl Outcome {
         }
     }
 
-    /// What the rules said, if that is known already.
+    /// Returns the record's verdict, if it has been judged.
     #[must_use]
     pub fn verdict(&self) -> Option<&Verdict> {
         self.judged().map(|judged| &judged.verdict)
@@ -57,47 +57,47 @@ impl Outcome {
     }
 }
 
-/// An outcome and how it came.
+/// An outcome, with the node that returned it and the number of attempts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answered {
-    /// What the node said.
+    /// The node's answer.
     pub outcome: Outcome,
-    /// Which node said it.
+    /// The id of the node that answered.
     pub node: u32,
-    /// How many times the bytes were sent, all nodes together.
+    /// How many times the submission was sent, across all nodes.
     pub sent: u32,
 }
 
-/// A submission as it goes out, with what an answer has to match.
+/// An encoded submission, with the record id that a promise must match.
 #[derive(Debug, Clone)]
 pub(super) struct Outgoing {
     pub(super) bytes: bytes::Bytes,
     pub(super) id: RecordId,
 }
 
-/// What to do with an answer.
+/// The classification of an answer, which decides the next step.
 pub(super) enum Reading {
-    /// Rely on it.
+    /// The answer is verified and can be used.
     Final(Outcome),
-    /// Another node may know better: this one lags behind (it does not know a key that signed).
+    /// The node may be lagging (for example, it does not know a signing key), so another may answer differently.
     Lagging(Outcome),
-    /// A signature that does not verify: perhaps under a key that came later.
+    /// The signature does not verify. The node may have rotated its key.
     Unsigned { what: String },
-    /// Ask again, here or elsewhere.
+    /// Retry, on this node or another.
     Retry { what: String, after: Duration },
-    /// Ask another node: this one takes nothing for a while and says so itself.
+    /// Try another node: this one reports that it is not accepting submissions for now.
     Elsewhere { what: String },
 }
 
-/// Codes of refusals that only say that the node has not caught up.
+/// Refusal codes that may only mean that the node has not caught up.
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 
-/// The node that was asked, and the key that it signs its answers with as far as the caller was told.
+/// The node that was asked, and its promise key as known when the client was created.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Answering {
     pub(super) node: u32,
     pub(super) key: PublicKey,
-    /// The same key, made ready once for the many promises of a day.
+    /// The same key, precomputed for verifying many promises.
     prepared: VerificationKey,
 }
 
@@ -109,9 +109,9 @@ impl Answering {
 
 pub(super) fn read(answer: Option<Answer>, sent: &Outgoing, asked: &Answering, trust: &Trust) -> Reading {
     let node = asked.node;
-    // None of another node: its answers do not count here.
+    // Allow no keys for any other node: only the node that was asked may answer.
     let keys = |id: u32| if id == node { usize::MAX } else { 0 };
-    // Those that the organisations have registered since.
+    // Keys that the organisations have registered since the client was created.
     let later = |id: u32| trust.registry().promise_keys(id);
     let bad = |what: String| Reading::Retry { what, after: Duration::ZERO };
     match answer {
@@ -155,7 +155,7 @@ pub(super) fn read(answer: Option<Answer>, sent: &Outgoing, asked: &Answering, t
     }
 }
 
-/// A node's text, bounded: it is shown to people and kept in errors.
+/// Truncates a node's text and strips control characters, because it is shown to users and stored in errors.
 pub(super) fn shortened(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(300).collect()
 }

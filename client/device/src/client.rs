@@ -1,4 +1,4 @@
-//! The device client: one submission at a time, any node, the same bytes until somebody answers.
+//! The device client, which resends the same bytes to one node after another until it gets an answer.
 
 use super::answer::{Answered, Outcome, Outgoing, shortened};
 use super::channel::{NodeChannel, NodeEndpoint};
@@ -21,21 +21,21 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tokio::time::{Instant, timeout};
 
-/// How patient a device is.
+/// Timeouts and limits of a device client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DeviceOptions {
-    /// After this the caller gets [`DeviceError::Deadline`].
+    /// The time after which a call fails with [`DeviceError::Deadline`].
     pub deadline: Duration,
     /// How long one node may take for one answer, on top of `wait`.
     pub attempt: Duration,
     /// How long a node may wait for the verdict before it answers with a pending promise. The device then asks
     /// the next node.
     pub wait: Duration,
-    /// The pause before a node that has failed is asked again. It doubles with each failure, and has jitter.
+    /// The initial delay before a failed node is retried. It doubles with each failure, and has jitter.
     pub backoff_min: Duration,
-    /// The longest pause.
+    /// The maximum delay between retries.
     pub backoff_max: Duration,
-    /// Most submissions in flight on one stream.
+    /// The maximum number of submissions in flight on one stream.
     pub window: usize,
 }
 
@@ -60,28 +60,31 @@ pub struct DeviceClient {
 
 #[derive(Debug)]
 pub(super) struct Inner {
-    /// What the caller gave.
+    /// The trust that the caller supplied.
     pub(super) trust: Arc<Trust>,
-    /// What nodes have proven beyond it.
+    /// The trust after the policy changes that nodes have proven since, with their history.
     learned: RwLock<(Arc<Trust>, Arc<History>)>,
     pub(super) nodes: Vec<NodeChannel>,
     pub(super) options: DeviceOptions,
     pub(super) entropy: Arc<dyn Entropy>,
-    /// The place of the node that returned the last verdict. Submissions start there.
+    /// The index of the node that returned the last verdict. Submissions start there.
     preferred: AtomicUsize,
-    /// The place of the node that last returned a verdict or answered a read. Reads start there. It is kept apart from
+    /// The index of the node that last returned a verdict or answered a read. Reads start there. It is separate from
     /// `preferred` because a node that is cut off from its peers still answers reads.
     reader: AtomicUsize,
-    /// Where promises are kept, if they are.
+    /// The store for promises, if one was set.
     book: OnceLock<Arc<PromiseBook>>,
 }
 
 impl DeviceClient {
-    /// A client of these nodes, of which `trust` knows (the genesis record's, and those of decisions walked since), the first preferred. Connects on first use; call it inside a tokio
-    /// runtime.
+    /// Creates a client for the given nodes, initially preferring the first.
+    ///
+    /// `trust` must know each node, from the genesis record or from a later decision that it has followed. The client
+    /// connects on first use. Call this inside a tokio runtime.
     ///
     /// # Errors
-    /// [`DeviceError::NoNodes`], [`DeviceError::UnknownNode`], [`DeviceError::Address`], [`DeviceError::Tls`].
+    /// [`DeviceError::NoNodes`] if `endpoints` is empty, [`DeviceError::UnknownNode`] if a node is not registered, and
+    /// [`DeviceError::Address`] or [`DeviceError::Tls`] if an endpoint's address or TLS settings are unusable.
     pub fn new(
         trust: Arc<Trust>,
         endpoints: &[NodeEndpoint],
@@ -93,11 +96,12 @@ impl DeviceClient {
         Self::of_nodes(trust, &nodes, endpoints, options, dial, entropy)
     }
 
-    /// As [`new`](Self::new), with the nodes as they are known by now: those that were added since have proven themselves
-    /// by receipts ([`Nodes::learn`]), those that were removed are not spoken to.
+    /// Like [`new`](Self::new), but looks the endpoints up in a more recent set of nodes.
+    ///
+    /// That set includes added nodes that were proven by receipts ([`Nodes::learn`]). Removed nodes are not contacted.
     ///
     /// # Errors
-    /// As [`new`](Self::new).
+    /// Same as [`new`](Self::new).
     pub fn of_nodes(
         trust: Arc<Trust>,
         nodes: &Nodes,
@@ -118,7 +122,7 @@ impl DeviceClient {
         Ok(Self { inner: Arc::new(Inner { learned, trust, nodes, options, entropy, preferred, reader, book }) })
     }
 
-    /// A client for another device in this process: it shares the connections, and keeps its own promises.
+    /// Creates a client for another device in this process. It shares the connections but not the promise book.
     #[must_use]
     pub fn for_another_device(&self) -> Self {
         let Inner { trust, nodes, options, entropy, .. } = &*self.inner;
@@ -136,34 +140,35 @@ impl DeviceClient {
         }
     }
 
-    /// Begins with the node at this place among those configured (any number), and goes on with the others.
+    /// Makes the client try the node at this index first. The index wraps around, so any number is valid.
     #[must_use]
     pub fn beginning_at(self, place: usize) -> Self {
         self.inner.prefer(place);
         self
     }
 
-    /// From now on every promise is kept in this book, before the caller hears of it. The first book stays.
+    /// Stores every later promise in `book` before returning it to the caller. Has no effect if a book is already set.
     #[must_use]
     pub fn keeping(self, book: Arc<PromiseBook>) -> Self {
         let _first = self.inner.book.set(book);
         self
     }
 
-    /// What answers are verified against.
+    /// Returns the trust that this client was created with, which is the basis for verifying answers.
     #[must_use]
     pub fn trust(&self) -> &Arc<Trust> {
         &self.inner.trust
     }
 
-    /// Submits a record and returns a verified answer. On failure the same bytes go to the next node; the ledger takes
-    /// a record once however often it comes.
+    /// Submits a record and returns a verified answer. On failure the same bytes go to the next node. This is safe
+    /// because the ledger stores a record only once, however often it is sent.
     ///
     /// After a pending promise the other nodes are asked for the verdict. The promise is returned if none has it within
-    /// five times [`DeviceOptions::wait`], and at once if there is no other node.
+    /// five times [`DeviceOptions::wait`], or immediately if there is no other node.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`], [`DeviceError::TooLong`].
+    /// [`DeviceError::Deadline`] if no node gives a usable answer in time, and [`DeviceError::TooLong`] if the
+    /// submission exceeds the size limit.
     pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeviceError> {
         self.submit_accepting(submission, Accept::Promise).await
     }
@@ -184,19 +189,20 @@ impl DeviceClient {
         self.inner.submit(progress, self.inner.first_node(), accept).await
     }
 
-    /// A document of the nodes' HTTP side by its address, for example `/api/v1/turnout`: the word of the first node that answers,
-    /// and no proof.
+    /// Fetches a document of the nodes' HTTP API by its path, for example `/api/v1/turnout`.
+    ///
+    /// The document comes from the first node that answers and is not verified.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`] when none does.
+    /// [`DeviceError::Deadline`] if no node answers.
     pub async fn document(&self, address: &str) -> Result<Vec<u8>, DeviceError> {
         self.inner.read_from_any(Duration::ZERO, |node| self.inner.document_from(node, address)).await
     }
 
-    /// The latest published checkpoint of the first node that answers.
+    /// Fetches and verifies the latest published checkpoint from the first node that answers.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`] when no node gives one that verifies.
+    /// [`DeviceError::Deadline`] if no node returns a valid checkpoint.
     pub async fn checkpoint(&self) -> Result<VerifiedCheckpoint, DeviceError> {
         self.inner.read_from_any(Duration::ZERO, |node| self.inner.checkpoint_from(node)).await
     }
@@ -211,7 +217,7 @@ pub(super) fn outgoing(submission: &Submission) -> Result<Outgoing, DeviceError>
 }
 
 impl Inner {
-    /// Keeps a promise, if promises are kept.
+    /// Stores a promise in the promise book, if there is one.
     pub(super) fn keep(&self, outcome: &Outcome) {
         if let Some(book) = self.book.get() {
             book.keep(outcome);
@@ -251,20 +257,20 @@ impl Inner {
         verified.map_err(|error| error.to_string())
     }
 
-    /// Who must cosign, as far as this client has learned, and the way there.
+    /// Returns the latest trust policy known to this client, and the history that leads to it.
     pub(super) fn learned(&self) -> (Arc<Trust>, Arc<History>) {
         self.learned.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Asks a node how the trust policy has changed. Nothing is believed that the genesis record does not lead to. Whether
-    /// anything was learned.
+    /// Fetches the trust policy's history from a node, and returns whether it was newer than the known one. A history
+    /// is accepted only if it verifies all the way from the genesis record.
     pub(super) async fn learn(&self, node: &NodeChannel) -> bool {
         let mut reading = node.reading.clone();
         let asked = timeout(self.options.attempt, reading.get_policy_history(GetPolicyHistoryRequest {})).await;
         let Ok(Ok(reply)) = asked else { return false };
         let Ok(history) = History::from_bytes(&reply.get_ref().history) else { return false };
         let Ok(trust) = self.trust.follow(&history) else { return false };
-        // Not their number: of a role that was given back no step is left.
+        // Compare last leaves rather than lengths: a role change that was reverted leaves no step in the history.
         let last = |history: &History| history.steps.last().map(|step| step.leaf);
         let newer = last(&history) > last(&self.learned().1);
         if newer {

@@ -1,14 +1,14 @@
-//! Decides which node is asked next, and when. Every request of a device except those on a stream goes through here.
+//! Decides which node to ask next, and when. All device requests except streamed ones go through here.
 //!
-//! A device cannot tell a sick node from a slow cluster, so it never gives up one request in order to start another:
+//! A device cannot tell an unhealthy node from a slow cluster, so it never cancels one request to start another:
 //!
-//! - It asks one node. If that node fails, it asks the next one at once. If the node stays silent, it asks the next one
-//!   after one [`Schedule::step`], and still listens to the first.
+//! - It asks one node. If that node fails, it asks the next one immediately. If the node stays silent, it asks the next
+//!   one after one [`Schedule::step`] and keeps waiting for the first.
 //! - At [`Schedule::ask_all_at`] it asks every node that has no open request, once. This bounds the time to reach a
-//!   healthy node, however many others are sick.
-//! - A node never has two open requests, and is left alone for a growing pause after each failure.
+//!   healthy node, however many others are unhealthy.
+//! - A node never has two open requests, and each failure increases the delay before it is retried.
 //!
-//! A cluster that is merely slow therefore receives one request for each step, as if the device polled a single node.
+//! A cluster that is merely slow therefore receives one request per step, as if the device polled a single node.
 
 use super::channel::NodeChannel;
 use super::client::{DeviceOptions, Inner, too_late};
@@ -27,7 +27,7 @@ const ROUND_TRIP: Duration = Duration::from_millis(300);
 /// The step for requests that a node answers without waiting for anything.
 const READ_STEP: Duration = Duration::from_secs(1);
 
-/// The failure of a node that stayed silent.
+/// The failure message for a node that timed out.
 pub(super) const NO_ANSWER: &str = "no answer in time";
 
 impl DeviceOptions {
@@ -82,17 +82,17 @@ pub(super) struct Failover<'a, F> {
     client: &'a Inner,
     schedule: Schedule,
     slots: Vec<Slot<'a, F>>,
-    /// The place of the node whose turn is next.
+    /// The index of the node to ask next.
     turn: usize,
     turn_at: Instant,
-    /// The place of the node that was asked last.
+    /// The index of the node that was asked last.
     latest: Option<usize>,
     /// The last failure of each node, by its id.
     failures: BTreeMap<u32, String>,
 }
 
 impl<'a, F: Future> Failover<'a, F> {
-    /// Starts with the node at the place `first` among those configured.
+    /// Starts with the configured node at index `first`.
     pub(super) fn new(client: &'a Inner, first: usize, schedule: Schedule) -> Self {
         let now = Instant::now();
         let slot = |node| Slot { node, request: None, asked_at: None, free_at: Some(now), failures: 0 };
@@ -100,10 +100,10 @@ impl<'a, F: Future> Failover<'a, F> {
         Self { client, schedule, slots, turn: first, turn_at: now, latest: None, failures: BTreeMap::new() }
     }
 
-    /// Starts requests with `ask` as they become due, and returns the next result with its node's place. Returns
-    /// `None` when no request is open and none will start.
+    /// Starts requests with `ask` as they become due, and returns the next result with its node's index. Returns `None`
+    /// when no request is open and none will start.
     ///
-    /// Each request must have its own timeout. If a result is of no use, report that with [`retry`](Self::retry),
+    /// Each request must have its own timeout. Report an unusable result with [`retry`](Self::retry),
     /// [`postpone`](Self::postpone) or [`give_up`](Self::give_up) before the next call. This method is cancel safe.
     pub(super) async fn next(&mut self, mut ask: impl FnMut(&'a NodeChannel) -> F) -> Option<(usize, F::Output)> {
         loop {
@@ -127,7 +127,7 @@ impl<'a, F: Future> Failover<'a, F> {
         }
     }
 
-    /// Returns when the next request starts, and the place of its node.
+    /// Returns when the next request starts, and the index of its node.
     fn next_due(&self) -> Option<(Instant, usize)> {
         let Schedule { ask_all_at, retry_until, .. } = self.schedule;
         let now = Instant::now();
@@ -154,7 +154,7 @@ impl<'a, F: Future> Failover<'a, F> {
         self.back_off(place, Duration::ZERO);
     }
 
-    /// Records a failure that asking again cannot cure. The next node is asked at once.
+    /// Records a permanent failure. The next node is asked immediately.
     pub(super) fn give_up(&mut self, place: usize, what: String) {
         self.record_failure(place, what, Duration::ZERO);
     }
@@ -163,7 +163,7 @@ impl<'a, F: Future> Failover<'a, F> {
         if let Some(slot) = self.slots.get(place) {
             self.failures.insert(slot.node.node, what);
         }
-        // An older request has been followed by another one already.
+        // Only the latest request moves the schedule: an older one already has a successor.
         if self.latest == Some(place) {
             self.turn_at = self.turn_at.min(Instant::now() + pause);
         }
@@ -200,7 +200,7 @@ async fn first_finished<F: Future>(slots: &mut [Slot<'_, F>]) -> (usize, F::Outp
 
 async fn wait_for(due: Option<(Instant, usize)>) -> usize {
     let Some((at, place)) = due else { return pending().await };
-    // A timer would round up to the next millisecond, which the first request of every call would pay.
+    // Skip the timer when due: it rounds up to the next millisecond, which would delay every call's first request.
     if at > Instant::now() {
         sleep_until(at).await;
     }

@@ -1,4 +1,4 @@
-//! Has this voter been admitted? Asked of one node after the other until one answers in a way that can be relied on.
+//! Asks the nodes in turn whether a voter has been admitted, until one returns a verifiable answer.
 
 use super::channel::NodeChannel;
 use super::client::{DeviceClient, Inner, status_text};
@@ -14,21 +14,21 @@ use tamga_ledger::sign::Signer;
 use tamga_platform::entropy::random_bytes;
 use tokio::time::{Instant, timeout};
 
-/// A voter somebody asks about.
+/// The voter that an inquiry is about.
 #[derive(Debug, Clone)]
 pub struct Question {
-    /// Whose roll the voter is on.
+    /// The station whose roll lists the voter.
     pub home_station: u32,
-    /// The voter.
+    /// The voter's tag.
     pub tag: Tag,
-    /// For a device: the registry's word that the voter stands before it. None for the registry itself.
+    /// The registry's attestation that the voter is present. A device needs one; the registry itself passes `None`.
     pub standing: Option<VoterPresence>,
 }
 
-/// An answer that verified, and its bytes: evidence, should it prove to be wrong.
+/// A verified answer with its signed bytes, which serve as evidence if it proves to be wrong.
 #[derive(Debug, Clone)]
 pub struct VerifiedAnswer {
-    /// What the node says.
+    /// The decoded answer.
     pub answer: Answer,
     /// Its signed bytes.
     pub bytes: Vec<u8>,
@@ -37,14 +37,13 @@ pub struct VerifiedAnswer {
 }
 
 impl DeviceClient {
-    /// Asks whether a voter has been admitted, with the key of a registry or a device; `now_ms` is the asker's clock. The
-    /// answer holds for everything that was decided before this call, whichever node gives it.
+    /// Asks whether a voter has been admitted. `key` belongs to a registry or a device, and `now_ms` is the caller's
+    /// current time. The answer reflects everything committed before this call, whichever node gives it.
     ///
-    /// Nodes cannot answer while they elect a leader, so those that are silent or unavailable are asked again for up to
-    /// 10 s.
+    /// Nodes cannot answer while they elect a leader, so silent or unavailable nodes are retried for up to 10 s.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`] when no node gives an answer that verifies; the attempts say why.
+    /// [`DeviceError::Deadline`] if no node returns a valid answer. The error lists each node's failure.
     pub async fn inquire(
         &self,
         question: &Question,
@@ -89,7 +88,7 @@ impl Inner {
     ) -> Result<VerifiedAnswer, InquiryFailure> {
         let node = channel.node;
         let failed = InquiryFailure::Permanent;
-        // For this node and this moment only: what another node is asked is signed anew.
+        // An inquiry is bound to one node and one time, so each attempt is signed separately.
         let inquiry = Inquiry {
             version: 1,
             election: *self.trust.election_id(),
@@ -106,7 +105,7 @@ impl Inner {
         let request = client.inquire(InquireRequest { inquiry: Bytes::from(sent.clone()) });
         let reply = match timeout(self.options.attempt, request).await {
             Err(_) => return Err(InquiryFailure::Temporary(NO_ANSWER.to_owned())),
-            // A status that the node sent has no source, unlike one that stands for a failed connection.
+            // A status sent by the node has no error source, unlike one caused by a connection failure.
             Ok(Err(status)) if status.code() == tonic::Code::Unavailable && status.source().is_none() => {
                 return Err(InquiryFailure::Temporary(status_text(&status)));
             }

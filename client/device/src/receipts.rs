@@ -1,4 +1,4 @@
-//! Receipts, one or many at once: fetched from any node, believed only when they verify.
+//! Fetches receipts from any node, singly or in batches, and verifies them.
 
 use super::channel::NodeChannel;
 use super::client::{DeviceClient, Inner, reply_within, status_text};
@@ -15,7 +15,7 @@ use tamga_ledger::receipt::{Receipt, ReceiptVerifier, VerifiedReceipt};
 use tamga_ledger::tree::LeafIndex;
 use tokio::time::{Instant, timeout};
 
-/// Most records of one [`DeviceClient::receipts`]: nodes give out no more at once.
+/// The maximum number of records per [`DeviceClient::receipts`] call. Nodes return no more than this at once.
 pub const RECEIPTS_MAX: usize = 256;
 /// How long a node is asked to wait for a checkpoint before another one is asked.
 const WAIT_MAX: Duration = Duration::from_secs(5);
@@ -23,28 +23,29 @@ const WAIT_MAX: Duration = Duration::from_secs(5);
 /// A verified receipt, with its canonical bytes for storage.
 #[derive(Debug, Clone)]
 pub struct VerifiedBytes {
-    /// What it shows.
+    /// The verified receipt.
     pub receipt: VerifiedReceipt,
-    /// Canonical bytes.
+    /// The receipt's canonical encoding.
     pub bytes: Vec<u8>,
-    /// The organisations' decisions that lead to the policy which the checkpoint satisfies: to be kept with the receipt. Empty
-    /// while the genesis record's policy is in force.
+    /// The governance decisions that lead to the checkpoint's trust policy. Store them with the receipt. Empty while
+    /// the genesis record's policy is in force.
     pub history: History,
 }
 
 impl DeviceClient {
-    /// The record's receipt: entry, proofs and a published checkpoint, all verified; the record in it is the one asked for.
+    /// Fetches a record's receipt. Verifies its entry, proofs and published checkpoint, and that it is for this record.
     ///
     /// # Errors
-    /// [`DeviceError::UnknownRecord`] when every node says so until `wait` is over; [`DeviceError::Deadline`].
+    /// [`DeviceError::UnknownRecord`] if no node knows the record by the end of `wait`, and [`DeviceError::Deadline`]
+    /// if no valid receipt arrives for any other reason.
     pub async fn receipt(&self, record: &RecordId, wait: Duration) -> Result<VerifiedBytes, DeviceError> {
         self.inner.receipt(Wanted::Record(record, None), Instant::now() + wait).await
     }
 
-    /// As [`receipt`](Self::receipt), and the entry stands at the leaf that was promised.
+    /// Like [`receipt`](Self::receipt), but also checks that the entry is at the promised leaf.
     ///
     /// # Errors
-    /// As [`receipt`](Self::receipt).
+    /// Same as [`receipt`](Self::receipt).
     pub async fn receipt_at(
         &self,
         record: &RecordId,
@@ -54,11 +55,13 @@ impl DeviceClient {
         self.inner.receipt(Wanted::Record(record, Some(leaf)), Instant::now() + wait).await
     }
 
-    /// Receipts of many records, verified, all under one checkpoint. Missing is what the node that answers does not know, what
-    /// no checkpoint covers after `wait`, and what goes beyond [`RECEIPTS_MAX`]: ask again, or for each by itself.
+    /// Fetches and verifies the receipts of many records, all under one checkpoint.
+    ///
+    /// The result omits records that the answering node does not know, that no checkpoint covers after `wait`, or that
+    /// exceed [`RECEIPTS_MAX`]. Request those again, in a batch or one by one.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`] when no node has any.
+    /// [`DeviceError::Deadline`] if no node returns any of the receipts.
     pub async fn receipts(&self, records: &[RecordId], wait: Duration) -> Result<Vec<VerifiedBytes>, DeviceError> {
         if records.is_empty() {
             return Ok(Vec::new());
@@ -68,21 +71,21 @@ impl DeviceClient {
         self.inner.read_from_any(wait.min(WAIT_MAX), |node| self.inner.receipts_from(node, asked, deadline)).await
     }
 
-    /// The receipt of the record at a leaf, verified.
+    /// Fetches and verifies the receipt of the record at a leaf.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`].
+    /// [`DeviceError::Deadline`] if no node returns a valid receipt in time.
     pub async fn receipt_of_leaf(&self, leaf: LeafIndex, wait: Duration) -> Result<VerifiedBytes, DeviceError> {
         self.inner.receipt(Wanted::Leaf(leaf), Instant::now() + wait).await
     }
 }
 
-/// Whose receipt is asked for.
+/// Identifies the receipt to fetch.
 #[derive(Clone, Copy)]
 enum Wanted<'a> {
-    /// This record's, and where it was promised to stand.
+    /// By record id, with the promised leaf if it is known.
     Record(&'a RecordId, Option<LeafIndex>),
-    /// That of the record there.
+    /// By leaf index.
     Leaf(LeafIndex),
 }
 

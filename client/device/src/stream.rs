@@ -1,8 +1,9 @@
-//! Many submissions in flight on one stream. When the stream fails, what is unanswered goes to the next node, the same
-//! bytes again.
+//! Keeps many submissions in flight on one stream. If the stream fails, the unanswered ones are resent unchanged to the
+//! next node.
 //!
-//! A stream talks to one node at a time, which is too slow a way to search among several sick ones. So a record that
-//! gets a pending promise, or no answer at all, leaves the stream and continues as a single submission.
+//! A stream talks to one node at a time, so it would be slow to find a healthy node among several unhealthy ones. A
+//! record that gets a pending promise, or no answer at all, therefore leaves the stream and continues as a single
+//! submission.
 
 use super::answer::{Answered, Answering, Reading, read};
 use super::client::{DeviceClient, Inner, outgoing, status_text, too_late};
@@ -19,9 +20,9 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Streaming;
 
-/// Answers "try again" in a row after which another node is tried.
+/// The number of consecutive "try again" answers after which the stream moves to another node.
 const BUSY_MAX: u32 = 5;
-/// How often deadlines and repetitions are looked at.
+/// How often deadlines and retries are checked.
 const TICK: Duration = Duration::from_millis(50);
 
 /// A handle to one stream; clones share it. It ends when the last handle is dropped.
@@ -38,12 +39,12 @@ type Reply = Result<Answered, DeviceError>;
 struct Job {
     progress: Progress,
     reply: oneshot::Sender<Reply>,
-    /// When to send it again after "try again".
+    /// When to resend the record after a "try again" answer.
     again_at: Option<Instant>,
 }
 
 impl DeviceClient {
-    /// Opens a stream, beginning with the `first`-th of the configured nodes (devices spread over nodes that way).
+    /// Opens a stream, starting with the configured node at index `first`. Vary it to spread devices across nodes.
     #[must_use]
     pub fn stream(&self, first: usize) -> SubmitStream {
         let (queue, jobs) = mpsc::unbounded_channel();
@@ -63,10 +64,11 @@ impl DeviceClient {
 }
 
 impl SubmitStream {
-    /// Submits a record; waits for a place in the window first. Answers come in any order: call it from many tasks.
+    /// Waits for a free slot in the window, then submits a record. Answers arrive in any order, so call this
+    /// concurrently from many tasks.
     ///
     /// # Errors
-    /// As [`DeviceClient::submit`]; [`DeviceError::Closed`].
+    /// Same as [`DeviceClient::submit`], and [`DeviceError::Closed`] if the stream's task has stopped.
     pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeviceError> {
         let outgoing = outgoing(submission)?;
         let deadline = Instant::now() + self.deadline;
@@ -78,9 +80,9 @@ impl SubmitStream {
     }
 }
 
-/// Owns the stream and everything unanswered.
+/// The task that owns the stream and all unanswered jobs.
 ///
-/// Invariant: `pending` holds at most the window's number of jobs, since each holds a permit of its caller.
+/// Invariant: `pending` never exceeds the window size, because each job's caller holds a permit.
 struct Driver {
     inner: Arc<Inner>,
     jobs: mpsc::UnboundedReceiver<Job>,
@@ -93,9 +95,9 @@ struct Driver {
     is_draining: bool,
 }
 
-/// Why a stream is left.
+/// Why the driver stopped using a stream.
 enum Left {
-    /// No handle is left, nothing is pending.
+    /// All handles were dropped and no job is pending.
     Done,
     /// The node failed.
     Failed(String),
@@ -152,7 +154,7 @@ impl Driver {
         });
     }
 
-    /// How long the node may stay silent before it is left.
+    /// Returns how long the node may stay silent before the stream moves on.
     fn silence_max(&self) -> Duration {
         let options = &self.inner.options;
         if self.inner.nodes.len() > 1 { options.step() } else { options.wait + options.attempt }
@@ -166,7 +168,7 @@ impl Driver {
         self.place = (self.place + 1) % self.inner.nodes.len().max(1);
     }
 
-    /// One stream to one node, until it fails.
+    /// Runs one stream to the current node until it fails or ends.
     async fn serve(&mut self) -> Left {
         let Some(node) = self.inner.nodes.get(self.place).cloned() else { return Left::Done };
         let (send, receive) = mpsc::unbounded_channel();
@@ -209,7 +211,7 @@ impl Driver {
                         self.send(self.next, send);
                     }
                     None if self.pending.is_empty() => return Left::Done,
-                    // The handles are gone but callers still wait: finish, without spinning on the closed queue.
+                    // All handles are gone but jobs are pending. Finish them without spinning on the closed queue.
                     None => { tick.tick().await; self.expire(); }
                 },
                 answer = answers.message() => match answer {
@@ -238,15 +240,15 @@ impl Driver {
         if let Some(job) = self.pending.get_mut(&correlation) {
             job.progress.sent += 1;
             job.again_at = None;
-            // A closed channel means that the stream has failed, which the answers' side reports.
+            // A closed channel means that the stream has failed, which the receiving side reports.
             let _ = send.send(request(&job.progress.outgoing, correlation, self.inner.options.wait));
         }
     }
 
-    /// Settles one answer; returns how many unusable ones there have been in a row.
+    /// Handles one answer, and returns the number of consecutive unusable answers.
     fn answered(&mut self, reply: SubmitReply, asked: &Answering, busy: u32) -> u32 {
         let (correlation, node) = (reply.correlation, asked.node);
-        // An answer to something that expired, or was answered before.
+        // Ignore an answer to a job that has expired or was already answered.
         let Some(job) = self.pending.get_mut(&correlation) else { return busy };
         match read(reply.answer, &job.progress.outgoing, asked, &self.inner.learned().0) {
             Reading::Final(outcome) if outcome.is_pending() && !self.inner.verdict_patience().is_zero() => {
@@ -262,13 +264,14 @@ impl Driver {
                 self.inner.keep(&outcome);
                 self.is_draining &= outcome.judged().is_none();
                 if let Some(job) = self.pending.remove(&correlation) {
-                    // The caller may have gone; the record is in all the same.
+                    // The caller may be gone, which does not affect the record.
                     let _ = job.reply.send(Ok(Answered { outcome, node, sent: job.progress.sent }));
                 }
                 0
             }
             Reading::Lagging(_) | Reading::Unsigned { .. } => {
-                // Rare: keys have just been registered, or a node's own replaced. The unary path asks all nodes, and learns.
+                // Rare: a signing key was just registered, or the node rotated its own. The unary path tries all nodes
+                // and fetches the policy history.
                 if let Some(job) = self.pending.remove(&correlation) {
                     self.submit_singly(job);
                 }
@@ -281,7 +284,7 @@ impl Driver {
             }
             Reading::Elsewhere { what } => {
                 self.failures.insert(node, what);
-                // Everything unanswered goes to the next node at once.
+                // Exceed the limit so that all unanswered jobs move to the next node immediately.
                 BUSY_MAX + 1
             }
         }

@@ -28,7 +28,7 @@ pub(super) enum Accept {
     Promise,
 }
 
-/// A submission and how far it has come.
+/// A submission and its retry state.
 #[derive(Debug)]
 pub(super) struct Progress {
     pub(super) outgoing: Outgoing,
@@ -47,7 +47,7 @@ impl Progress {
 }
 
 impl Inner {
-    /// Submits a record, starting with the node at the place `first`.
+    /// Submits a record, starting with the node at index `first`.
     pub(super) async fn submit(
         &self,
         progress: Progress,
