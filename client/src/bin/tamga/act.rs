@@ -1,5 +1,5 @@
-//! `tamga act` and `tamga case`: legal acts and complaints. Drafted here; signed, merged and submitted like decisions of organisations
-//! (`governance`).
+//! `tamga act` and `tamga case`: drafts legal acts and complaints. They are signed, merged and submitted in the same
+//! way as the organisations' decisions (see `governance`).
 
 use crate::args::{About, Act, ActCommon, CaseCategory, CaseCommand, CaseDraft, CaseStep, Effect};
 use crate::drafting::{asking_key, commission, ready_all, scribe, signers, signing_keys};
@@ -207,7 +207,7 @@ pub(crate) fn draft_case(family: Family, arguments: &CaseDraft, disk: &Arc<dyn D
     written(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }
 
-/// What signers read before they sign.
+/// Describes an act for its signers to read before they sign.
 pub(crate) fn in_words(scope: Scope, act: &LegalAct, language: Language) -> String {
     let place = place_in_words(scope, language);
     let effect = match &act.effect {
@@ -257,7 +257,7 @@ pub(crate) fn in_words(scope: Scope, act: &LegalAct, language: Language) -> Stri
     format!("{name} {number}, {date}, {issuer}{which}, {appeal}: {effect}\n  {paper} {document}")
 }
 
-/// What the signer of a case reads.
+/// Describes a case for its signer to read before signing.
 pub(crate) fn case_in_words(scope: Scope, case: &Case, language: Language) -> String {
     let category = match case.category {
         1 => language.say("complaint"),

@@ -1,4 +1,4 @@
-//! `tamga audit`.
+//! `tamga audit`: verifies a whole ledger and prints the findings.
 
 use crate::args::{Audit, Going};
 use crate::bundle;
@@ -25,10 +25,10 @@ use tamga_platform::disk::Disk;
 struct Content {
     checkpoint: CheckpointView,
     confidential: bool,
-    /// Why the memory was not used, or is not kept, in a sentence.
+    /// A sentence that explains why the audit cache was not used or not saved.
     #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
-    /// With what program each node says that it judges (version 2 of the rules).
+    /// The program that each node claims to run (rules version 2).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     programs: Vec<Program>,
     /// Every entry that is dated before the previous one.
@@ -42,14 +42,14 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
     if let Ok(bytes) = disk.read(Path::new(&place.source), COURT_BYTES_MAX as u64)
         && CourtBundle::is_one(&bytes)
     {
-        // Of a bundle, what can be re-derived is what verifying it re-derives.
+        // Auditing a court bundle is the same as verifying it, which re-derives everything that it can.
         let (pinned, page) = (&place.pinned.genesis, arguments.html.as_deref());
         let bundle = CourtBundle::from_bytes(&bytes).map_err(VerifyError::from)?;
         return bundle::verify("audit", &bundle, pinned, page, output.language(), disk, output);
     }
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch(disk));
-    // An audit reads everything unless it was told to go on; questions go on from it.
+    // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
     let going = Going { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
     let (audited, checkpoint) = judge(&opened, &going, output)?;
     let (report, programs) = (&audited.report, programs(&audited.state));
@@ -82,7 +82,7 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
     weight.map_or(Ok(()), |weight| Err(Failure::Shown(weight)))
 }
 
-/// What the report says about the ledger, as programs read it, and how the command ends.
+/// Returns the report's machine-readable outcome, and the severity that determines the exit code.
 pub(crate) fn outcome(report: &Report) -> (&'static str, Option<Weight>) {
     match (report.ok, report.refutes()) {
         (true, _) => ("verified", None),
@@ -91,7 +91,7 @@ pub(crate) fn outcome(report: &Report) -> (&'static str, Option<Weight>) {
     }
 }
 
-/// The same for people. A copy with files missing is not a false one.
+/// Returns the report's headline. A copy with missing files is reported as unchecked, not as refuted.
 fn lead(report: &Report, language: Language) -> &'static str {
     if report.ok || report.refutes() {
         return standing(report.ok, language);
@@ -99,7 +99,7 @@ fn lead(report: &Report, language: Language) -> &'static str {
     language.say("NOT ALL COULD BE CHECKED")
 }
 
-/// The report as JSON, with the sentences that people read.
+/// Converts the report to JSON, adding human-readable sentences in all three languages.
 fn told(report: &Report) -> Value {
     let sentences = |say: &dyn Fn(Language) -> String| json!({ "ky": say(Language::Ky), "ru": say(Language::Ru), "en": say(Language::En) });
     let mut value = serde_json::to_value(report).unwrap_or_default();
@@ -152,7 +152,7 @@ fn text(content: &Content, report: &Report, listed: usize, language: Language) -
     lines.join("\n  ")
 }
 
-/// Why a report that needs a sound ledger shows nothing.
+/// Explains that a command shows nothing because the ledger failed its audit.
 pub(crate) fn nothing_shown(report: &Report, language: Language) -> String {
     const LISTED: usize = 10;
     let what = language.say("nothing is shown: the audit found");
@@ -161,10 +161,10 @@ pub(crate) fn nothing_shown(report: &Report, language: Language) -> String {
     lines.join("\n  ")
 }
 
-/// The first bad entry by name, then the list: the sentence that a reader needs, and below it what a programmer looks for.
+/// Names the first bad entry, then lists the findings. Each has a plain sentence with the technical detail below it.
 fn found(report: &Report, listed: usize, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
-    // What is wrong with a checkpoint or a file of hashes blames no entry.
+    // A finding about a checkpoint or a hash file does not point to a bad entry.
     let of_entry = |finding: &&Finding| finding.number < 200 || finding.check == Check::LeafDiffers;
     if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
         lines.push(format!("{}: {leaf}", language.say("first bad entry")));

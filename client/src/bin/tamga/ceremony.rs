@@ -1,7 +1,7 @@
-//! `tamga ceremony`: the organisations found an election, each on its own machine (docs/CEREMONY.md).
+//! `tamga ceremony`: the organisations create an election's genesis record, each on its own machine (docs/CEREMONY.md).
 //!
 //! ```text
-//! card (each organisation) ─► draft (one of them) ─► show, compare aloud ─► sign --id … (each) ─► merge ─► check (each)
+//! card (each organisation) ─► draft (one) ─► show, compare aloud ─► sign --id … (each) ─► merge ─► check (each)
 //! ```
 
 mod folder;
@@ -34,7 +34,7 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_words::say;
 
 const NAME: &str = "ceremony";
-/// Longest card or share.
+/// The maximum size of a card or share file.
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 pub(crate) fn run(arguments: &CeremonyCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -102,7 +102,7 @@ fn draft(arguments: &CeremonyDraft, disk: &Arc<dyn Disk>, output: &Output) -> Do
     let language = output.language();
     let unsound = |error: CeremonyError| failed(error.in_words(language));
     let draft = assemble_under(arguments.rules, plan, &held.cards, &held.parts, &OsEntropy).map_err(unsound)?;
-    // The same papers give the same draft again: with another id, signatures that are there would be worth nothing.
+    // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
     let founded = folder.is_some_and(|folder| folder.is_founded());
     let earlier = disk.read(&papers.draft, RECORD_BYTES_MAX as u64).ok().filter(|_| !founded);
     let earlier = earlier.and_then(|bytes| GenesisDraft::from_bytes(&bytes).ok());
@@ -130,7 +130,7 @@ fn print(output: &Output, review: &Review, next: &str, language: Language) {
     });
 }
 
-/// The draft with its review; refuted if it does not follow from what the reader holds.
+/// Reads and reviews the draft. Prints a refutation if it does not match the user's own copies of the inputs.
 fn reviewed(
     disk: &Arc<dyn Disk>,
     papers: &Papers,
@@ -206,7 +206,7 @@ fn sign(arguments: &CeremonySign, disk: &Arc<dyn Disk>, output: &Output) -> Done
     Ok(())
 }
 
-/// Without a folder nothing says where a file goes.
+/// Returns the error for a missing `--out`, which is required when there is no ceremony folder.
 fn no_out(example: &str) -> Failure {
     said!("where is it to be written? Name --out {example}, or the folder in place of the draft", example)
 }
@@ -224,7 +224,7 @@ impl Founded {
     }
 }
 
-/// Writes the genesis record, if everybody has signed this draft.
+/// Merges the signatures and writes the genesis record. Fails unless every organisation has signed this draft.
 fn merged(draft: GenesisDraft, shares: &[PathBuf], out: &Path, disk: &Arc<dyn Disk>) -> Done {
     let share = |path: &PathBuf| json(disk, path, "a signature of tamga ceremony sign");
     let shares: Vec<Share> = shares.iter().map(share).collect::<Result<_, _>>()?;

@@ -1,4 +1,4 @@
-//! `tamga checkpoint`.
+//! `tamga checkpoint`: fetches, verifies and prints a published checkpoint.
 
 use crate::args::Checkpoint;
 use crate::failure::{Done, Failure, failed};
@@ -19,18 +19,18 @@ use tamga_words::say;
 #[derive(Serialize)]
 struct Content {
     checkpoint: CheckpointView,
-    /// Everything sequenced up to this time is covered, ms.
+    /// The checkpoint covers everything sequenced up to this time, in milliseconds.
     sequenced_ms: u64,
-    /// The same in words: how far, and by how many organisations.
+    /// A sentence that gives that time and the number of cosigning organisations.
     confirmed: String,
-    /// Seconds since the latest cosignature, by this machine's clock; none if that lies in the future.
+    /// Seconds since the latest cosignature by this machine's clock, or `None` if it is dated in the future.
     age_s: Option<u64>,
-    /// The earlier checkpoint that this one extends, if that was asked.
+    /// The proof that this checkpoint extends an earlier one, if requested.
     extends: Option<Extends>,
     note: String,
 }
 
-/// C2SP asks for the signature of any log that is listed; torchwood 0.9 asks for all of them, and a node may be away.
+/// C2SP accepts a signature from any listed log key, but torchwood 0.9 requires all of them, and a node may be down.
 const ABOUT_LOG_KEYS: &str = "\
 # Each node signs as the log with a key of its own, and any one of them is enough.
 # A tool that wants the signatures of all keys needs one of these lines only.
@@ -85,8 +85,8 @@ pub(crate) fn run(arguments: &Checkpoint, disk: &Arc<dyn Disk>, clock: &dyn Cloc
     Ok(())
 }
 
-/// The trust policy in force at the checkpoint, with the log's keys: the policy that nodes have counts keys of former
-/// nodes too.
+/// Returns the trust policy in force at the checkpoint, with the log keys valid at that size. The nodes' own policy
+/// also lists the keys of former nodes.
 fn policy_for_tools(opened: &Opened<'_>) -> String {
     let size = opened.size();
     let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));
@@ -95,7 +95,7 @@ fn policy_for_tools(opened: &Opened<'_>) -> String {
     std::iter::once(ABOUT_LOG_KEYS.to_owned()).chain(logs).chain(rest).collect()
 }
 
-/// The size of the earlier checkpoint that is asked for.
+/// Returns the size of the earlier checkpoint that the user asked for, if any.
 fn wanted(arguments: &Checkpoint, latest: &Opened<'_>) -> Result<Option<TreeSize>, Failure> {
     let missing = |what: String| Failure::Error(SourceError::Missing(what).into());
     match (arguments.size, &arguments.at) {
@@ -108,7 +108,7 @@ fn wanted(arguments: &Checkpoint, latest: &Opened<'_>) -> Result<Option<TreeSize
     }
 }
 
-/// The longest checkpoint, saved as UTF-16 with CR LF.
+/// The maximum size of a checkpoint saved as UTF-16 with CR LF line endings.
 const SAVED_NOTE_BYTES_MAX: usize = 4 * NOTE_BYTES_MAX;
 
 /// Undoes what an editor does to a saved checkpoint: a byte order mark, CR LF, UTF-16, blank space at the end.
@@ -119,7 +119,7 @@ pub(crate) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {
     Some([text.trim_end().as_bytes(), b"\n"].concat())
 }
 
-/// The checkpoint that is to be extended.
+/// Loads and verifies the earlier checkpoint that the current one must extend, if one was given.
 fn earlier(
     arguments: &Checkpoint,
     opened: &Opened<'_>,
@@ -139,7 +139,7 @@ fn earlier(
     Ok(Some(opened.trust.verify_checkpoint(&note).map_err(VerifyError::from)?))
 }
 
-/// Sequenced time of the last entry that the checkpoint covers, proven.
+/// Returns the sequencing time of the last entry that the checkpoint covers, after verifying its inclusion proof.
 fn last_time_ms(opened: &Opened<'_>) -> Result<u64, Failure> {
     let last = opened.size().get().checked_sub(1).and_then(|last| LeafIndex::new(last).ok());
     match last {

@@ -1,5 +1,5 @@
-//! `tamga day`: what a commission, an observer, a custodian records on the day. Drafted here, read and signed where
-//! each key is, merged, submitted.
+//! `tamga day`: the records that commissions, observers and custodians make on election day. Each is drafted here,
+//! reviewed and signed wherever the keys are, then merged and submitted.
 
 use crate::act::scope_of;
 use crate::args::{
@@ -49,7 +49,7 @@ pub(crate) fn draft(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Done {
-    // What can be said without the ledger is said before it is read.
+    // Report errors that do not depend on the ledger before reading it.
     if !arguments.roles.is_empty() && phase_of(what).is_none() {
         return Err(said!("only a phase names members by their roles: leave --role away"));
     }
@@ -88,7 +88,7 @@ pub(crate) fn draft(
             let form = form_of(&known, &body.form, body.form_version)?;
             match check_protocol(form, &body) {
                 Ok(broken) => soft = broken,
-                // What stands on a signed paper is a fact; the ledger flags it and keeps it out of the sums.
+                // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
                 Err(error) if protocol.basis == BasisName::Transcribed => {
                     eprintln!("tamga: WARNING: {}", explain_broken(&error, form, &body, output.language()));
                 }
@@ -97,7 +97,7 @@ pub(crate) fn draft(
             scribe.draft(scope, &keys, &body)
         }
         DayRecord::Countersign { finding, target, lines, counts, photo } => {
-            // A line that no form has would be recorded as it is: before the embargo's end, and as a difference.
+            // The ledger would record an unknown line as it is, even during the embargo, and count it as a discrepancy.
             let known = known_definition(&opened)?;
             let has = |code: &str| known.forms().values().any(|form| form.lines.iter().any(|line| line.code == code));
             if let Some((code, _)) = lines.iter().find(|(code, _)| !has(code)) {
@@ -148,7 +148,7 @@ pub(crate) fn draft(
     propose(family, &opened, proposal, &arguments.out, disk, output)
 }
 
-/// Who signs. What the commission alone can sign needs no names.
+/// Returns the signers' keys. `--by` is optional for records that the commission can sign alone.
 fn keys_of(
     arguments: &DayCommon,
     what: &DayRecord,
@@ -169,7 +169,7 @@ fn ids_of(people: &[String], opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Resul
     people.iter().map(|who| id_of(opened, who, disk)).collect()
 }
 
-/// Members by their roles: each once, at most one in the chair and one secretary.
+/// Resolves the members' roles. Each member may appear once, and there is at most one chair and one secretary.
 fn roles_of(named: &[(u8, String)], opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Vec<MemberRole>, Failure> {
     let member = |(role, who): &(u8, String)| Ok(MemberRole { key: id_of(opened, who, disk)?, role: *role });
     let given = named.iter().map(member).collect::<Result<Vec<_>, Failure>>()?;
@@ -199,7 +199,7 @@ fn form_of<'a>(known: &'a Definition, code: &str, version: u32) -> Result<&'a Fo
     })
 }
 
-/// The form that was named, or the only one.
+/// Returns the form that the user named, or the election's only form.
 fn form_asked<'a>(known: &'a Definition, figures: &Figures) -> Result<&'a Form, Failure> {
     let mut forms = known.forms().values();
     match (&figures.form, forms.next(), forms.next()) {
@@ -209,7 +209,7 @@ fn form_asked<'a>(known: &'a Definition, figures: &Figures) -> Result<&'a Form, 
     }
 }
 
-/// All lines of the form, none missing, none unknown.
+/// Returns the figures in the form's line order. Fails if a line is missing, repeated or unknown.
 fn lines_in_order(figures: &Figures, form: &Form) -> Result<Vec<LineValue>, Failure> {
     if !figures.in_order.is_empty() {
         let (given, due) = (figures.in_order.len(), form.lines.len());
@@ -262,7 +262,7 @@ pub(crate) fn protocol_of(
     } else {
         let (shown, mut counts) = (own.filter(|_| !own_counts.is_empty()), CountsByConstituency::new());
         for (number, votes) in &arguments.remote {
-            // One figure wrong in a constituency's number, and the votes for two constituencies would be false.
+            // A repeat is probably a mistyped constituency number, which would corrupt two constituencies' votes.
             if shown == Some(*number) || counts.insert(*number, votes.clone()).is_some() {
                 return Err(said!("votes for constituency {number} are given twice, and would count once", number));
             }
@@ -293,8 +293,10 @@ pub(crate) fn protocol_of(
     })
 }
 
-/// Own counts as the protocol may show them. Nobody voted: there is nothing to show, and the ledger wants none. Too
-/// few papers would tell who voted how.
+/// Returns the counts for the unit's own constituency as the protocol may show them.
+///
+/// If nobody voted the result is empty, as the ledger requires. Fails if there are so few ballots that the counts could
+/// reveal how individuals voted.
 fn counts_to_show(counts: &[u64], own: Option<u32>, opened: &Opened<'_>) -> Result<Vec<u64>, Failure> {
     let papers = counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count));
     let (least, own) = (u64::from(opened.trust.election().cell_papers_min), own.unwrap_or(0));
@@ -359,7 +361,7 @@ const fn counters_of(arguments: &CountersArguments) -> Counters {
     }
 }
 
-/// The phase's body; none for what is no phase.
+/// Returns the body of a phase record, or `None` for any other kind of record.
 fn phase_of(what: &DayRecord) -> Option<StationPhase> {
     let with = |one: Phase, seals: &Vec<String>| StationPhase { seals: seals.clone(), ..phase(one) };
     Some(match what {

@@ -1,9 +1,9 @@
-//! The end of every draft: a number that no other draft has, and what the ledger will say of it, before anybody signs.
+//! The last step of drafting a record: assigning a unique sequence number and previewing the verdict before signing.
 //!
-//! | the ledger is read from | number | verdict |
+//! | ledger source | sequence number | expected verdict |
 //! |---|---|---|
-//! | a node | given out by the nodes to this draft alone | the node's word |
-//! | a copy, a mirror, an older node | the next after those published: another draft under way may have it | none |
+//! | a node | reserved by the nodes for this draft | reported by the node, unverified |
+//! | a copy, a mirror or an older node | the next after the published ones; may clash with another draft | unknown |
 
 use crate::args::Numbering;
 use crate::day::known_definition;
@@ -30,23 +30,23 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::say;
 
-/// What a draft will come to, as far as it is known.
+/// A draft's sequence number and, if known, its expected verdict.
 #[derive(Serialize)]
 pub(crate) struct Outlook {
-    /// The record's number.
+    /// The record's sequence number.
     sequence: u64,
-    /// What the ledger would say of it now, by the word of the node that was asked.
+    /// The verdict that the record would get now, according to the node that was asked.
     #[serde(skip_serializing_if = "Option::is_none")]
     expected: Option<String>,
 }
 
 impl Outlook {
-    /// The record's number.
+    /// Returns the record's sequence number.
     pub(crate) const fn sequence(&self) -> u64 {
         self.sequence
     }
 
-    /// What the ledger would say, as a verdict reads; none where there is no node to ask.
+    /// Returns the expected verdict as text, or `None` if there was no node to ask.
     pub(crate) fn expected(&self) -> Option<&str> {
         self.expected.as_deref()
     }
@@ -57,26 +57,26 @@ impl Outlook {
     }
 }
 
-/// A scribe whose drafts get their numbers from [`ready_with`].
+/// Creates a record builder whose drafts are numbered later by [`ready_with`].
 pub(crate) fn scribe(opened: &Opened<'_>) -> Scribe {
     Scribe::new(*opened.trust.election_id(), Arc::new(OsEntropy))
 }
 
-/// The key that asks for a number, if one was named.
+/// Loads the key that signs the request for a sequence number, if one was given.
 pub(crate) fn asking_key(numbering: &Numbering, disk: &Arc<dyn Disk>) -> Result<Option<Key>, Failure> {
     numbering.reserve_with.as_ref().map(|path| record_key(disk, path, &numbering.passphrase)).transpose()
 }
 
-/// The keys of all signers, if they were named.
+/// Loads the keys of all signers, if they were given.
 pub(crate) fn signing_keys(numbering: &Numbering, disk: &Arc<dyn Disk>) -> Result<Vec<Key>, Failure> {
     numbering.submit_with.iter().map(|path| record_key(disk, path, &numbering.passphrase)).collect()
 }
 
-/// Gives a draft its number, or the one that was chosen by hand, and says what the ledger would say of it. `key` signs the request
-/// for a number, if it is at hand.
+/// Assigns a sequence number to a draft and reports its expected verdict. `sequence` overrides the number, and `key`,
+/// if available, signs the request for one.
 ///
-/// A draft that can never be accepted is not given back. One that is refused only as things stand now is: several
-/// records may be drafted ahead, and signed and submitted in their order.
+/// Fails if the draft can never be accepted. A draft that would only be refused in the current state is returned with a
+/// warning, so that several records can be drafted ahead and then signed and submitted in order.
 pub(crate) fn ready_with(
     opened: &Opened<'_>,
     draft: Draft,
@@ -107,8 +107,8 @@ pub(crate) fn ready_with(
     Ok((draft.numbered(answer.sequence).map_err(failed)?, outlook))
 }
 
-/// As [`ready_with`] for drafts of one author that are signed later, one by one: their numbers follow each other. What the ledger
-/// would say of each stands in its outlook, and is not printed.
+/// Like [`ready_with`], but assigns consecutive numbers to one author's drafts, which are signed later one by one. The
+/// expected verdicts are returned rather than printed.
 pub(crate) fn ready_all(
     opened: &Opened<'_>,
     drafts: Vec<Draft>,
@@ -138,8 +138,8 @@ pub(crate) fn ready_all(
     drafts.into_iter().zip(next..).map(ready).collect()
 }
 
-/// A scribe for a list of records that one key signs and submits at once: it goes on from numbers that no draft has.
-/// Or why the ledger would refuse the first of them.
+/// Creates a record builder for a list of records that one key signs and submits together, starting at an unused
+/// sequence number. The inner error is the reason why the ledger would refuse the first record.
 pub(crate) fn scribe_of_list(
     opened: &Opened<'_>,
     due: &[Draft],
@@ -168,12 +168,12 @@ pub(crate) fn scribe_of_list(
     Ok(Ok(scribe))
 }
 
-/// What a node says of a draft; none where none answers. [`ready_with`] says that aloud.
+/// Asks a node about a draft, and silently returns `None` if none answers. [`ready_with`] warns in that case.
 pub(crate) fn look(opened: &Opened<'_>, draft: &Draft, numbers: u32, language: Language) -> Option<DraftAnswer> {
     answer_of(opened, draft.record(), numbers, None, language).ok()?
 }
 
-/// The node's answer. None, said aloud, where there is no node to ask.
+/// Asks a node about a record. Prints a warning and returns `None` if no node can be asked.
 pub(crate) fn ask(
     opened: &Opened<'_>,
     record: &Record,
@@ -192,10 +192,10 @@ pub(crate) fn ask(
     Ok(None)
 }
 
-/// The node's answer; none where there is no node to ask.
+/// Asks a node about a record. Returns `None` if the source is not a node that supports this.
 ///
 /// # Errors
-/// [`Failure::Error`] for a node that does not answer.
+/// [`Failure::Error`] if the node does not answer.
 pub(crate) fn answer_of(
     opened: &Opened<'_>,
     record: &Record,
@@ -212,10 +212,10 @@ pub(crate) fn answer_of(
     Ok(answer.map(|answer| if early { refused_until_the_embargo_ends(answer) } else { answer }))
 }
 
-/// Whether a record tells how papers were filled in, while the embargo lasts. Until it ends no node gets such a record:
-/// the ledger would refuse it, and who runs the node could read the counts.
+/// Whether a record shows how ballots were filled in and the embargo is still running. Such a record must not be sent
+/// to a node: the ledger would refuse it, and the node's operator could read the counts.
 pub(crate) fn tells_too_early(opened: &Opened<'_>, record: &Record) -> Result<bool, Failure> {
-    // A slow clock holds nothing up: the ledger's time counts too. Of its cosigners the earliest is not ahead of time.
+    // Use the ledger's time too, in case the local clock is slow. The earliest cosignature will not be ahead of time.
     let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
     if SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000)) >= opened.trust.election().embargo_ms {
         return Ok(false);
@@ -241,21 +241,23 @@ pub(crate) fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<b
     Ok(disclosing.any(|due| lines.iter().any(|line| line.code == due.code && line.value > 0)))
 }
 
-/// A record of the same signers that says nothing: enough to get a number.
+/// Returns a placeholder record with the same signers and no content, which is enough to reserve a number.
 fn without_words(record: &Record) -> Record {
     let nothing = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
     let (kind, kind_version) = (Kind::IdentificationVoid as u16, IdentificationVoid::VERSION);
     Record { kind, kind_version, nonce: Nonce([0; 16]), body: nothing.to_bytes(), ..record.clone() }
 }
 
-/// A number for a record of which the node knows nothing, with what the ledger would say of the record itself.
+/// Keeps the number reserved for a placeholder, and substitutes the embargo refusal that the real record would get.
 fn refused_until_the_embargo_ends(number: DraftAnswer) -> DraftAnswer {
     let (code, name) = (Refusal::Embargo.number(), Some(Refusal::Embargo.slug().to_owned()));
     DraftAnswer { refusal: Some(Objection { code, name, text: None, detail: None }), flags: Vec::new(), ..number }
 }
 
-/// What a node is shown of a draft: no commitments of a batch. A batch that the ledger has may be made again out of
-/// other counts, and two commitments under one blinding show by what their counts differ, down to a single vote.
+/// Returns the version of a draft that may be sent to a node, with a batch's commitments blanked out.
+///
+/// A batch that is already in the ledger may be rebuilt from different counts. Two commitments with the same blinding
+/// factor reveal the difference between their counts, down to a single vote.
 fn shown(record: &Record) -> Result<Cow<'_, Record>, Failure> {
     if record.kind != Kind::BallotBatch as u16 {
         return Ok(Cow::Borrowed(record));
@@ -267,8 +269,8 @@ fn shown(record: &Record) -> Result<Cow<'_, Record>, Failure> {
     Ok(Cow::Owned(Record { body: batch.to_bytes(), ..record.clone() }))
 }
 
-/// Numbers a draft by what is published. Two who draft at the same time get the same number, and one of the two is
-/// refused.
+/// Numbers a draft from the published entries. Concurrent drafts by one author get the same number, and one of them
+/// will be refused.
 fn published(opened: &Opened<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
     let Some(author) = draft.record().author_key() else { return Ok(draft) };
     let next = after_published(opened, &author, output)?;
@@ -293,7 +295,7 @@ fn after_published(opened: &Opened<'_>, author: &KeyId, output: &Output) -> Resu
     Ok(next)
 }
 
-/// An objection as a sentence; the node's own for a code that is not known here.
+/// Returns the message for an objection, falling back to the node's text if the code is unknown.
 pub(crate) fn sentence(objection: &Objection, language: Language) -> &str {
     let known = Refusal::from_number(objection.code).map(|refusal| language.say(refusal.text()));
     known.or(objection.text.as_deref()).unwrap_or_default()
@@ -303,7 +305,7 @@ fn name(objection: &Objection) -> String {
     objection.name.clone().unwrap_or_else(|| objection.code.to_string())
 }
 
-/// As a verdict reads.
+/// Formats the expected verdict in the same way as a real one.
 fn expected(answer: &DraftAnswer) -> String {
     let flags: Vec<String> = answer.flags.iter().map(name).collect();
     match &answer.refusal {
@@ -313,7 +315,7 @@ fn expected(answer: &DraftAnswer) -> String {
     }
 }
 
-/// A refusal that nothing can change ends the draft.
+/// Fails if the refusal is permanent.
 fn not_for_good(refusal: &Objection) -> Done {
     if Refusal::from_number(refusal.code).is_some_and(is_final) {
         return Err(said_in(|language| {
@@ -324,7 +326,7 @@ fn not_for_good(refusal: &Objection) -> Done {
     Ok(())
 }
 
-/// A refusal that nothing can change ends the draft; another one is a warning.
+/// Fails if the refusal is permanent, and otherwise prints it as a warning.
 fn object(refusal: &Objection, language: Language) -> Done {
     not_for_good(refusal)?;
     let (text, name) = (sentence(refusal, language), name(refusal));
@@ -341,7 +343,7 @@ fn object(refusal: &Objection, language: Language) -> Done {
     Ok(())
 }
 
-/// Whether no later record, nor time, can make the ledger accept what it refuses so now.
+/// Whether a refusal is permanent: neither a later record nor waiting can make the ledger accept the record.
 const fn is_final(refusal: Refusal) -> bool {
     matches!(
         refusal,
@@ -361,13 +363,13 @@ const fn is_final(refusal: Refusal) -> bool {
     )
 }
 
-/// The first ten, and how many there are.
+/// Lists the first ten items, followed by the total if there are more.
 pub(crate) fn listed<T: ToString>(all: &[T]) -> String {
     let shown = all.iter().take(10).map(ToString::to_string).collect::<Vec<_>>().join(", ");
     if all.len() > 10 { format!("{shown}, … ({})", all.len()) } else { shown }
 }
 
-/// The record keys of these organisations now.
+/// Returns the current record keys of the named organisations.
 pub(crate) fn signers(opened: &Opened<'_>, names: &[String]) -> Result<Vec<PublicKey>, Failure> {
     let key = |name: &String| {
         let found = opened.trust.registry().organisation(name);
@@ -376,12 +378,12 @@ pub(crate) fn signers(opened: &Opened<'_>, names: &[String]) -> Result<Vec<Publi
     names.iter().map(key).collect()
 }
 
-/// The commission's name, as [`signers`] takes it.
+/// Returns the commission's name, in the form that [`signers`] takes.
 pub(crate) fn commission(opened: &Opened<'_>) -> Vec<String> {
     opened.trust.election().organisations.first().map(|one| one.name.clone()).into_iter().collect()
 }
 
-/// Who signs: organisations by their names, others as the drafter called them (`called`), or by the key's id.
+/// Returns a display name for each signer: the drafter's name for it (`called`), its organisation, or its key id.
 pub(crate) fn signer_names(opened: &Opened<'_>, draft: &Draft, called: &[(KeyId, String)]) -> Vec<String> {
     let name = |key: &KeyId| {
         let own = called.iter().find(|(id, _)| id == key).map(|(_, name)| name.clone());

@@ -128,7 +128,7 @@ fn ensure_new_case(opened: &Opened<'_>, record: &Record, id: &RecordId, output: 
     }
 }
 
-/// Words the warning about an act that has survived the cancellation or suspension of another copy.
+/// Formats the warning about an act that is still in force although another copy was cancelled or suspended.
 pub(crate) fn survivor_in_words(survivor: &SurvivingCopy, language: Language) -> String {
     let SurvivingCopy { number, leaf, record, set_aside_leaf, .. } = survivor;
     say!(

@@ -1,4 +1,4 @@
-//! `tamga election`: the definition of an election as files; only `submit` needs a ledger.
+//! `tamga election`: works with the files that define an election. Only `submit` needs a ledger.
 
 mod copy;
 mod import;
@@ -32,7 +32,7 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 
 const NAME: &str = "election";
-/// The file of a definition that names the others.
+/// A definition's main file, which names the others.
 pub(crate) const MAIN_FILE: &str = "election.toml";
 
 pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -68,7 +68,7 @@ pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Ou
 
 #[derive(Serialize)]
 struct Parts {
-    /// In their order, each with its digest in the genesis record.
+    /// Each part's path and its digest in the genesis record, in order.
     parts: Vec<(String, Digest)>,
 }
 
@@ -89,7 +89,7 @@ fn parts(place: &ElectionPlace, out: &Path, disk: &Arc<dyn Disk>, output: &Outpu
     Ok(())
 }
 
-/// Only what the genesis record lists, in its order, is signed: nodes would refuse the rest.
+/// Submits the definition's parts. They must match the genesis record's list and order, or nodes would refuse them.
 fn submit(arguments: &ElectionSubmit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
@@ -146,7 +146,7 @@ fn submit(arguments: &ElectionSubmit, disk: &Arc<dyn Disk>, output: &Output) -> 
     submit_all(NAME, &opened, &arguments.submit, draft, disk, output)
 }
 
-/// Faults of a definition.
+/// The errors found in a definition.
 #[derive(Serialize)]
 struct Faults<'a> {
     definition: String,
@@ -154,7 +154,7 @@ struct Faults<'a> {
     problems: &'a Problems,
 }
 
-/// A definition, for whichever command needs one.
+/// Reads and validates a definition, printing any errors under the name of `command`.
 pub(crate) fn read_plan(
     command: &str,
     place: &ElectionPlace,
@@ -178,7 +178,7 @@ pub(crate) fn read_plan(
     })
 }
 
-/// A main file that cannot be read is no fault of the definition.
+/// Reads a definition from disk. An unreadable main file is the outer error; problems in the definition are the inner.
 fn from_disk(path: &Path, disk: &dyn Disk) -> Result<Result<ElectionPlan, Problems>, Failure> {
     let (folder, name) = Folder::of(disk, path);
     if let Err(error) = disk.read(path, DOCUMENT_BYTES_MAX) {

@@ -1,8 +1,10 @@
-//! `tamga record draft governance`: the organisations decide about nodes, keys and the trust policy. The draft goes round;
-//! each organisation reads it and signs where its key is; one of them merges and submits.
+//! `tamga record draft governance`: drafts the organisations' decisions about nodes, keys and the trust policy.
+//!
+//! The draft is circulated, and each organisation reviews it and signs on the machine that holds its key. One of them
+//! then merges the signatures and submits the record.
 //!
 //! ```text
-//! draft (reads the ledger's genesis) ─► draft.cbor ─► sign (offline, prints what is signed) ─► share.json … ─► merge ─► submit
+//! draft (reads the ledger) ─► draft.cbor ─► sign (offline, shows the record) ─► share.json … ─► merge ─► submit
 //! ```
 
 use crate::args::{Change, DecisionCommon, Governance, PassphraseArguments, PolicyText};
@@ -30,9 +32,9 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 
 pub(crate) const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// Longest document of which the digest is made.
+/// The maximum size of a document to hash.
 const DOCUMENT_BYTES_MAX: u64 = 256 << 20;
-/// Longest executable.
+/// The maximum size of an executable to hash.
 const PROGRAM_BYTES_MAX: u64 = 1 << 30;
 const NAME: &str = "governance";
 
@@ -54,7 +56,7 @@ pub(crate) fn write(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> Done {
     disk.replace(path, bytes).map_err(|error| unwritten(path, error))
 }
 
-/// JSON that people can read too.
+/// Writes pretty-printed JSON.
 pub(crate) fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Serialize) -> Done {
     write(disk, path, (serde_json::to_string_pretty(content).map_err(failed)? + "\n").as_bytes())
 }
@@ -67,7 +69,7 @@ pub(crate) fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String
     Ok(text.as_str().to_owned())
 }
 
-/// Of a document, a scan or a photograph.
+/// Returns the BLAKE3 digest of a document, scan or photograph.
 pub(crate) fn digest_of(disk: &Arc<dyn Disk>, path: &Path) -> Result<Digest, Failure> {
     Ok(Digest(*blake3::hash(&read(disk, path, DOCUMENT_BYTES_MAX)?).as_bytes()))
 }
@@ -149,7 +151,7 @@ pub(crate) fn in_words(decision: &Decision, language: Language) -> String {
     }
 }
 
-/// `public.json` of a node, as `tamga-node keygen` and `tamga-node show-keys` give it. The certificate is not needed here.
+/// A node's `public.json`, as produced by `tamga-node keygen` and `tamga-node show-keys`. The certificate is ignored.
 #[derive(serde::Deserialize)]
 struct PublicNode {
     id: u32,
@@ -161,7 +163,7 @@ struct PublicNode {
     tls_spki_sha256: Digest,
 }
 
-/// A node's `public.json`.
+/// Reads a node's public keys from its `public.json`.
 fn node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure> {
     let text = read_text(&**disk, path, FILE_BYTES_MAX)?;
     let node: PublicNode = serde_json::from_str(&text).map_err(|error| {
@@ -227,7 +229,7 @@ fn change(what: &Change, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<De
         Change::Policy { file } => {
             let text = read_text(&**disk, file, RECORD_BYTES_MAX as u64)?;
             let number = trust.registry().epochs().len() as u32 + 1;
-            // What the judge will say, before anybody signs.
+            // Run the ledger's own check now, before anyone signs.
             check_epoch(trust.registry(), trust.election(), number, &text).map_err(failed)?;
             Decision::PolicyEpoch { number, policy: text }
         }
@@ -237,7 +239,7 @@ fn change(what: &Change, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<De
     })
 }
 
-/// The text of a policy out of what is registered now.
+/// Writes a trust policy based on the currently registered organisations and nodes.
 pub(crate) fn policy(arguments: &PolicyText, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     #[derive(Serialize)]
     struct Written {
@@ -292,7 +294,7 @@ pub(crate) fn draft(
     written(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }
 
-/// An organisation's `record.key`, as `tamga-node keygen-organisation` writes it.
+/// Reads and unlocks an organisation's `record.key`, as written by `tamga-node keygen-organisation`.
 pub(crate) fn record_key(disk: &Arc<dyn Disk>, path: &Path, passphrase: &PassphraseArguments) -> Result<Key, Failure> {
     let file = KeyFile::read_path(&**disk, path, Purpose::Record).map_err(failed)?;
     check_mode(path).map_err(failed)?;

@@ -1,5 +1,5 @@
-//! `tamga holders`: three people hold the counts of all units, and any two of them open. The drill shows before the day that their
-//! keys do (docs/HOLDERS.md).
+//! `tamga holders`: every unit's counts are encrypted for three key holders, any two of whom can decrypt them. A drill
+//! before election day confirms that their keys work (docs/HOLDERS.md).
 
 use crate::args::{HolderKey, HoldersCommand, Place};
 use crate::counts::embargoed;
@@ -25,9 +25,9 @@ use tamga_words::say;
 use zeroize::Zeroizing;
 
 const NAME: &str = "holders";
-/// Longest card, list or answer.
+/// The maximum size of a card, holder list or drill answer.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// Longest contribution: one for each of 50,000 units.
+/// The maximum size of a contributions file, which fits one contribution for each of 50,000 units.
 const CONTRIBUTIONS_BYTES_MAX: u64 = 64 << 20;
 
 pub(crate) fn run(command: &HoldersCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -82,7 +82,7 @@ fn list(path: &Path, disk: &Arc<dyn Disk>) -> Result<Holders, Failure> {
     Ok(holders)
 }
 
-/// A key whose secret half can be used for something else than signatures.
+/// Loads a holder's key. It must be in a file: decryption needs the secret itself, and a hardware device only signs.
 fn signing_key(arguments: &HolderKey, disk: &Arc<dyn Disk>) -> Result<Box<SigningKey>, Failure> {
     match record_key(disk, &arguments.key, &arguments.passphrase)? {
         Key::Memory(key) => Ok(key),
@@ -98,9 +98,9 @@ fn signing_key(arguments: &HolderKey, disk: &Arc<dyn Disk>) -> Result<Box<Signin
 
 #[derive(Serialize)]
 struct Drill {
-    /// Whose keys open.
+    /// Holders whose keys passed the drill.
     open: Vec<String>,
-    /// Who has not answered.
+    /// Holders who have not answered.
     missing: Vec<String>,
 }
 
@@ -209,7 +209,7 @@ fn inspect(parts: &[PathBuf], key: &HolderKey, disk: &Arc<dyn Disk>, output: &Ou
 struct Sealed<'a> {
     file: &'a Path,
     unit: String,
-    /// Cells whose commitment in the ledger it opens.
+    /// The number of cells whose commitments in the ledger this part opens.
     cells: usize,
 }
 
@@ -235,7 +235,7 @@ fn seal((path, list_path, out): (&Path, &Path, &Path), place: &Place, disk: &Arc
 #[derive(Serialize)]
 struct Unlocked<'a> {
     file: &'a Path,
-    /// Files that do not open, each with the reason.
+    /// Files that could not be unlocked, each with the reason.
     closed: Vec<(String, String)>,
 }
 
@@ -243,7 +243,7 @@ fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, 
     let key = OpeningKey::of(&*signing_key(key, disk)?);
     let (mut given, mut closed) = (Vec::<Contribution>::new(), Vec::new());
     let mut lacks_embargo = false;
-    // As in `open`, one that is damaged does not keep the others shut.
+    // As in `open`, a damaged file does not block the others.
     for path in parts {
         let contribution = sealed(path, disk).and_then(|sealed| {
             lacks_embargo |= sealed.embargo_ms().is_none();
@@ -255,7 +255,7 @@ fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, 
             Err(other) => return Err(other),
         }
     }
-    // With a key that is no holder's nothing opens: the first reason is that of all, and there is nothing to write.
+    // If every file failed, the key is probably not a holder's. Report the first error and write nothing.
     if given.is_empty()
         && let Some((_, why)) = closed.drain(..).next()
     {
@@ -284,7 +284,7 @@ fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, 
     }))
 }
 
-/// Files that do not open, each with the reason, and how many do.
+/// Lists the files that failed, each with the reason, and says how many succeeded.
 fn how_many_open(closed: &[(String, String)], open: usize, language: Language) -> String {
     let lines = closed.iter().map(|(_, why)| format!("! {why}\n")).collect::<String>();
     say!(language, "{lines}{open} of {all} open", lines, open, all = open + closed.len())
@@ -292,9 +292,9 @@ fn how_many_open(closed: &[(String, String)], open: usize, language: Language) -
 
 #[derive(Serialize)]
 struct Units {
-    /// Units whose parts open.
+    /// Units whose parts were decrypted.
     open: Vec<String>,
-    /// Files that do not, each with the reason.
+    /// Files that could not be decrypted, each with the reason.
     closed: Vec<(String, String)>,
 }
 
@@ -313,7 +313,7 @@ fn open(
     if let Some(out) = out {
         disk.create_dir_all(out).map_err(failed)?;
     }
-    // One that does not open does not keep the others shut: the unit makes it again from its seed and counts.
+    // A file that fails does not block the others. Its unit can rebuild it from the seed and the counts.
     for path in parts {
         let opened = sealed(path, disk).and_then(|sealed| {
             let digest = sealed.digest();
@@ -346,8 +346,10 @@ fn open(
     Err(Failure::Shown(Weight::Refuted))
 }
 
-/// Writes an opened part. A unit may have sealed two that differ, for example because it was closed by mistake and went
-/// on. Only the ledger tells which is right: the second one gets a name of its own.
+/// Writes a decrypted part without overwriting a different one.
+///
+/// A unit may have encrypted two different parts, for example if it was closed by mistake and voting continued. Only
+/// the ledger can tell which is right, so the second gets a separate file name.
 fn keep(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: Language) -> Done {
     let (text, unit) = (part.to_json(), part.unit);
     let kind = if part.batches == 0 { "hand" } else { "part" };
@@ -356,9 +358,9 @@ fn keep(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: Language) -> Do
         _ => out.join(format!("{}-{}.{number}.{kind}", unit.station, unit.unit)),
     };
     let is_free = |path: &Path| match disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new) {
-        // The same command again gives the same files.
+        // Rerunning the command produces the same files.
         Ok(there) => there.as_slice() == text.as_bytes(),
-        // A folder that cannot be searched has no free name at all: writing then says what is wrong.
+        // In an unreadable folder, treat the name as free so that the loop ends and the write reports the error.
         Err(_) => !path.exists(),
     };
     let mut number = 1;

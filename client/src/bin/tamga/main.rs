@@ -1,7 +1,10 @@
-//! `tamga`: everybody who does not trust the nodes.
+//! `tamga`: the command-line client, for anyone who uses the ledger without trusting the nodes.
 //!
-//! Exit codes: 0 verified, 1 refuted (what was signed in the election's name does not hold), 2 could not check (not reached, not there,
-//! another kind of file, another election, wrong use).
+//! Exit codes:
+//! - 0: verified.
+//! - 1: refuted. Something signed on behalf of the election is false.
+//! - 2: could not check. The source was unreachable or missing, the file or election was the wrong one, or the command
+//!   was used incorrectly.
 
 mod act;
 mod amend;
@@ -57,7 +60,7 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, OsDisk};
 
 fn main() -> ExitCode {
-    // clap itself exits with 2 on wrong use: nothing was checked.
+    // clap exits with 2 on a usage error, which matches our "could not check".
     let Arguments { json, lang, wait, command } = trust::arguments();
     let output = Output::new(json, lang);
     waiting::wait_for(wait, output);

@@ -1,4 +1,4 @@
-//! What is printed: text for people or one JSON object, failures included; progress only where somebody watches.
+//! Prints results and failures, as text or as a single JSON object. Progress bars appear only on a terminal.
 
 use crate::failure::{Failure, exit_code, sentence};
 use crate::trust::{FallbackSource, places_of};
@@ -37,7 +37,7 @@ struct Answer<'a, T> {
 #[derive(Serialize)]
 struct Fault {
     error: String,
-    /// The check of an audit that failed.
+    /// The number of the audit check that failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<u16>,
 }
@@ -47,7 +47,7 @@ impl Output {
         Self { json, language }
     }
 
-    /// In which everything for people is said.
+    /// Returns the language of human-readable output.
     pub(crate) const fn language(&self) -> Language {
         self.language
     }
@@ -56,16 +56,17 @@ impl Output {
         self.json
     }
 
-    /// Prints the first part of an answer for people, whose rest takes a while; `--json` says everything at the end.
+    /// Prints early output while the rest is still being computed. Does nothing with `--json`, which prints once at the
+    /// end.
     pub(crate) fn say(&self, text: &str) {
         if !self.json {
-            // A reader that went away (a closed pipe) changes nothing about what was done.
+            // Ignore a closed pipe: it does not affect the outcome.
             let _ = writeln!(std::io::stdout(), "{text}");
         }
     }
 
-    /// Tells the person who waits what is waited for. It is no part of the answer: with `--json` standard output has one
-    /// document and nothing else.
+    /// Prints a status message, such as what the command is waiting for. It goes to standard error, so that standard
+    /// output holds exactly one document with `--json`.
     pub(crate) fn remark(&self, text: &str) {
         let _ = writeln!(std::io::stderr(), "{text}");
     }
@@ -75,7 +76,7 @@ impl Output {
         self.print(command, "verified", content, text);
     }
 
-    /// Prints an answer that refutes.
+    /// Prints a refutation and returns the matching failure.
     pub(crate) fn refutation<T: Serialize>(
         &self,
         command: &str,
@@ -86,7 +87,7 @@ impl Output {
         Failure::Shown(Weight::Refuted)
     }
 
-    /// Prints an answer whose outcome is neither verified nor refuted.
+    /// Prints an answer with the given outcome.
     pub(crate) fn print<T: Serialize>(&self, command: &str, outcome: &str, content: &T, text: impl FnOnce() -> String) {
         let text = if self.json {
             let answer = Answer { command, outcome, content };
@@ -94,11 +95,11 @@ impl Output {
         } else {
             text()
         };
-        // A reader that went away (a closed pipe) changes nothing about what was checked.
+        // Ignore a closed pipe: it does not affect the outcome.
         let _ = writeln!(std::io::stdout(), "{}", text.trim_end());
     }
 
-    /// Prints what is still to be printed of a failure; how the program ends.
+    /// Prints a failure unless it was already printed, and returns the exit code.
     pub(crate) fn failure(&self, command: &str, failure: Failure) -> ExitCode {
         let mut number = None;
         let (weight, text, error) = match failure {
@@ -122,7 +123,7 @@ impl Output {
         exit_code(weight)
     }
 
-    /// A bar on a terminal that says what is being done; nothing elsewhere.
+    /// Creates a labelled progress bar. It is hidden with `--json` or when standard error is not a terminal.
     pub(crate) fn progress(&self, doing: &'static str) -> ProgressBar {
         if self.json || !std::io::stderr().is_terminal() {
             return ProgressBar::hidden();
@@ -143,12 +144,12 @@ pub(crate) fn advance(bar: &ProgressBar, done: u64, all: u64) {
     bar.set_position(done);
 }
 
-/// Where audits put what would take too much memory: where this system has temporary files (`TMPDIR`).
+/// Returns the scratch space where audits spill large data, in the system's temporary folder (`TMPDIR`).
 pub(crate) fn scratch(disk: &Arc<dyn Disk>) -> Scratch {
     Scratch::new(Arc::clone(disk), &std::env::temp_dir())
 }
 
-/// Servers that were read over TLS.
+/// The HTTP sources opened so far, whose certificates are reported before the program exits.
 static SERVERS: Mutex<Vec<Arc<HttpSource>>> = Mutex::new(Vec::new());
 
 /// Opens a node's address, a folder, or the name of a pinned election, and waits for a node's first checkpoint.
@@ -156,7 +157,7 @@ pub(crate) fn open_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn S
     Ok(Box::new(Patient(open_with_fallback(place, disk)?)))
 }
 
-/// The same as it is now, for commands that ask again by themselves.
+/// Opens a source without waiting for a first checkpoint, for commands that retry on their own.
 pub(crate) fn open_source_as_it_is(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
     Ok(Box::new(open_with_fallback(place, disk)?))
 }
@@ -188,7 +189,8 @@ fn open(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, SourceEr
     Ok(source)
 }
 
-/// Says whose certificates were not known. It is no fault: what was read was verified.
+/// Names the servers whose certificates were not recognised. This is not an error, because the data is verified by its
+/// signatures.
 pub(crate) fn remark_certificates(output: &Output) {
     let servers = std::mem::take(&mut *SERVERS.lock().unwrap_or_else(PoisonError::into_inner));
     for server in servers {
@@ -203,11 +205,11 @@ pub(crate) fn remark_certificates(output: &Output) {
     }
 }
 
-/// A checkpoint as all commands show it.
+/// A checkpoint, in the form that all commands print.
 #[derive(Serialize)]
 pub(crate) struct CheckpointView {
     pub(crate) election: ElectionId,
-    /// Not a real election.
+    /// Whether this is a rehearsal rather than a real election.
     pub(crate) rehearsal: bool,
     pub(crate) origin: String,
     pub(crate) size: u64,
@@ -215,20 +217,20 @@ pub(crate) struct CheckpointView {
     pub(crate) blake3: String,
     pub(crate) organisations: Vec<String>,
     pub(crate) organisations_of: usize,
-    /// Number of the trust policy's epoch; 0 is the genesis record's.
+    /// The trust policy's epoch. The genesis record's policy is epoch 0.
     pub(crate) policy_epoch: usize,
     pub(crate) cosignatures: Vec<CosignatureView>,
-    /// What was not judged again, because an earlier audit had.
+    /// The earlier audit whose entries were not judged again, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) from_audit: Option<FromAudit>,
 }
 
-/// An earlier audit, from which a command went on.
+/// An earlier audit that a command resumed from.
 #[derive(Serialize)]
 pub(crate) struct FromAudit {
-    /// Entries that it had judged.
+    /// The number of entries that it had judged.
     pub(crate) entries: u64,
-    /// When, ms UTC.
+    /// When it ran, in milliseconds since the Unix epoch.
     pub(crate) time_ms: Option<u64>,
 }
 
@@ -288,7 +290,7 @@ impl CheckpointView {
     }
 }
 
-/// The first word of an answer: everything that it says was verified, or something that was shown is false.
+/// Returns an answer's headline: VERIFIED if everything in it was verified, or REFUTED if something proved false.
 pub(crate) const fn standing(holds: bool, language: Language) -> &'static str {
     if holds { language.say("VERIFIED") } else { language.say("REFUTED") }
 }

@@ -1,4 +1,4 @@
-//! `tamga protocols`: tables of protocols held against a form's control relations. Needs no ledger and no network.
+//! `tamga protocols`: checks tables of protocols against a form's control relations, without a ledger or a network.
 
 mod compare;
 mod enter;
@@ -28,9 +28,9 @@ use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
 
 const NAME: &str = "protocols";
-/// Most bytes of a form or a mapping.
+/// The maximum size of a form or mapping file.
 const FILE_BYTES_MAX: u64 = 1 << 20;
-/// Buffer of the table and of the findings.
+/// The buffer size for reading the table and writing the findings.
 const BUFFER_BYTES: usize = 1 << 18;
 
 pub(crate) fn run(arguments: &Protocols, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -57,7 +57,7 @@ pub(crate) fn explain_broken(
     }
 }
 
-/// A form by its code, or from a file.
+/// Returns the name and text of a form, given a built-in form's code or a file path.
 fn form_text(disk: &dyn Disk, form: &str) -> Result<(String, String), Failure> {
     if let Some(shipped) = shipped_form(form) {
         return Ok((shipped.name.to_owned(), shipped.text.to_owned()));
@@ -90,7 +90,7 @@ fn draft_mapping(arguments: &ProtocolsDraft, disk: &dyn Disk) -> Done {
     Ok(())
 }
 
-/// What is printed.
+/// The output of `tamga protocols check`.
 #[derive(Serialize)]
 struct Content {
     file: String,
@@ -101,23 +101,23 @@ struct Content {
     accepted: u64,
     malformed: u64,
     skipped: u64,
-    /// Rows without a cell.
+    /// Empty rows.
     empty: u64,
-    /// Rows that are sums of others.
+    /// Rows that are totals of other rows.
     sums: u64,
     broken_hard: u64,
     broken_soft_only: u64,
-    /// Malformed rows that also break a relation. `broken` counts them, the two figures above do not.
+    /// Malformed rows that also violate a relation. They count in `broken`, but not in the two fields above.
     malformed_and_broken: u64,
-    /// Rows that break it, by code of the relation; those that hold everywhere are zero.
+    /// The number of violating rows for each relation code. Relations that always hold are listed with zero.
     broken: BTreeMap<String, u64>,
     relations: Vec<RelationContent>,
     malformed_by_kind: BTreeMap<&'static str, u64>,
     malformed_rows: Vec<RowFault>,
-    /// What is possible and unlikely.
+    /// Warnings about figures that are possible but unlikely.
     notices: Vec<Notice>,
     unused_columns: Vec<String>,
-    /// Findings that are counted above and not listed, because of `--list`.
+    /// Findings that are counted above but not listed, because of the `--list` limit.
     not_listed: u64,
 }
 
@@ -128,7 +128,7 @@ struct RelationContent {
     places: Vec<Broken>,
 }
 
-/// Findings as they come: some are kept to be shown, all are written to the file.
+/// Collects findings: the first few are kept for display, and all are written to the output file.
 struct Findings<'a> {
     form: &'a FormFile,
     list: usize,
@@ -142,12 +142,12 @@ struct Findings<'a> {
     malformed_and_broken: u64,
 }
 
-/// Where all findings go, besides what is shown.
+/// The output file that receives all findings.
 enum Out {
     Nowhere,
-    /// CSV for programs, written as they come.
+    /// Machine-readable CSV, written as findings arrive.
     Plain(Box<csv::Writer<BufWriter<StagedFile>>>),
-    /// A workbook for people, in their language.
+    /// A workbook in the user's language.
     Sheet(Table, Language),
 }
 
@@ -178,7 +178,7 @@ impl Out {
                 let cells = record(form, finding);
                 out.write_record(cells.iter().map(|cell| no_formula(cell).into_owned())).map_err(io::Error::other)?;
             }
-            // One more than a sheet has is refused at the end: more need no memory.
+            // One row over the sheet limit is enough for the final write to fail, so stop storing rows there.
             Self::Sheet(table, language) if table.rows().len() <= ROWS_MAX => table.push(row(form, finding, *language)),
             Self::Sheet(..) => {}
         }
@@ -201,7 +201,7 @@ impl Out {
     }
 }
 
-/// A finding as people read it.
+/// Formats a finding as a workbook row.
 fn row(form: &FormFile, finding: &Finding, language: Language) -> [Cell; 7] {
     let (place, what, column) = match finding {
         Finding::Fault(fault) => (&fault.place, fault.what.in_words(language), fault.column.as_deref()),
@@ -217,7 +217,7 @@ fn row(form: &FormFile, finding: &Finding, language: Language) -> [Cell; 7] {
     [precinct, commission, constituency, region, what.into(), column, place.line.into()]
 }
 
-/// Columns of the file of findings.
+/// The columns of the CSV file of findings.
 const OUT_HEADER: [&str; 13] = [
     "line",
     "region",
@@ -327,7 +327,7 @@ fn check_table(arguments: &ProtocolsCheck, disk: &Arc<dyn Disk>, output: &Output
     let content = content(arguments, &form, report, findings);
     let outcome = if clean { "clean" } else { "findings" };
     output.print(NAME, outcome, &content, || text::of(&content, output.language()));
-    // Findings are not what exit code 2 is for: everything could be checked.
+    // Findings exit with 1. Exit code 2 would mean that the table could not be checked.
     if clean { Ok(()) } else { Err(Failure::Shown(Weight::Refuted)) }
 }
 

@@ -1,4 +1,4 @@
-//! `tamga registry`: the population register's side of a polling station (docs/STATION.md).
+//! `tamga registry`: the services that the population registry provides to polling stations (docs/STATION.md).
 
 use crate::args::{RegistryCommand, RegistryPack, RegistryServe};
 use crate::failure::{Done, Failure, failed, said, sentence, unfit, unread};
@@ -100,7 +100,7 @@ fn pack(arguments: &RegistryPack, disk: &Arc<dyn Disk>, output: &Output) -> Done
 #[derive(Serialize)]
 struct Serving {
     address: String,
-    /// What stations give as `--registry`.
+    /// The value that stations pass as `--registry`.
     registry: String,
     devices: usize,
 }

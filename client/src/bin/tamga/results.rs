@@ -1,4 +1,4 @@
-//! `tamga results`: only out of a ledger whose audit finds nothing.
+//! `tamga results`: prints the election's results, but only if the ledger passes its audit.
 
 use crate::args::Results;
 use crate::drafting::listed;
@@ -25,10 +25,10 @@ use tamga_words::say;
 #[derive(Serialize)]
 struct Content {
     checkpoint: CheckpointView,
-    /// Entries that the results are of: all that the checkpoint covers, or those below an earlier size.
+    /// The number of entries that the results are based on: the checkpoint's size, or an earlier size if requested.
     size: u64,
     results: ResultsView,
-    /// Only in an election that needs a majority.
+    /// Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     deciding_shares: Vec<DecidingShares>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -71,7 +71,7 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
             said!("the checkpoint covers {covered} entries, not {asked}", covered, asked)
         })?,
     };
-    // After the Archive seal entries may follow that change no result.
+    // Entries may follow the Archive seal, but they do not change the results.
     let size = earlier.map_or(checkpoint.size, |_| state.size().get());
     let mut results = results(&state);
     if let Some(number) = arguments.constituency {
@@ -104,7 +104,7 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
     Ok(())
 }
 
-/// Leaves one constituency.
+/// Narrows the results to one constituency.
 fn only(results: &mut ResultsView, number: u32) {
     results.tally.constituencies.retain(|row| row.constituency == number);
     results.constituencies.retain(|row| row.constituency == number);
@@ -170,7 +170,7 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
     text
 }
 
-/// Acts, and what still may change.
+/// Formats the legal acts and the pending matters that could still change the results.
 fn legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language) -> String {
     let tally = &results.tally;
     let mut text = String::new();
@@ -211,7 +211,7 @@ fn list<T: ToString>(items: impl Iterator<Item = T>) -> String {
     items.map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Each unit's own counts.
+/// Formats each unit's counts for its own constituency.
 fn places(results: &ResultsView, language: Language) -> String {
     let own = language.say("Units (own papers)");
     let mut text = format!("{own}\n");
@@ -343,7 +343,7 @@ fn seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language
     }
 }
 
-/// Which units are waited for; nothing if none is.
+/// Lists the units that have not reported yet, or returns an empty string if there are none.
 fn missing(units: &[UnitId], lead: &str, language: Language) -> String {
     if units.is_empty() {
         return String::new();
@@ -352,7 +352,7 @@ fn missing(units: &[UnitId], lead: &str, language: Language) -> String {
     format!("{lead}{what} {}", listed(units))
 }
 
-/// Who holds the seats now, and what would move one.
+/// Describes who holds the seats now, and what could change that.
 fn standing(row: &ConstituencyResult, view: &ConstituencyView, language: Language) -> String {
     let mut text = String::new();
     if let Some(declared) = &row.standing.declared {
@@ -393,7 +393,7 @@ fn standing(row: &ConstituencyResult, view: &ConstituencyView, language: Languag
     text
 }
 
-/// The elected candidate who is nearest to losing the seat.
+/// Describes the elected candidate with the smallest margin.
 fn closest(view: &ConstituencyView, language: Language) -> String {
     let margins = view.margins.iter().flatten();
     let elected = margins.filter(|margin| margin.elected);

@@ -1,4 +1,5 @@
-//! `tamga roll`: the registry's tool. It alone holds the keys under which voters have tags; what it writes has no personal numbers.
+//! `tamga roll`: the registry's commands. Only the registry uses the keys that turn personal numbers into voter tags,
+//! and the files that it writes contain no personal numbers.
 
 use crate::amend::amend;
 use crate::args::{Roll, RollFind, RollImport, RollKeys, RollListed, RollSubmit};
@@ -37,7 +38,7 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 const NAME: &str = "roll";
 const BUFFER_BYTES: usize = 1 << 18;
-/// Longest key file: 64 digits and the end of the line, in UTF-16.
+/// The maximum size of a key file: 64 digits and a line ending, in UTF-16.
 const KEY_FILE_BYTES_MAX: u64 = 160;
 
 pub(crate) fn run(arguments: &Roll, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -56,7 +57,7 @@ fn no_key(path: &Path) -> Failure {
     said!("{path}: a key file has 64 hexadecimal digits", path)
 }
 
-/// A key of 32 bytes as 64 hexadecimal digits. Error texts do not repeat it.
+/// Reads a 32-byte key written as 64 hexadecimal digits. Error messages never include the key.
 fn key(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<[u8; 32]>, Failure> {
     let text = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(|error| unread(path, error))?);
     let text = tamga_keys::decode_text(&text).ok_or_else(|| no_key(path))?;
@@ -75,7 +76,7 @@ pub(crate) fn tag_keys(disk: &dyn Disk, keys: &RollKeys, output: &Output) -> Res
             "the registry's key and the commission's key are the same: then one holder could try numbers out"
         ));
     }
-    // A file that a shell has made with `>` can be read by all users of the machine.
+    // A file created by shell redirection (`>`) is usually readable by every user of the machine.
     for error in [&keys.registry_key, &keys.commission_key].into_iter().filter_map(|path| check_mode(path).err()) {
         output.remark(&format!("tamga: {}", output.language().fault(&error.to_string())));
     }
@@ -94,20 +95,20 @@ fn definition_of(disk: &dyn Disk, definition: &Path) -> Result<ElectionFile, Fai
     read.map_err(|problems| said!("the definition cannot be used\n{problems}", problems))
 }
 
-/// Stations that have voters of their own.
+/// Returns the stations that have their own voter roll.
 fn stations_of(election: &ElectionFile) -> BTreeSet<u32> {
     election.definition.stations.iter().filter(|one| one.constituency != 0).map(|one| one.number).collect()
 }
 
-/// An imported roll in numbers.
+/// A summary of an imported roll.
 #[derive(Serialize)]
 struct Content {
     election: String,
     voters: u64,
     stations: usize,
-    /// BLAKE3 that ends the file.
+    /// The BLAKE3 digest at the end of the file.
     digest: Digest,
-    /// Voters by station.
+    /// The number of voters at each station.
     counts: BTreeMap<u32, usize>,
 }
 
@@ -135,7 +136,8 @@ impl Content {
     }
 }
 
-/// An imported roll, and what of the table became it: a person sees a wrong column before anything is sent.
+/// An imported roll and the parts of the table it came from, so that the user can spot a wrong column before
+/// submitting.
 #[derive(Serialize)]
 struct Imported {
     #[serde(flatten)]
@@ -145,13 +147,13 @@ struct Imported {
 
 #[derive(Serialize)]
 struct TableContent {
-    /// Number and heading of the columns.
+    /// The number and heading of each of the two columns.
     pin_column: String,
     station_column: String,
-    /// Lines of the first and the last voter.
+    /// The line numbers of the first and the last voter.
     first_line: u64,
     last_line: u64,
-    /// Lines of the first sums, which are left out.
+    /// The line numbers of the first few totals, which were skipped.
     sums: Vec<u64>,
     #[serde(flatten)]
     omitted: OmittedView,
@@ -207,20 +209,20 @@ impl Imported {
 
 #[derive(Serialize)]
 struct Faults {
-    /// All of them.
+    /// The total number of errors.
     total: u64,
-    /// The first ones, by line.
+    /// The first errors, in line order.
     faults: Vec<FaultView>,
 }
 
 #[derive(Serialize)]
 struct FaultView {
     line: u64,
-    /// For people, in English.
+    /// A description in English.
     what: String,
 }
 
-/// Makes the keys of a rehearsal that are not there yet.
+/// Generates any missing tag keys. Only allowed for a rehearsal.
 fn make_keys(arguments: &RollImport, election: Option<&ElectionFile>, disk: &dyn Disk) -> Done {
     if !election.is_some_and(|election| election.rehearsal) {
         return Err(said!(
@@ -267,7 +269,7 @@ fn import(arguments: &RollImport, disk: &dyn Disk, output: &Output) -> Done {
     let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
     let digest = roll.write(&mut writer).map_err(unwritten)?;
     let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
-    // Crash before this: no roll under its name, or the earlier one.
+    // A crash before this point leaves the earlier roll, or no file, at the output path.
     file.finish(disk).map_err(unwritten)?;
     let content = Imported { roll: Content::of(&roll, digest), table: TableContent::new(read, omitted.into()) };
     output.print(NAME, "imported", &content, || content.text(output.language()));
@@ -294,7 +296,7 @@ fn read_roll(path: &Path, disk: &dyn Disk) -> Result<(ImportedRoll, Digest), Fai
     ImportedRoll::read(&mut BufReader::with_capacity(BUFFER_BYTES, file)).map_err(|error| unfit(path, error))
 }
 
-/// An imported roll of the election whose ledger is open.
+/// Reads an imported roll and checks that it belongs to the opened ledger's election.
 pub(crate) fn read_roll_of(path: &Path, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<ImportedRoll, Failure> {
     read_roll_for(path, opened.trust.election_id(), &**disk)
 }
@@ -315,7 +317,8 @@ fn read_roll_for(path: &Path, asked: &ElectionId, disk: &dyn Disk) -> Result<Imp
     ))
 }
 
-/// Every station with a roll of its own gets one, an empty one too: "nobody" is said and not left out.
+/// Submits the rolls. Every station that should have a roll gets one, even if it is empty, so that "no voters" is
+/// recorded explicitly.
 fn submit(arguments: &RollSubmit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
@@ -338,8 +341,10 @@ fn submit(arguments: &RollSubmit, disk: &Arc<dyn Disk>, output: &Output) -> Done
     submit_all(NAME, &opened, &arguments.submit, draft, disk, output)
 }
 
-/// A station's roll is taken once. After an empty one its voters can only come by amendments, at most 256 in each.
-/// At a terminal this is asked about; scripts are told.
+/// Warns about stations with empty rolls, and asks for confirmation if running on a terminal.
+///
+/// The ledger accepts a station's roll only once. After an empty one, voters can only be added by amendments of at most
+/// 256 voters each.
 fn without_voters(stations: &[u32], yes: bool, language: Language) -> Done {
     let (count, stations) = (stations.len(), crate::drafting::listed(stations));
     let what = say!(
@@ -363,7 +368,7 @@ fn show(path: &Path, language: Language, disk: &dyn Disk, output: &Output) -> Do
     Ok(())
 }
 
-/// The answer to "am I on the list, and where". Does not repeat the number.
+/// Whether a voter is on the roll, and at which station. It omits the personal number.
 #[derive(Serialize)]
 struct Found {
     listed: bool,
@@ -371,7 +376,7 @@ struct Found {
     station: Option<u32>,
 }
 
-/// From the input and not from the command line, which other users and the shell's history see.
+/// Reads a personal number from standard input. An argument would be visible to other users and in the shell's history.
 fn personal_number() -> Result<PersonalNumber, Failure> {
     let mut line = String::new();
     let read = io::stdin().lock().read_line(&mut line);
@@ -380,17 +385,17 @@ fn personal_number() -> Result<PersonalNumber, Failure> {
     number
 }
 
-/// What a node says of one voter. Neither number nor tag.
+/// A node's answer about one voter. It omits both the personal number and the tag.
 #[derive(Serialize)]
 struct Listed {
     listed: bool,
-    /// The station asked about; none if the imported roll does not have the voter, and no node was asked.
+    /// The station that was queried, or `None` if the voter is not on the imported roll and no node was asked.
     station: Option<u32>,
     admitted: Option<u64>,
-    /// Where and when that was, if it is published.
+    /// Where and when the voter was identified, if that entry is published.
     #[serde(skip_serializing_if = "Option::is_none")]
     identified: Option<Identified>,
-    /// Which node answered, at which size of the ledger.
+    /// The node that answered, and the ledger's size at that time.
     node: Option<u32>,
     size: Option<u64>,
 }
@@ -406,7 +411,7 @@ fn as_text<S: serde::Serializer>(unit: &UnitId, serializer: S) -> Result<S::Ok, 
     serializer.collect_str(unit)
 }
 
-/// Where and when a voter was identified, proven. A voter who comes again is told more than that the ballot is gone.
+/// Looks up and verifies where and when a voter was identified, so that staff can explain a refusal to the voter.
 fn identified(opened: &Opened<'_>, leaf: LeafIndex) -> Option<Identified> {
     let entry = Entry::from_bytes(&prove(opened, leaf).ok()?.0.entry).ok()?;
     let Scope::Unit(unit) = record_of(&entry)?.scope else { return None };
@@ -433,7 +438,7 @@ fn listed(arguments: &RollListed, disk: &Arc<dyn Disk>, output: &Output) -> Done
         let sender = Sender::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         let answer = sender.inquire(&question, key.signer())?.answer;
         content.listed = answer.listed;
-        // Not published yet: then the leaf has to do.
+        // If the entry is not published yet, only its leaf index is shown.
         content.identified = answer.admitted.and_then(|leaf| identified(&opened, leaf));
         content.admitted = answer.admitted.map(LeafIndex::get);
         (content.node, content.size) = (Some(answer.node), Some(answer.size.get()));

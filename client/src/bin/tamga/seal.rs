@@ -1,10 +1,11 @@
-//! Seals of stages. Everything in one is computed from the audited ledger, and what is missing is said before anybody signs.
+//! Drafts stage seals. Their content is computed from the audited ledger, and missing prerequisites are reported before
+//! anyone signs.
 //!
-//! | seal | carries | from |
+//! | seal | content | source |
 //! |---|---|---|
-//! | each | size and roots of the published checkpoint | the source |
-//! | Voting | the root over admitted voters | a node: it tells the commission's key, once nothing else is missing |
-//! | Voting, version 2 of the rules | the units that never opened | the audited ledger |
+//! | all | the size and roots of the published checkpoint | the ledger source |
+//! | Voting | the root over admitted voters | a node, only for the commission's key and once nothing else is missing |
+//! | Voting, rules version 2 | the units that never opened | the audited ledger |
 //! | Results | the digest of the tally | the audited ledger |
 
 use crate::args::StageName;
@@ -41,7 +42,7 @@ impl From<StageName> for Stage {
     }
 }
 
-/// A stage's seal, if nothing keeps it from being made.
+/// Drafts a stage's seal. Fails if the seal already exists or a prerequisite is missing.
 pub(crate) fn seal(
     stage: Stage,
     commission: &[PublicKey],
@@ -51,7 +52,7 @@ pub(crate) fn seal(
     output: &Output,
 ) -> Result<Draft, Failure> {
     let language = output.language();
-    // Said before minutes go into an audit.
+    // Check this before spending minutes on an audit.
     if stage == Stage::Voting && key.is_none() {
         return Err(said!(
             "a node tells the root over admitted voters to the commission's key only: give its record.key with \
@@ -113,7 +114,7 @@ fn voting(state: &State, root: Digest, commission: &[PublicKey], opened: &Opened
     draft.map_err(failed)
 }
 
-/// The root that the seal has to carry, by the word of a node: others cannot compute it before the seal.
+/// Asks a node for the root over admitted voters. It is taken on trust: only nodes can compute it before the seal.
 fn admitted_root(draft: &Draft, key: Option<&Key>, opened: &Opened<'_>, output: &Output) -> Result<Digest, Failure> {
     let language = output.language();
     let answer = ask(opened, draft.record(), 1, key.map(Key::signer), language)?.ok_or_else(|| {

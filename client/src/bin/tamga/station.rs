@@ -1,4 +1,4 @@
-//! `tamga station`: what a polling station runs (docs/STATION.md).
+//! `tamga station`: the program that a polling station runs (docs/STATION.md).
 
 mod saved;
 mod startup;
@@ -27,9 +27,9 @@ use tamga_words::say;
 use tokio::time::timeout;
 
 const NAME: &str = "station";
-/// How long the first page may wait for what was reported of the unit elsewhere.
+/// How long startup waits for the unit's records that were submitted from elsewhere.
 const READ_WITHIN: Duration = Duration::from_secs(3);
-/// Where an identification device on this machine finds its token.
+/// The file from which an identification device on this machine reads its token.
 const DEVICE_TOKEN: &str = "device.token";
 
 pub(crate) fn run(command: &StationCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -76,16 +76,16 @@ fn card(arguments: &CardArguments, disk: &Arc<dyn Disk>, output: &Output) -> Don
 
 #[derive(Serialize)]
 struct Serving {
-    /// For the browser on this machine. Secret.
+    /// The URL for the browser on this machine. It must be kept secret.
     address: String,
-    /// For an identification device on this machine.
+    /// The URL for an identification device on this machine.
     device: String,
     not_sent: usize,
     /// The nodes that the station submits to, as `ID=HOST:PORT`, in the order in which it tries them.
     nodes: Vec<String>,
     /// Whether the ledger could not be read, so that the station started with what it had saved.
     from_folder: bool,
-    /// Whether the pack is signed by the registry; `None` without a pack.
+    /// Whether the registry signed the offline voter list, or `None` if there is no list.
     pack_signed: Option<bool>,
 }
 
@@ -105,7 +105,7 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
             Some(Arc::new(line.with_signing_key(election, key.clone(), Arc::new(SystemClock))))
         }
     };
-    // Where people find the ledger's site: the node that the station starts from, unless another address is given.
+    // The address of the public site. Defaults to the node that the station starts from.
     let site = arguments.site.clone().or_else(|| {
         let place = place_of(&place.source, &**disk).ok().filter(|place| place.contains("://"))?;
         place.split('#').next().map(str::to_owned)
@@ -130,7 +130,7 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
         let desk = Arc::new(Desk::open(&device.folder, plan).map_err(failed)?);
         saved.write(disk, &device.folder, &key, &election)?;
         write(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
-        // Without a line, or an answer, it is read later.
+        // If the station is offline or no node answers, it catches up later.
         let _ = timeout(READ_WITHIN, desk.catch_up()).await;
         let plan = SitePlan {
             desk: Arc::clone(&desk),

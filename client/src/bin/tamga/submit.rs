@@ -1,4 +1,5 @@
-//! Hands signed records to nodes and says what became of them: one record that was drafted and merged, or a whole list that one key signs.
+//! Submits signed records to nodes and reports the outcome. Handles both a single drafted and merged record, and a list
+//! of records signed by one key.
 
 use crate::args::{NodeAddresses, Submit, SubmitAll};
 use crate::counts::embargoed;
@@ -35,19 +36,19 @@ use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::say;
 
-/// How long is waited for a published checkpoint that covers the record.
+/// How long to wait for a published checkpoint that covers the record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
-/// After so long the person who waits is told whose signature is missing, and again whenever that has changed.
+/// How long to wait before reporting whose signatures are missing. The report is repeated whenever that list changes.
 const PATIENCE: Duration = Duration::from_secs(4);
 const BUFFER_BYTES: usize = 1 << 18;
 
-/// A connection to the nodes that were named.
+/// A blocking client for the selected nodes.
 pub(crate) struct Sender {
     client: DeviceClient,
     runtime: tokio::runtime::Runtime,
 }
 
-/// What one record came to.
+/// The outcome of submitting one record.
 struct Verdict {
     node: u32,
     leaf: Option<LeafIndex>,
@@ -56,20 +57,20 @@ struct Verdict {
 }
 
 impl Sender {
-    /// To the nodes named, or to the one that `source` is.
+    /// Creates a sender for the given nodes. If there are none, they are derived from `source`.
     pub(crate) fn new(trust: Trust, nodes: &NodeAddresses, source: &dyn Source) -> Result<Self, Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
         let client = runtime.block_on(async { client_of(trust, nodes, source, DeviceOptions::default()) })?;
         Ok(Self { client, runtime })
     }
 
-    /// What a node answers about one voter, verified.
+    /// Asks a node about one voter and verifies the answer.
     pub(crate) fn inquire(&self, question: &Question, key: &dyn Signer) -> Result<VerifiedAnswer, Failure> {
         let now_ms = SystemClock.now_ms();
         self.runtime.block_on(self.client.inquire(question, key, now_ms)).map_err(failed)
     }
 
-    /// The same record again gets the same answer and adds nothing.
+    /// Submits a record and waits for its verdict. Resubmitting a record returns the same answer and adds nothing.
     fn judged(&self, submission: &Submission) -> Result<Verdict, Failure> {
         let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(failed)?;
         let (leaf, verdict) = match &answered.outcome {
@@ -82,8 +83,8 @@ impl Sender {
         Ok(Verdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
     }
 
-    /// Waits for a published checkpoint that covers the record: until then it is one node's word.
-    /// Says whose signature is missing meanwhile.
+    /// Waits for a published checkpoint that covers the record, reporting whose signatures are missing in the meantime.
+    /// Until then, only one node vouches for the verdict.
     fn published(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {
         let Some(leaf) = leaf else { return Publication::default() };
         let (began, mut waits_for) = (Instant::now(), Vec::new());
@@ -103,8 +104,8 @@ impl Sender {
     }
 }
 
-/// Creates a client of the nodes from `--node`, otherwise of those pinned together with `source`, otherwise of the node
-/// that `source` is. Call it inside a runtime.
+/// Creates a client for the nodes from `--node`, else for those pinned together with `source`, else for `source`
+/// itself. Call it inside a runtime.
 pub(crate) fn client_of(
     trust: Trust,
     nodes: &NodeAddresses,
@@ -121,12 +122,12 @@ pub(crate) fn client_of(
     connect(trust, &nodes, options)
 }
 
-/// What became of publication while it was waited for.
+/// The result of waiting for publication.
 #[derive(Default)]
 struct Publication {
     /// Size of the checkpoint that covers the record.
     size: Option<u64>,
-    /// Organisations whose signature was missing last.
+    /// The organisations whose signatures were missing at the last check.
     waits_for: Vec<String>,
 }
 
@@ -142,14 +143,14 @@ struct Judged {
     leaf: Option<u64>,
     verdict: String,
     accepted: bool,
-    /// Size of a published checkpoint that covers it; none if there was none in time.
+    /// The size of a published checkpoint that covers the record, or `None` if none appeared in time.
     published: Option<u64>,
     /// Organisations whose signature was missing when waiting ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     waits_for: Vec<String>,
 }
 
-/// One record, signed by all, or signed here; its verdict.
+/// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
 pub(crate) fn submit(family: Family, arguments: &Submit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let bytes = read(disk, &arguments.record, SUBMISSION_BYTES_MAX as u64)?;
     let submission = if arguments.keys.is_empty() {
@@ -200,7 +201,7 @@ fn submit_by(
         published: None,
         waits_for: Vec::new(),
     };
-    // Publication may take a minute; the verdict is there now.
+    // Print the verdict now, because publication may take a minute.
     output.say(&verdict_in(&content, language));
     let Publication { size, waits_for } = sender.published(&record, leaf, output);
     (content.published, content.waits_for) = (size, waits_for);
@@ -236,7 +237,7 @@ fn ensure_acceptable(family: Family, id: RecordId, record: &Record, opened: &Ope
     Err(output.refutation(family.name(), &content, || format!("{}\n  {why}", verdict_in(&content, language))))
 }
 
-/// A draft in place of a signed record, or neither.
+/// Returns the error for a file that is not a signed record, with a hint if it is an unsigned draft.
 fn not_signed(bytes: &[u8], error: impl Display) -> Failure {
     if Draft::from_bytes(bytes).is_err() {
         return failed(error);
@@ -244,7 +245,7 @@ fn not_signed(bytes: &[u8], error: impl Display) -> Failure {
     said!("this is a draft, and not signed: first sign and merge, or the signers' keys with --key")
 }
 
-/// What the node has answered.
+/// Formats the node's verdict.
 fn verdict_in(content: &Judged, language: Language) -> String {
     let Judged { record, node, leaf, verdict, .. } = content;
     let leaf_in_words = match leaf {
@@ -256,7 +257,7 @@ fn verdict_in(content: &Judged, language: Language) -> String {
     format!("{name} {record}\n  {leaf_in_words}, {by} {node}: {verdict}")
 }
 
-/// Whether it is published.
+/// Formats the record's publication status.
 fn publication_in(content: &Judged, language: Language) -> String {
     let text = match (content.leaf, content.published) {
         (_, Some(size)) => say!(language, "published: the checkpoint of size {size} covers it", size),
@@ -266,14 +267,14 @@ fn publication_in(content: &Judged, language: Language) -> String {
     format!("  {text}")
 }
 
-/// What became of a list of records.
+/// The outcome of submitting a list of records.
 #[derive(Serialize)]
 struct AllJudged {
     records: usize,
     accepted: usize,
-    /// Accepted ones whose verdict has flags.
+    /// The number of accepted records that were flagged.
     flagged: usize,
-    /// The first that was not accepted; nothing behind it was submitted.
+    /// The first record that was not accepted. No later record was submitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     stopped: Option<Stopped>,
     /// Size of a published checkpoint that covers the last one that was judged.
@@ -285,16 +286,18 @@ struct AllJudged {
 
 #[derive(Serialize)]
 struct Stopped {
-    /// Its place in the list, from 0.
+    /// The record's zero-based index in the list.
     position: usize,
     record: String,
     says: String,
     verdict: String,
 }
 
-/// Signs a list of records with one key and submits them in their order, each after the verdict of the one before, up to the first that is not
-/// accepted. The signed records are kept in a file, whole or not at all, before any leaves: after an interruption the same command submits
-/// the same records, and what had arrived is not recorded twice.
+/// Signs a list of records with one key and submits them in order, waiting for each verdict. Stops at the first record
+/// that is not accepted.
+///
+/// The signed records are saved to a file atomically before any is sent. After an interruption, rerunning the command
+/// submits the same records, so none is recorded twice.
 pub(crate) fn submit_all(
     name: &str,
     opened: &Opened<'_>,
@@ -342,7 +345,7 @@ pub(crate) fn submit_all(
     let mut last = None;
     for (position, submission) in submissions.iter().enumerate() {
         let judged = sender.judged(submission)?;
-        // A refused one has used its number too: the next draft must find it published.
+        // A refused record also uses up its sequence number, so the next draft needs it to be published too.
         last = Some((submission.signed.id(), judged.leaf));
         if !judged.accepted {
             let says = due
@@ -371,7 +374,7 @@ pub(crate) fn submit_all(
     }
 }
 
-/// What is known to be refused is not signed: as if the first record had come back so.
+/// Reports a list that was not signed because it is known to be refused, as if its first record had been refused.
 pub(crate) fn refused_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
     let verdict = format!("refused: {refusal}");
     let stopped = Stopped { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };
@@ -380,7 +383,7 @@ pub(crate) fn refused_unsent(name: &str, records: usize, refusal: Refusal, outpu
     output.refutation(name, &content, || verdicts_in(&content, output.language()))
 }
 
-/// What the nodes have answered.
+/// Formats a summary of the verdicts.
 fn verdicts_in(content: &AllJudged, language: Language) -> String {
     let AllJudged { records, accepted, flagged, stopped, .. } = content;
     let text = say!(
@@ -394,7 +397,7 @@ fn verdicts_in(content: &AllJudged, language: Language) -> String {
     let at = language.say("stopped at record");
     let id = match (record.is_empty(), language) {
         (false, _) => format!(" ({says}), {record}"),
-        // What the refusal means; the verdict says it in the other languages.
+        // Explain the refusal. In the other languages the translated verdict already does.
         (true, Language::En) => format!(" ({says})"),
         (true, _) => String::new(),
     };
@@ -402,7 +405,7 @@ fn verdicts_in(content: &AllJudged, language: Language) -> String {
     format!("{text}\n  {at} {}{id}: {verdict}", position + 1)
 }
 
-/// Whether they are published.
+/// Formats the list's publication status.
 fn publication_of_all(content: &AllJudged, language: Language) -> String {
     match (content.published, language) {
         (Some(size), _) => say!(language, "  published: the checkpoint of size {size} covers them", size),
@@ -424,7 +427,7 @@ fn says_the_same(kept: &Submission, due: &Draft) -> bool {
     })
 }
 
-/// Each record behind its length (u32, big-endian).
+/// Writes the records atomically, each prefixed with its length (`u32`, big-endian).
 fn write_all(path: &Path, submissions: &[Submission], disk: &dyn Disk) -> Done {
     let unwritten = |error: io::Error| unwritten(path, error);
     let file = StagedFile::create(disk, path).map_err(unwritten)?;
@@ -438,7 +441,7 @@ fn write_all(path: &Path, submissions: &[Submission], disk: &dyn Disk) -> Done {
     file.finish(disk).map_err(unwritten)
 }
 
-/// None if there is no such file.
+/// Reads a file of signed records. Returns `None` if it does not exist.
 fn read_all(path: &Path, disk: &dyn Disk) -> Result<Option<Vec<Submission>>, Failure> {
     let file = match FileReader::open(disk, path) {
         Ok(file) => file,

@@ -1,7 +1,7 @@
-//! `tamga trust`: elections that this computer's user has pinned once, by name; and what a name stands for in every command.
+//! `tamga trust`: pins elections under a name, and resolves those names for every other command.
 //!
-//! A name stands for a genesis digest, and usually for the addresses of the election's nodes. They are stored in
-//! `trust.toml`, which people can read and edit:
+//! A name stands for a genesis digest, and usually for the addresses of the election's nodes. Pins are stored per user
+//! in `trust.toml`, which can be edited by hand:
 //!
 //! | system | folder |
 //! |---|---|
@@ -9,8 +9,9 @@
 //! | macOS | `~/Library/Application Support/tamga` |
 //! | Windows | `%APPDATA%\tamga` |
 //!
-//! The digest that a command uses is, in this order: `--genesis` (a digest or a name), the name that stands in place of an
-//! address, `TAMGA_GENESIS`, the only election that is pinned. With several pinned and none named, nothing is guessed.
+//! A command takes its digest from the first of: `--genesis` (a digest or a name), a name given in place of an address,
+//! `TAMGA_GENESIS`, and the only pinned election. If several are pinned and none is named, it fails rather than
+//! guessing.
 
 mod fallback;
 pub(crate) mod servers;
@@ -49,7 +50,7 @@ pub(crate) struct Pin {
     /// A node, a mirror or the folder of a copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<String>,
-    /// What the election calls itself, if it could be asked.
+    /// The election's title, if a source answered when it was pinned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     title: Option<Named>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -73,7 +74,7 @@ impl Pin {
         unlisted.map(Server::new).into_iter().chain(self.servers.iter().cloned()).collect()
     }
 
-    /// The addresses for people, one on each line.
+    /// Formats the addresses, one per line.
     fn address_lines(&self) -> String {
         let addresses: Vec<String> = self.all_servers().into_iter().map(|server| server.address).collect();
         if addresses.is_empty() { "–".to_owned() } else { addresses.join("\n  ") }
@@ -89,17 +90,17 @@ impl Pin {
     }
 }
 
-/// What is pinned, by name.
+/// The pinned elections, by name.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Pins(BTreeMap<String, Pin>);
 
-/// Where this system keeps what a person has set for a program.
+/// Returns the user's configuration folder for this program.
 pub(crate) fn config_folder() -> Option<PathBuf> {
     folder("XDG_CONFIG_HOME", ".config", "Library/Application Support", "APPDATA")
 }
 
-/// Where this system keeps what a program can make anew.
+/// Returns the user's cache folder for this program.
 pub(crate) fn cache_folder() -> Option<PathBuf> {
     folder("XDG_CACHE_HOME", ".cache", "Library/Caches", "LOCALAPPDATA")
 }
@@ -128,7 +129,7 @@ impl Pins {
         toml::from_str(&text).map_err(|error| unfit(&path, error.message()))
     }
 
-    /// Whole or not at all. Says where.
+    /// Replaces the file atomically and returns its path.
     fn write(&self, disk: &dyn Disk) -> Result<PathBuf, Failure> {
         let folder =
             config_folder().ok_or_else(|| said!("this system names no folder for settings: set the variable HOME"))?;
@@ -148,7 +149,7 @@ impl Pins {
         self.0.values().any(|pin| pin.genesis == *election)
     }
 
-    /// Whose election a command without `--genesis` is about.
+    /// Determines the election for a command that has no `--genesis`.
     fn meant(&self, words: &[OsString]) -> Result<ElectionId, Failure> {
         if let Some(pin) = words.iter().skip(1).filter_map(|word| word.to_str()).find_map(|word| self.get(word)) {
             return Ok(pin.genesis);
@@ -179,7 +180,7 @@ impl Pins {
     }
 }
 
-/// The program's arguments, with what pinned names stand for. Ends the program where it cannot go on.
+/// Parses the command line, resolving pinned names. Exits the process on an error.
 pub(crate) fn arguments() -> Arguments {
     let pins = Pins::read(&OsDisk);
     let words = named(std::env::args_os().collect(), pins.as_ref().ok());
@@ -204,7 +205,7 @@ pub(crate) fn arguments() -> Arguments {
     }
 }
 
-/// How to answer, and to what, where the arguments as a whole are not yet understood.
+/// Extracts the output options and the command name from an incomplete command line, in order to report an error.
 fn spoken(words: &[OsString]) -> (Output, String) {
     let language = args::language(words);
     let words: Vec<&str> = words.iter().skip(1).filter_map(|word| word.to_str()).collect();
@@ -220,7 +221,7 @@ fn lacks_genesis(error: &clap::Error) -> bool {
     error.kind() == ErrorKind::MissingRequiredArgument && missing
 }
 
-/// `--genesis NAME` as `--genesis DIGEST`, and a digest that stands there in sixteen words as one.
+/// Rewrites `--genesis NAME` to `--genesis DIGEST`, and joins a digest that was typed as sixteen separate groups.
 fn named(words: Vec<OsString>, pins: Option<&Pins>) -> Vec<OsString> {
     let mut named = Vec::with_capacity(words.len());
     let mut rest = words.into_iter().peekable();
@@ -246,7 +247,7 @@ fn named(words: Vec<OsString>, pins: Option<&Pins>) -> Vec<OsString> {
     named
 }
 
-/// Four digits, as paper shows them.
+/// Whether a word is a group of four hexadecimal digits, as in a printed digest.
 fn is_group(word: &str) -> bool {
     word.len() == 4 && word.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
@@ -289,7 +290,7 @@ fn list(pins: &Pins, language: Language) -> String {
     pins.0.iter().map(one).collect::<Vec<_>>().join("\n")
 }
 
-/// As the gazette prints it.
+/// Formats a digest in groups of four digits, as the official gazette prints it.
 fn grouped(id: &ElectionId) -> String {
     let digits: Vec<char> = id.to_string().chars().collect();
     digits.chunks(4).map(|group| group.iter().collect::<String>()).collect::<Vec<_>>().join(" ")
@@ -313,7 +314,7 @@ struct Added<'a> {
     #[serde(flatten)]
     pin: &'a Pin,
     file: PathBuf,
-    /// Whether an address was read and shows this election.
+    /// Whether one of the addresses answered and serves this election.
     seen: bool,
 }
 
@@ -333,7 +334,7 @@ fn add(arguments: &TrustAdd, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Outp
         let old = grouped(&before.genesis);
         return Err(said!("{name} is pinned to another election: {old}. Add --replace to replace it", name, old));
     }
-    // A copy's folder is meant from wherever the name is used later.
+    // Store folders as absolute paths, so that the name works from any directory.
     let absolute = |place: String| match place.contains("://") {
         true => place,
         false => std::path::absolute(&place).map_or(place, |path| path.display().to_string()),
@@ -379,7 +380,7 @@ fn probe_all(servers: &mut [Server], pin: &mut Pin, disk: &Arc<dyn Disk>, output
                 "the address does not answer now; the election is pinned all the same: {why}",
                 why = crate::failure::sentence(&error, language)
             )),
-            // The digest is mistyped, or the address is of another election: neither is worth keeping.
+            // Either the digest is mistyped or the address serves another election, so do not pin it.
             Err(error) => return Err(error.into()),
         }
     }
@@ -417,13 +418,13 @@ pub(crate) fn place_of_election(election: &ElectionId, disk: &dyn Disk) -> Optio
     pins.find(|(_, pin)| pin.genesis == *election && !pin.all_servers().is_empty()).map(|(name, _)| name)
 }
 
-/// The first of [`places_of`].
+/// Returns the first result of [`places_of`].
 pub(crate) fn place_of(place: &str, disk: &dyn Disk) -> Result<String, String> {
     Ok(places_of(place, disk)?.into_iter().next().unwrap_or_default())
 }
 
-/// The addresses and folders that a pinned name stands for; anything else as it is. `./NAME` is always a folder. The
-/// error names what is missing.
+/// Resolves a pinned name to its addresses and folders, and returns anything else unchanged. `./NAME` is always a
+/// folder. The error says what is missing.
 pub(crate) fn places_of(place: &str, disk: &dyn Disk) -> Result<Vec<String>, String> {
     let is_name = !place.contains("://") && Path::new(place).components().count() == 1 && !place.starts_with('.');
     let servers = is_name.then(|| Some(Pins::read(disk).ok()?.get(place)?.all_servers())).flatten();

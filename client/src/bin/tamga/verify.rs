@@ -1,5 +1,6 @@
-//! `tamga verify`: whatever file somebody hands in, told by its content: a receipt, a court's bundle, evidence, the genesis record, a
-//! checkpoint, a proof for other tools. Offline, but for what a file alone does not have.
+//! `tamga verify`: verifies a file, detecting its type from its content. It may be a receipt, a court bundle, evidence,
+//! the genesis record, a checkpoint, or a proof for other tools. A source is contacted only for data that the file
+//! lacks.
 
 use crate::args::Verify;
 use crate::bundle;
@@ -98,7 +99,7 @@ pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> 
 
 #[derive(Serialize)]
 struct Founding {
-    /// The digest that the gazette has.
+    /// The digest that is printed in the official gazette.
     election: ElectionId,
     rehearsal: bool,
     title: String,
@@ -106,11 +107,11 @@ struct Founding {
     nodes: usize,
 }
 
-/// Entry 0 of a ledger: whether it is what the digest was printed for.
+/// Verifies that a ledger's first entry is the genesis record with the pinned digest.
 fn genesis_record(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let trust = match trust_of(bytes, &arguments.pinned.genesis) {
         Ok(trust) => trust,
-        // An entry of the ledger that founds nothing.
+        // The file is a ledger entry, but not a genesis record.
         Err(VerifyError::Trust(error)) if !matches!(error, TrustError::OtherElection { .. }) => {
             return Err(VerifyError::NoReceipt(NoReceipt::Entry).into());
         }
@@ -150,7 +151,8 @@ struct Signed {
     checkpoint: CheckpointView,
 }
 
-/// A checkpoint that somebody has kept: who has signed it. Whether a ledger still continues it, `tamga checkpoint --since-file` says.
+/// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends it, use `tamga checkpoint
+/// --since-file`.
 fn checkpoint(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let trust = trust(arguments, None, disk)?;
     let verified = trust.verify_checkpoint(bytes).map_err(VerifyError::from)?;
@@ -167,7 +169,8 @@ fn checkpoint(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output: &O
     Ok(())
 }
 
-/// A file that had to be put right before it could be read, and does not hold then: it was changed on its way, which refutes nothing.
+/// Downgrades a refutation if the file's line endings had to be repaired. Such a file was altered in transit, so its
+/// failure proves nothing about the ledger.
 fn blamed(error: VerifyError, changes: &[Change]) -> VerifyError {
     if changes.contains(&Change::LineEnds) && error.weight() == Weight::Refuted {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
@@ -175,16 +178,17 @@ fn blamed(error: VerifyError, changes: &[Change]) -> VerifyError {
     error
 }
 
-/// `FILE.entry`, `FILE.genesis`: what `tamga prove` writes beside a proof for other tools.
+/// Returns the path of a companion file, such as `FILE.entry` or `FILE.genesis`, that `tamga prove` writes next to a
+/// proof for other tools.
 pub(crate) fn beside(path: &Path, what: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(format!(".{what}"));
     name.into()
 }
 
-/// From the files or the source that were named, or else from those that lie beside the proof.
+/// Builds the trust from the given files or source, or else from the proof's companion files.
 fn trust(arguments: &Verify, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
-    // Files that were named, or lie beside the proof, need no network.
+    // Avoid the network if files were given or are next to the proof.
     let pinned = || place_of_election(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
     let place = arguments.source.clone().or_else(pinned);
     let mut source: Option<Box<dyn Source>> = None;
@@ -215,7 +219,7 @@ fn trust(arguments: &Verify, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Re
     Ok(trust)
 }
 
-/// Whether something says by which keys a checkpoint has to be signed.
+/// Whether there is a source for the keys that must sign a checkpoint.
 fn has_source(arguments: &Verify, disk: &Arc<dyn Disk>) -> bool {
     arguments.source.is_some()
         || arguments.genesis_file.is_some()

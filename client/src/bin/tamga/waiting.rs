@@ -1,4 +1,4 @@
-//! Nodes that have just started show no checkpoint until their organisations have signed the first one. Commands wait for it.
+//! Makes commands wait for the first checkpoint. A new node has none until the organisations have signed one.
 
 use crate::output::Output;
 use std::sync::{Arc, OnceLock};
@@ -11,19 +11,19 @@ use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_words::say;
 
-/// As every node says it.
+/// The message that every node returns before the first checkpoint.
 const NOTHING_PUBLISHED: &str = "No checkpoint has been published yet";
 const ASK_EVERY: Duration = Duration::from_millis(500);
 
-/// How long the first checkpoint is waited for, and whom that is said to. Until it is set nothing waits.
+/// How long to wait for the first checkpoint, and where to report the wait. Nothing waits until this is set.
 static PATIENCE: OnceLock<(Duration, Output)> = OnceLock::new();
 
-/// From now on commands wait so long.
+/// Sets how long commands wait for the first checkpoint.
 pub(crate) fn wait_for(seconds: u64, output: Output) {
     let _ = PATIENCE.set((Duration::from_secs(seconds), output));
 }
 
-/// A node whose first checkpoint is waited for.
+/// A source wrapper that retries until the node has published its first checkpoint.
 pub(crate) struct Patient(pub(crate) Arc<dyn Source>);
 
 fn is_unpublished(fetched: &Result<Fetched, SourceError>) -> bool {

@@ -1,4 +1,5 @@
-//! What reports call things, in Kyrgyz, Russian and English. The matches are whole: what is new does not compile without its words.
+//! The terms used in reports, in Kyrgyz, Russian and English. The matches are exhaustive, so a new variant does not
+//! compile until it has a label.
 
 use tamga_client::evidence::Language;
 use tamga_client::monitor::AlarmKind;
@@ -10,7 +11,7 @@ use tamga_ledger::state::UnitStatus;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::say;
 
-/// Where a unit stands.
+/// Returns the label for a unit's status.
 pub(crate) const fn status_word(status: UnitStatus, language: Language) -> &'static str {
     match status {
         UnitStatus::NotOpened => language.say("not opened"),
@@ -20,7 +21,7 @@ pub(crate) const fn status_word(status: UnitStatus, language: Language) -> &'sta
     }
 }
 
-/// What a balance compares.
+/// Returns the label for a quantity that a balance compares.
 pub(crate) const fn term_word(term: Term, language: Language) -> &'static str {
     match term {
         Term::Ballots => language.say("ballots given out"),
@@ -33,7 +34,7 @@ pub(crate) const fn term_word(term: Term, language: Language) -> &'static str {
     }
 }
 
-/// What a protocol rests on.
+/// Returns the label for the kind of count that a protocol is based on.
 pub(crate) const fn basis_word(basis: ProtocolBasis, language: Language) -> &'static str {
     match basis {
         ProtocolBasis::Machine => language.say_as("tamga", "machine"),
@@ -43,7 +44,7 @@ pub(crate) const fn basis_word(basis: ProtocolBasis, language: Language) -> &'st
     }
 }
 
-/// What an observer found.
+/// Returns the label for an observer's finding.
 pub(crate) const fn finding_word(finding: Finding, language: Language) -> &'static str {
     match finding {
         Finding::Assent => language.say("saw the same figures"),
@@ -53,7 +54,7 @@ pub(crate) const fn finding_word(finding: Finding, language: Language) -> &'stat
     }
 }
 
-/// Who says something.
+/// Returns the label for a class of key holder.
 pub(crate) const fn holder_word(class: HolderClass, language: Language) -> &'static str {
     match class {
         HolderClass::Organisation => language.say("an organisation"),
@@ -67,7 +68,7 @@ pub(crate) const fn holder_word(class: HolderClass, language: Language) -> &'sta
     }
 }
 
-/// Why a protocol replaces another (FORMAT.md §5).
+/// Returns the label for the reason why a protocol replaces another (FORMAT.md §5).
 pub(crate) const fn reason_word(explanation: u32, language: Language) -> &'static str {
     match explanation {
         0 => language.say("none given"),
@@ -81,7 +82,7 @@ pub(crate) const fn reason_word(explanation: u32, language: Language) -> &'stati
     }
 }
 
-/// What a group of anomalies is called.
+/// Returns the heading for a group of anomalies.
 pub(crate) const fn anomaly_word(kind: AnomalyKind, language: Language) -> &'static str {
     match kind {
         AnomalyKind::SecondAttempt => language.say("second attempts, refused"),
@@ -114,14 +115,14 @@ pub(crate) const fn anomaly_word(kind: AnomalyKind, language: Language) -> &'sta
     }
 }
 
-/// Why a figure of a unit is in order although it does not add up: these records say it.
+/// Names the records that explain why a unit's figure is acceptable although it does not add up.
 pub(crate) fn explained_in_words(leaves: &[u64], language: Language) -> String {
     let leaves = leaves.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
     let what = language.say("explained by a voter who was identified elsewhere as well: leaf");
     format!("{what} {leaves}")
 }
 
-/// What an alarm is called; its own text has the particulars.
+/// Returns the label for a kind of alarm. The alarm's own text has the details.
 pub(crate) const fn alarm_word(kind: AlarmKind, language: Language) -> &'static str {
     match kind {
         AlarmKind::SplitView => language.say("two signed checkpoints contradict each other"),
@@ -139,7 +140,7 @@ pub(crate) const fn alarm_word(kind: AlarmKind, language: Language) -> &'static 
     }
 }
 
-/// A verdict as nodes write it, with what its codes mean. In English it stays as it is.
+/// Translates a node's verdict and explains its codes. In English it is returned unchanged.
 pub(crate) fn verdict_in_words(verdict: &str, language: Language) -> String {
     if language == Language::En {
         return verdict.to_owned();

@@ -1,5 +1,5 @@
-//! What a ceremony is held about: the election's definition, and a plan for what no definition has. Where both say something, it is
-//! the same, or nobody signs.
+//! The inputs of a ceremony: the election's definition, and a plan for the settings that a definition lacks. A setting
+//! that appears in both must agree, or the ceremony fails.
 
 use super::NAME;
 use crate::args::{ElectionPlace, Papers};
@@ -22,14 +22,15 @@ use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
 
-/// Longest plan.
+/// The maximum size of a plan file.
 const PLAN_BYTES_MAX: u64 = 256 * 1024;
-/// Longest decree.
+/// The maximum size of a decree file.
 const DECREE_BYTES_MAX: u64 = 64 << 20;
-/// Lies beside the parts that `tamga election parts` writes.
+/// The file that `tamga election parts` writes next to the parts.
 const STATED_FILE: &str = "definition.json";
 
-/// What else the definition says of which these are the parts, so that an organisation that has the parts alone can compare it, too.
+/// The definition's settings that are not in its parts. They let an organisation that has only the parts check the rest
+/// of the draft too.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Beside {
     parts: Vec<Digest>,
@@ -37,14 +38,14 @@ pub(crate) struct Beside {
 }
 
 impl Beside {
-    /// Its name and its text.
+    /// Returns the file's name and contents.
     pub(crate) fn of(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
         let stated = Stated::by_plan(&plan.file().genesis_plan(Vec::new()));
         let text = serde_json::to_string_pretty(&Self { parts: digests(plan.parts()), stated }).map_err(failed)?;
         Ok((STATED_FILE, text + "\n"))
     }
 
-    /// What the election is called whose part this file is, if that lies beside it.
+    /// Returns the title of the election that a part belongs to, if `definition.json` is next to it.
     pub(crate) fn title(disk: &dyn Disk, part: &Path) -> Option<String> {
         let bytes = disk.read(&part.with_file_name(STATED_FILE), super::FILE_BYTES_MAX).ok()?;
         let beside: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
@@ -56,13 +57,13 @@ fn digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
-/// Cards, parts and definition as their holder has them.
+/// One participant's copies of the cards, parts and definition.
 pub(super) struct Held {
     pub(super) cards: Vec<OrganisationCard>,
     pub(super) parts: Vec<DefinitionPart>,
-    /// What the definition says besides its parts; none where only the parts are at hand.
+    /// The definition's settings outside its parts, or `None` if only the parts are available.
     stated: Option<Stated>,
-    /// The plan made from the definition; none where only the parts are at hand.
+    /// The plan derived from the definition, or `None` if only the parts are available.
     plan: Option<GenesisPlan>,
 }
 
@@ -85,7 +86,7 @@ impl Held {
         Ok(Self { cards, parts, stated, plan: Some(plan) })
     }
 
-    /// What a draft says, if it follows from all of this.
+    /// Checks a draft against these inputs and returns its summary.
     pub(super) fn review(&self, draft: &GenesisDraft) -> Result<Review, CeremonyError> {
         match &self.stated {
             Some(stated) => review_against(stated, draft, &self.cards, &self.parts),
@@ -93,7 +94,8 @@ impl Held {
         }
     }
 
-    /// What the genesis record is drafted from: the definition, with the plan for what it does not say; or an old plan alone.
+    /// Returns the plan for the genesis record: the definition supplemented by the plan file, or an old-style complete
+    /// plan file on its own.
     pub(super) fn plan(&self, disk: &Arc<dyn Disk>, path: Option<&Path>) -> Result<GenesisPlan, Failure> {
         let Some(path) = path else {
             return self.plan.clone().ok_or_else(|| failed("a plan or a definition is needed"));
@@ -133,7 +135,7 @@ fn part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionPart, Failure> {
     })
 }
 
-/// What lies beside the first part, if it is of these parts.
+/// Reads `definition.json` from the first part's folder, if it exists and belongs to these parts.
 fn stated_beside(disk: &Arc<dyn Disk>, paths: &[PathBuf], parts: &[DefinitionPart]) -> Result<Option<Stated>, Failure> {
     let folder = paths.first().and_then(|path| path.parent());
     let Some(path) = folder.map(|folder| folder.join(STATED_FILE)).filter(|path| path.is_file()) else {
@@ -143,8 +145,8 @@ fn stated_beside(disk: &Arc<dyn Disk>, paths: &[PathBuf], parts: &[DefinitionPar
     Ok((beside.parts == digests(parts)).then_some(beside.stated))
 }
 
-/// What the commission decides, as a file (TOML). Organisations come from the cards; everything but `quorum` and `cluster_epoch`
-/// stands in the definition, and is needed here only where that is not at hand.
+/// The commission's settings, as a TOML file. The organisations come from the cards. Everything except `quorum` and
+/// `cluster_epoch` is also in the definition, and is required here only if the definition is not available.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct PlanFile {
@@ -152,7 +154,7 @@ struct PlanFile {
     title: Option<Title>,
     origin_prefix: Option<String>,
     decree: Option<DecreeFile>,
-    /// How many organisations publish together; the fewest that are safe if not stated.
+    /// How many organisations must cosign a checkpoint. Defaults to the smallest safe number.
     quorum: Option<usize>,
     cluster_epoch: Option<u32>,
     embargo_ms: Option<u64>,
@@ -170,7 +172,7 @@ struct PlanFile {
 struct DecreeFile {
     number: String,
     date: String,
-    /// Its text as published, relative to the plan.
+    /// The path of the decree's published text, relative to the plan file.
     file: PathBuf,
 }
 
@@ -204,7 +206,7 @@ impl PlanFile {
         self.official_hours.as_ref().map(|hours| hours.iter().map(hour).collect())
     }
 
-    /// The plan, if everything is in it; else the first thing that is not.
+    /// Returns the complete plan, or the name of the first missing setting.
     fn whole(&self, decree: Option<Decree>) -> Result<GenesisPlan, &'static str> {
         Ok(GenesisPlan {
             real: self.real.ok_or("real")?,
@@ -225,7 +227,7 @@ impl PlanFile {
         })
     }
 
-    /// What is stated here, to be compared with the definition.
+    /// Returns the settings in this file, for comparison with the definition.
     fn stated(&self, decree: Option<&Decree>) -> Stated {
         Stated::of(|figure| match figure {
             Figure::Real => self.real.map(|real| real.to_string()),

@@ -1,4 +1,4 @@
-//! `tamga election import`: candidates and stations out of spreadsheets, into the files of a definition.
+//! `tamga election import`: imports candidates and stations from spreadsheets into a definition's files.
 
 use super::omitted::{OmittedView, list_rows};
 use super::{MAIN_FILE, NAME, from_disk};
@@ -22,10 +22,10 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::{Format, Table};
 use tamga_words::say;
 
-/// Faulty rows that are printed as text. JSON has all of them.
+/// The maximum number of invalid rows printed as text. JSON output has all of them.
 const FAULTS_SHOWN_MAX: usize = 100;
 
-/// A list that was imported, with what its table had besides.
+/// An imported list, with the rows and columns that were left out.
 #[derive(Serialize)]
 struct ImportedList<T> {
     #[serde(flatten)]
@@ -34,7 +34,7 @@ struct ImportedList<T> {
     omitted: OmittedView,
 }
 
-/// What was taken, and what is still wrong with the definition.
+/// The imported lists, and the problems that remain in the definition.
 #[derive(Serialize)]
 struct Taken {
     files: Vec<String>,
@@ -102,7 +102,8 @@ pub(super) fn run(arguments: &ElectionImport, disk: &Arc<dyn Disk>, output: &Out
     if clean { Ok(()) } else { Err(Failure::Shown(Weight::Refuted)) }
 }
 
-/// Every row that cannot be taken, or the one thing that is wrong with the table. Nothing was written.
+/// Reports a failed import, either as a list of invalid rows or as one error about the whole table. Nothing has been
+/// written at this point.
 pub(crate) fn refused(command: &str, table: &Path, error: ImportError, output: &Output) -> Failure {
     let faults = match error {
         ImportError::Rows(faults) => faults,
@@ -182,7 +183,7 @@ impl Taken {
     }
 }
 
-/// Which rows of a table are sums, for people; empty if none is.
+/// Returns a message that lists the rows skipped as totals, or an empty string if there are none.
 pub(crate) fn left_out(lines: &[u64], language: Language) -> String {
     if lines.is_empty() {
         return String::new();
@@ -191,12 +192,12 @@ pub(crate) fn left_out(lines: &[u64], language: Language) -> String {
     say!(language, "left out, because they are sums: rows {rows}\n", rows)
 }
 
-/// Which rows have the constituency of the row above, for people; empty if none has.
+/// Returns a message that lists the rows that inherited their constituency from the row above, or an empty string.
 fn taken_from_above(lines: &[u64], language: Language) -> String {
     if lines.is_empty() {
         return String::new();
     }
-    // Merged cells are groups of rows: `3-9, 11-14`.
+    // Merged cells span consecutive rows, so print ranges: `3-9, 11-14`.
     let groups = lines.chunk_by(|one, next| one + 1 == *next).map(|group| match group {
         [first, .., last] => format!("{first}-{last}"),
         alone => alone.iter().map(u64::to_string).collect(),

@@ -5,10 +5,10 @@ use tamga_client::evidence::Language;
 use tamga_tables::read::{Omitted, UnreadColumn};
 use tamga_words::say;
 
-/// Row numbers that a sentence lists. JSON has all of them.
+/// The maximum number of rows listed in a message. JSON output has all of them.
 const ROWS_LISTED_MAX: usize = 100;
 
-/// What an import left out, apart from totals, which each command reports under its own key.
+/// The rows and columns that an import skipped, apart from totals, which each command reports under its own key.
 #[derive(Default, Serialize)]
 pub(crate) struct OmittedView {
     titles: Vec<u64>,

@@ -1,4 +1,4 @@
-//! `tamga protocols compare`: an observer's own copies of protocols, typed into a table, against the ledger.
+//! `tamga protocols compare`: compares a table of an observer's own protocol copies with the ledger.
 
 use super::typed::{LeftOut, read_typed, the_form};
 use crate::args::ProtocolsCompare;
@@ -27,19 +27,19 @@ use tamga_tables::write::{Cell, Column, Table};
 use tamga_words::say;
 
 const NAME: &str = "protocols";
-/// Units that are shown to people; all are in `--json` and `--out`.
+/// The maximum number of units printed as text. `--json` and `--out` have all of them.
 const SHOWN: usize = 20;
 
 #[derive(Serialize)]
 struct Content {
     checkpoint: CheckpointView,
-    /// Copies that were held against a protocol.
+    /// The number of copies that were compared with a protocol.
     compared: usize,
-    /// Of them, those whose votes were read. Of the others only lines of the form were compared.
+    /// How many of those included votes. For the others, only the form's lines were compared.
     with_votes: usize,
-    /// Figures that cannot be read on a copy, each with its row: they were not compared.
+    /// Illegible figures, each with its row. They were not compared.
     illegible: Vec<(u64, RowFault)>,
-    /// Those that differ, the largest difference of votes first.
+    /// The copies that differ, largest vote difference first.
     differing: Vec<Differing>,
     /// Copies of units whose protocol is not in the ledger.
     without_protocol: Vec<String>,
@@ -53,10 +53,10 @@ struct Differing {
     unit: String,
     #[serde(skip)]
     id: UnitId,
-    /// Leaf of the protocol in the ledger.
+    /// The protocol's leaf in the ledger.
     leaf: u64,
     figures: Vec<Apart>,
-    /// Another protocol of the unit has all figures of the copy: one that was replaced since, or the machine's.
+    /// Another protocol of the unit that matches the copy: either a superseded one or the machine count.
     #[serde(skip_serializing_if = "Option::is_none")]
     same_as: Option<SameAs>,
 }
@@ -75,7 +75,7 @@ struct Apart {
 }
 
 impl Differing {
-    /// Votes first: they decide seats, lines do not.
+    /// Returns the sort key. Differences in votes rank above differences in lines, because votes decide seats.
     fn rank(&self) -> (u64, u64) {
         let most = |votes: bool| {
             let apart = self.figures.iter().filter(|one| matches!(one.figure, Figure::Line(_)) != votes);
@@ -86,7 +86,7 @@ impl Differing {
 }
 
 impl SameAs {
-    /// What the ledger knows of these figures. Whether the change was right, people have to judge.
+    /// Describes the matching protocol. Whether the change was justified is left to the reader.
     fn in_words(self, language: Language) -> String {
         let leaf = self.leaf;
         match self.basis {
@@ -108,7 +108,7 @@ impl SameAs {
 pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
-    // What is wrong with the files is said before a long audit.
+    // Report errors in the input files before starting a long audit.
     let file = SheetFile::asked(&arguments.sheet)?;
     let known = &known_definition(&opened)?;
     let form = the_form(known, arguments.form.as_deref())?;
@@ -152,7 +152,7 @@ pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &O
     done
 }
 
-/// What a copy says otherwise than the protocol in force; none if there is no protocol.
+/// Compares a copy with the protocol in force. Returns `None` if the unit has no protocol.
 fn differences(copy: &TypedProtocol, form: &Form, state: &State) -> Option<Differing> {
     let protocol = state.unit(copy.unit)?.protocol(Basis::Hand)?;
     let home = home(copy.unit, state);
@@ -166,10 +166,10 @@ fn home(unit: UnitId, state: &State) -> u32 {
     state.definition().station(unit.station).map_or(0, |station| station.constituency)
 }
 
-/// What a copy says otherwise than a protocol with these lines, counts and papers of the own constituency.
+/// Returns the figures in which a copy differs from a protocol's lines, counts and home-constituency ballots.
 ///
-/// Of few papers the ledger shows only how many there are: then the copy's sum is compared, and no line that tells how papers were
-/// filled in.
+/// When there are few ballots, the ledger shows only their number. In that case the copy's total is compared instead,
+/// and lines that show how ballots were filled in are skipped.
 fn apart(
     copy: &TypedProtocol,
     form: &Form,
@@ -191,7 +191,7 @@ fn apart(
         }
     }
     if hidden && !copy.counts.is_empty() {
-        // None if one of them cannot be read.
+        // There is no total if any count is illegible.
         let sum = copy.counts.iter().try_fold(0_u64, |sum, count| Some(sum.saturating_add((*count)?)));
         if let Some(copy) = sum.filter(|sum| *sum != papers) {
             figures.push(Apart { figure: Figure::Papers(home), copy, ledger: papers });
@@ -200,7 +200,7 @@ fn apart(
     figures
 }
 
-/// Looks whether an entry is another protocol of a unit, with all figures of the unit's copy.
+/// Sets `same_as` if the entry is another protocol of a differing unit and matches all the figures of its copy.
 fn find_same(
     differing: &mut [Differing],
     copies: &[TypedProtocol],
@@ -219,14 +219,14 @@ fn find_same(
         let papers = papers.map_or(0, |cell| u64::from(cell.papers));
         let copy = copies.iter().find(|copy| copy.row == one.row);
         let same = |copy| apart(copy, form, (&protocol.lines, &protocol.counts), (home, papers)).is_empty();
-        // Both counts may have the same figures: then the copy is of the members' paper.
+        // If both counts match, assume that the copy is of the members' paper protocol, not the machine's.
         if copy.is_some_and(same) && one.same_as.is_none_or(|known| known.basis == ProtocolBasis::Machine) {
             one.same_as = Some(SameAs { leaf, basis });
         }
     }
 }
 
-/// A figure by the name that stands on the paper.
+/// Returns a figure's label as it is printed on the paper form.
 fn figure_word(figure: &Figure, unit: UnitId, known: &Definition, form: &Form, language: Language) -> String {
     match figure {
         Figure::Line(code) => {
@@ -293,7 +293,7 @@ impl Content {
         text
     }
 
-    /// A row for each figure that differs.
+    /// Builds a table with one row for each figure that differs.
     fn table(&self, known: &Definition, form: &Form, language: Language) -> Table {
         let columns = [
             Column::from(language.say("Title of the station")).name(),

@@ -1,7 +1,7 @@
-//! `tamga protocols enter`: a draft for each row of a table of paper protocols, which the commission signs.
+//! `tamga protocols enter`: drafts a record for each row of a table of paper protocols, for the commission to sign.
 //!
 //! ```text
-//! table ─► every doubtful row, once ─► a seed, a part and a draft for each unit ─► numbers that follow each other
+//! table ─► report all doubtful rows at once ─► a seed, a part and a draft per unit ─► consecutive sequence numbers
 //! ```
 
 use super::explain_broken;
@@ -29,7 +29,8 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 
 const NAME: &str = "protocols";
-/// Nodes give out 128 numbers ahead, and the ledger takes none that is 256 behind the author's last.
+/// The maximum number of drafts per run. Nodes reserve up to 128 sequence numbers ahead, and the ledger refuses a
+/// number that is 256 behind the author's latest.
 const DRAFTS_MAX: usize = 100;
 
 #[derive(Serialize)]
@@ -45,7 +46,7 @@ struct Written {
     unit: String,
     file: String,
     sequence: u64,
-    /// What the ledger would say of it now, by the word of the node that was asked.
+    /// The verdict that the record would get now, according to the node that was asked.
     #[serde(skip_serializing_if = "Option::is_none")]
     expected: Option<String>,
 }
@@ -57,7 +58,7 @@ pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Out
     let form = the_form(&known, arguments.form.as_deref())?;
     let (typed, left_out) =
         read_typed((&arguments.table, &arguments.of.format()), (&known, form), false, disk, output)?;
-    // A table with a fault gives no draft.
+    // Draft nothing if the table has any error.
     let unusable = |error| unusable_table(&arguments.table, error, output);
     complete(&typed, &known, form).map_err(unusable)?;
     let rows = typed.protocols.len();
@@ -116,7 +117,7 @@ fn file(folder: &Path, unit: UnitId, ending: &str) -> PathBuf {
     folder.join(format!("{}-{}.{ending}", unit.station, unit.unit))
 }
 
-/// The scanned paper of each unit: `12-1.pdf`, or `12.pdf` for its first unit. All that are missing are named.
+/// Finds each unit's scan: `12-1.pdf`, or `12.pdf` for a station's first unit. Reports all missing scans together.
 fn scans(
     protocols: &[TypedProtocol],
     folder: &Path,
@@ -147,13 +148,13 @@ fn draft(
     disk: &Arc<dyn Disk>,
 ) -> Result<Draft, Failure> {
     let seed = file(&arguments.secrets, one.unit, "seed");
-    // Made once: what was committed under it can be opened with it alone.
+    // Never replace an existing seed: it is the only way to open what was committed with it.
     made_seed(&seed, disk)?;
-    // All are there: a table that lacks one gives no draft.
+    // No count is missing here: an incomplete table was rejected earlier.
     let counts: Vec<u64> = one.counts.iter().flatten().copied().collect();
     let papers = counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count));
     let home = known.station(one.unit.station).map_or(0, |station| station.constituency);
-    // Few papers would tell who voted how: their counts are committed, and not shown.
+    // With few ballots the counts could reveal how individuals voted, so they are committed but not shown.
     let hidden = papers > 0 && papers < u64::from(opened.trust.election().cell_papers_min);
     let tells = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
     let lines = one.lines.iter().map(|(code, value)| (code.clone(), if hidden && tells(code) { 0 } else { *value }));
@@ -178,7 +179,7 @@ fn draft(
     };
     let scope = Scope::Unit(one.unit);
     let body = protocol_of(&protocol, scope, opened, known, disk)?;
-    // What stands on a signed paper is a fact: the ledger flags it and keeps it out of the sums.
+    // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
     if let Err(error) = check_protocol(form, &body) {
         eprintln!("tamga: WARNING: row {}: {}", one.row, explain_broken(&error, form, &body, Language::En));
     }

@@ -1,4 +1,4 @@
-//! What people read about a table of protocols: grouped, the first places of each group.
+//! Formats the report on a table of protocols. Findings are grouped, and only the first few of each group are listed.
 
 use super::{Content, RelationContent};
 use std::collections::BTreeMap;
@@ -7,7 +7,7 @@ use tamga_client::evidence::Language;
 use tamga_client::protocols::{FaultKind, Notice, Place, RowFault};
 use tamga_words::say;
 
-/// Places shown of each group.
+/// The maximum number of rows listed per group.
 const SHOWN: usize = 10;
 
 pub(super) fn of(content: &Content, language: Language) -> String {
@@ -120,7 +120,7 @@ fn of_notice(notice: &Notice, language: Language) -> String {
     text
 }
 
-/// What kind of fault, for people; programs read its code.
+/// Returns the human-readable name of a kind of error. Programs use its code instead.
 const fn fault_word(kind: FaultKind, language: Language) -> &'static str {
     match kind {
         FaultKind::Width => language.say("another number of cells"),
@@ -148,7 +148,7 @@ fn faults(content: &Content, language: Language) -> String {
         for fault in listed.iter().take(SHOWN) {
             let what = language.say("column");
             let column = fault.column.as_ref().map_or_else(String::new, |column| format!(", {what} {column}"));
-            // The kind says it in every language; the figure that was found stands in the English sentence.
+            // The group's heading names the kind of error, and this line adds the details.
             let _ =
                 writeln!(text, "       {}{column}: {}", place(&fault.place, language), fault.what.in_words(language));
         }

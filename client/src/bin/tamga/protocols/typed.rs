@@ -1,4 +1,4 @@
-//! Tables of protocols of an election that the ledger knows.
+//! Reads tables of protocols for an election whose definition is in the ledger.
 
 use crate::election::{OmittedView, refused};
 use crate::failure::{Failure, said};
@@ -17,7 +17,7 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omitted, Table};
 use tamga_words::say;
 
-/// The newest version of the form that was named, or of the only one.
+/// Returns the newest version of the named form, or of the election's only form.
 pub(super) fn the_form<'a>(known: &'a Definition, code: Option<&str>) -> Result<&'a Form, Failure> {
     let named = || known.forms().values().filter(|form| code.is_none_or(|code| form.code == code));
     let newest = named().max_by_key(|form| form.version);
@@ -27,12 +27,12 @@ pub(super) fn the_form<'a>(known: &'a Definition, code: Option<&str>) -> Result<
     })
 }
 
-/// What of a table was read and what was not.
+/// The rows and columns of a table that were not read.
 #[derive(Serialize)]
 pub(super) struct LeftOut {
     /// Rows without any figure.
     blank: Vec<u64>,
-    /// Rows that are sums.
+    /// Rows that are totals.
     sums: Vec<u64>,
     #[serde(flatten)]
     omitted: OmittedView,
@@ -44,7 +44,7 @@ impl LeftOut {
         Self { blank: typed.blank.clone(), sums: typed.totals.clone(), omitted }
     }
 
-    /// A line for each kind.
+    /// Returns one line for each kind of omission.
     pub(super) fn text(&self, language: Language) -> String {
         let mut text = String::new();
         let listed = |rows: &[u64]| rows.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
@@ -60,7 +60,8 @@ impl LeftOut {
     }
 }
 
-/// Papers that a commission enters are there once each; of copies there may be several.
+/// Reads a table of protocols. `several` allows more than one row per unit, which is right for observers' copies but
+/// not for the protocols that a commission enters.
 pub(super) fn read_typed(
     (table, format): (&Path, &Format),
     (known, form): (&Definition, &Form),
@@ -80,7 +81,7 @@ pub(super) fn read_typed(
     Ok((typed, left_out))
 }
 
-/// Says every fault of a table. Nothing was compared or drafted.
+/// Reports every error in a table. The outcome is "unchecked", because nothing was compared or drafted.
 pub(super) fn unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
     match refused("protocols", table, error, output) {
         Failure::Shown(_) => Failure::Shown(Weight::Unchecked),

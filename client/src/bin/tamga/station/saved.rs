@@ -25,7 +25,7 @@ const BYTES_MAX: u64 = 64 << 20;
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(super) struct SavedElection {
-    /// Entry 0.
+    /// The genesis entry.
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub(super) genesis: Vec<u8>,
@@ -64,7 +64,7 @@ impl SavedElection {
         Ok(Trust::from_entry(&self.genesis, election)?.follow(&History::from_bytes(&self.history)?)?)
     }
 
-    /// Takes over these decisions unless the saved ones are newer, as they are when a node lags or a copy is old.
+    /// Adopts this history unless the saved one is newer, which happens when a node lags or a copy is old.
     pub(super) fn update_history(&mut self, history: &History) {
         let last_leaf = |history: &History| history.steps.last().map(|step| step.leaf);
         if last_leaf(history) >= last_leaf(&History::from_bytes(&self.history).unwrap_or_default()) {

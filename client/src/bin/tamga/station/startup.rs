@@ -27,7 +27,7 @@ use tamga_words::say;
 /// How long a station that could start from its folder waits for the ledger. Voters may be queuing.
 const LEDGER_WITHIN: Duration = Duration::from_secs(5);
 
-/// Everything that the desk is opened with.
+/// Everything needed to open the desk.
 pub(super) struct Startup {
     pub(super) trust: Trust,
     pub(super) nodes: Vec<NodeAddress>,
@@ -231,7 +231,8 @@ fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, out
     }
 }
 
-/// The nodes from `--node`, otherwise those of the pin, otherwise the one that the ledger is read from.
+/// Chooses the nodes to submit to: those from `--node`, else the pinned ones, else the one that the ledger is read
+/// from.
 fn choose_nodes(
     arguments: &StationRun,
     trust: &Trust,

@@ -144,7 +144,7 @@ impl Source for FallbackSource {
         self.request(|server| server.leaves_of_kind(kind, from))
     }
 
-    /// Mirrors and copies do not review drafts, so the other servers are asked after them too.
+    /// Mirrors and copies do not review drafts, so the other servers are also tried when the current one has no answer.
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {
         let reply = self.current().draft(question);
         if matches!(reply, Ok(Some(_))) {

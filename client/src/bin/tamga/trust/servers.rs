@@ -40,8 +40,8 @@ impl Server {
     }
 }
 
-/// The nodes that are pinned together with the source of this name, that source first. Empty if it is pinned alone or
-/// not at all.
+/// Returns the nodes that are pinned together with the named source, starting with that source. The result is empty if
+/// the source is pinned alone or not at all.
 pub(crate) fn pinned_nodes(trust: &Trust, source: &str, disk: &dyn Disk) -> Vec<NodeAddress> {
     let pins = Pins::read(disk).unwrap_or_default();
     let mut lists = pins.0.values().filter(|pin| pin.genesis == *trust.election_id()).map(super::Pin::all_servers);
@@ -57,8 +57,8 @@ pub(crate) fn assign_nodes(trust: &Trust, servers: &[Server]) -> Vec<NodeAddress
     assign_ids(&members, servers)
 }
 
-/// A server with an unknown or removed id was down when it was pinned, or has been replaced since. It is tried last, as
-/// each node that has no address.
+/// Assigns node ids to servers. A server with an unknown or removed id was down when it was pinned, or has since been
+/// replaced. It is tried last, once under each node id that has no address.
 fn assign_ids(members: &[u32], servers: &[Server]) -> Vec<NodeAddress> {
     let mut nodes = Vec::new();
     let mut unidentified = Vec::new();

@@ -1,10 +1,10 @@
-//! `tamga watch`: looks at nodes and mirrors again and again, at times that they cannot foresee.
+//! `tamga watch`: polls nodes and mirrors at unpredictable times.
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
-//! | `mod` | the loop: when to look, in which order, how it ends |
-//! | `hooks` | a webhook and a command, told of each alarm |
-//! | `screen` | the view for people on a terminal |
+//! | `mod` | the polling loop: timing, order and exit code |
+//! | `hooks` | calls a webhook and runs a command for each alarm |
+//! | `screen` | the interactive terminal view |
 
 mod hooks;
 mod screen;
@@ -26,7 +26,7 @@ use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 
-/// Longest policy file.
+/// The maximum size of a policy file.
 const POLICY_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -59,7 +59,7 @@ pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> D
             Some(screen) => screen.show(&monitor, &round).map_err(failed)?,
             None => told(&round, output, language),
         }
-        // Who ends watching by hand has seen the alarms; a script looks at the exit code only.
+        // A user who quits manually has seen the alarms, but a script sees only the exit code.
         let is_script = arguments.once || arguments.exit_on_alarm;
         let alarmed = is_script && round.events.iter().any(|event| event.alarm().is_some());
         if arguments.once || alarmed || !wait(arguments.interval, screen.as_mut()) {
@@ -96,12 +96,12 @@ fn options(arguments: &Watch, disk: &dyn Disk, language: Language) -> Result<Mon
     })
 }
 
-/// One line an event: JSON for programs, a sentence for people.
+/// Prints a round: one line of JSON, or one sentence per event.
 fn told(round: &Round, output: &Output, language: Language) {
     let mut out = std::io::stdout().lock();
     if output.is_json() {
         let line = serde_json::to_string(round).unwrap_or_else(|error| format!("{{\"error\": \"{error}\"}}"));
-        // The output is closed: watching goes on, for the hooks and the files.
+        // If standard output is closed, keep watching for the sake of the hooks and the state files.
         let _ = writeln!(out, "{line}");
         return;
     }
@@ -111,7 +111,7 @@ fn told(round: &Round, output: &Output, language: Language) {
     let _ = out.flush();
 }
 
-/// Half to one and a half times the interval; false when the watcher wants to end.
+/// Waits for a random 0.5 to 1.5 times the interval. Returns `false` if the user quits.
 fn wait(interval_s: u64, screen: Option<&mut Screen>) -> bool {
     let random = u64::from_be_bytes(random_bytes(&OsEntropy));
     let interval_ms = interval_s.saturating_mul(1_000).clamp(1, 86_400_000);
@@ -125,7 +125,7 @@ fn wait(interval_s: u64, screen: Option<&mut Screen>) -> bool {
     }
 }
 
-/// In a random order, so that no source knows which one is asked first.
+/// Shuffles the sources, so that none of them can predict which is asked first.
 fn shuffle(sources: &mut [Box<dyn Source>]) {
     for last in (1..sources.len()).rev() {
         let random = u64::from_be_bytes(random_bytes(&OsEntropy));
