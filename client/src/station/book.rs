@@ -1,7 +1,8 @@
-//! What the station itself knows of its day: whom it has identified, whose ballot is still due, what turned out later.
+//! The station journal: whom the station has identified, whose ballot is still due, and what the ledger said later.
 //!
-//! One file, encrypted to the device's key and replaced as a whole before an answer is shown. Voters are in it by the first
-//! bytes of their keyed tags, as on the ledger's roll. Neither a personal number nor a choice nor a paper's number is in it.
+//! The journal is one file, encrypted to the device's key and replaced atomically before an answer is shown. Voters are
+//! indexed by the first bytes of their keyed tags, as on the ledger's roll. It contains no personal numbers, votes or
+//! ballot numbers.
 
 use super::count::Count;
 use crate::counting::{OpeningKey, seal_to};
@@ -24,31 +25,31 @@ const BYTES_MAX: usize = 64 << 20;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Visit {
-    /// When the voter was here first, ms UTC.
+    /// The time of the voter's first visit, in milliseconds since the Unix epoch.
     #[n(0)]
     pub at_ms: u64,
-    /// Which ballot; 0 where it is not known.
+    /// The constituency whose ballot the voter gets, or 0 if it is unknown.
     #[n(1)]
     pub constituency: u32,
-    /// Whether another constituency's voter was here.
+    /// Whether the voter belongs to another constituency.
     #[n(2)]
     pub remote: bool,
-    /// What this station has written about the voter, newest last; more than one if the line broke in between.
+    /// This station's records about the voter, newest last. There can be several if the connection failed midway.
     #[n(3)]
     pub records: Vec<RecordId>,
-    /// Where these records are, as far as it is known.
+    /// The leaves of these records, as far as they are known.
     #[n(4)]
     pub leaves: Vec<u64>,
-    /// A number of [`Progress`], or why the voter was not admitted. 4: admitted elsewhere before; 5: here, by the machine whose
-    /// place this one took.
+    /// A [`Progress`] value, or a more specific refusal: 4 if the voter was already admitted elsewhere, and 5 if they
+    /// were admitted here by the machine that this one replaced.
     #[n(5)]
     pub progress: u8,
-    /// Which voter of the station's own list it is, in the pack of this day.
+    /// The voter's identifier in the current offline voter list, if they are on it.
     #[n(6)]
     pub listed: Option<[u8; 16]>,
 }
 
-/// How far a visit has come.
+/// The state of a visit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Progress {
@@ -63,7 +64,7 @@ pub enum Progress {
 }
 
 impl Visit {
-    /// How far it has come.
+    /// Returns the state of the visit.
     #[must_use]
     pub const fn progress(&self) -> Progress {
         match self.progress {
@@ -77,33 +78,33 @@ impl Visit {
     const ELSEWHERE: u8 = 4;
     pub(super) const ON_FAILED_MACHINE: u8 = 5;
 
-    /// The ledger has said that the voter was admitted elsewhere. That holds without a line, too.
+    /// Whether the ledger said that the voter was admitted elsewhere. The station remembers this while offline too.
     #[must_use]
     pub const fn was_elsewhere(&self) -> bool {
         self.progress == Self::ELSEWHERE
     }
 
-    /// The voter was admitted here before, by the machine whose place this one took.
+    /// Whether the voter was already admitted here, by the machine that this one replaced.
     #[must_use]
     pub const fn was_on_failed_machine(&self) -> bool {
         self.progress == Self::ON_FAILED_MACHINE
     }
 }
 
-/// Something that turned out when the line was back, and that people have to settle.
+/// A problem that came to light after the connection was restored, and that the commission must resolve.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Conflict {
-    /// When the voter was here, ms UTC.
+    /// The time of the voter's visit, in milliseconds since the Unix epoch.
     #[n(0)]
     pub at_ms: u64,
-    /// This station's entry.
+    /// The leaf of this station's entry.
     #[n(1)]
     pub leaf: u64,
-    /// The entry by which the voter had been admitted elsewhere before; none if the ledger refused the identification.
+    /// The leaf of the voter's earlier admission elsewhere, or `None` if the ledger refused the identification.
     #[n(2)]
     pub first: Option<u64>,
-    /// Why the ledger refused; 0 if it did not.
+    /// The ledger's refusal code, or 0 if it did not refuse.
     #[n(3)]
     pub refusal: u16,
 }
@@ -112,91 +113,93 @@ pub struct Conflict {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Report {
-    /// Its record.
+    /// The id of the report's record.
     #[n(0)]
     pub record: RecordId,
-    /// A number of [`Phase`]; 0 for a voter who has left without a ballot.
+    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot.
     #[n(1)]
     pub phase: u8,
-    /// When it was signed, ms UTC.
+    /// When it was signed, in milliseconds since the Unix epoch.
     #[n(2)]
     pub at_ms: u64,
-    /// Where it is in the ledger; none while that is not known.
+    /// Its leaf in the ledger, or `None` until that is known.
     #[n(3)]
     pub leaf: Option<u64>,
-    /// Why the ledger refused it; 0 if it did not.
+    /// The ledger's refusal code, or 0 if it did not refuse.
     #[n(4)]
     pub refusal: u16,
-    /// Whether it was signed elsewhere: with commands, or on another machine.
+    /// Whether it was signed elsewhere: on the command line or on another machine.
     #[n(5)]
     pub elsewhere: Option<bool>,
-    /// The identification of the voter who has left without a ballot; none where the report is about the unit.
+    /// The identification of the voter who left without a ballot, or `None` if the report is about the unit.
     #[n(6)]
     pub about: Option<RecordId>,
-    /// Serial numbers of equipment that it names, or else seals.
+    /// The equipment serial numbers or the seal numbers that the report lists.
     #[n(7)]
     pub named: Option<Vec<String>>,
 }
 
-/// What a report names, as [`Report::named`] has it.
+/// Returns the value of [`Report::named`] for a phase: serial numbers for an opening or replacement, otherwise seals.
 pub(super) fn named(phase: &StationPhase) -> Option<Vec<String>> {
     let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
     Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
 }
 
-/// Voters of this unit who were not admitted on this machine, as a node counts them in the ledger.
+/// The voters whom this unit admitted on other machines, as a node counts them in the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Elsewhere {
-    /// Own constituency's, and others'.
+    /// The number of voters from the unit's own constituency, and from other constituencies.
     #[n(0)]
     pub admitted: [u32; 2],
-    /// Until when, ms UTC.
+    /// The time that the count runs up to, in milliseconds since the Unix epoch.
     #[n(1)]
     pub at_ms: u64,
 }
 
-/// The content of the book.
+/// The content of the station journal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Day {
-    /// What members have signed, in order.
+    /// The reports that members have signed, in order.
     #[n(0)]
     pub reports: Vec<Report>,
     /// Voters by roll leaf.
     #[n(1)]
     pub visits: BTreeMap<RollLeaf, Visit>,
-    /// What people have to settle.
+    /// The conflicts that the commission must resolve.
     #[n(2)]
     pub conflicts: Vec<Conflict>,
-    /// Voters identified without a line.
+    /// The number of voters identified offline.
     #[n(3)]
     pub identified_offline: u32,
-    /// Voters on the paper list, as the zero report has them.
+    /// The number of voters on the paper list, according to the opening (zero) report.
     #[n(4)]
     pub list_total: Option<u32>,
-    /// What was counted last.
+    /// The most recently reported counters.
     #[n(5)]
     pub counters: Option<Counters>,
-    /// The protocol of the count by hand.
+    /// The hand-count protocol.
     #[n(6)]
     pub count: Option<Count>,
-    /// Voters whom another machine had admitted here before it failed, by the members' word: own constituency's, and others'.
+    /// The voters whom a failed machine had admitted here, as stated by the members: from the unit's own constituency,
+    /// and from others.
     #[n(7)]
     pub before: Option<[u32; 2]>,
-    /// Likewise, by the ledger's.
+    /// The voters whom other machines admitted here, according to the ledger.
     #[n(8)]
     pub elsewhere: Option<Elsewhere>,
-    /// The highest record number of each member that the ledger is known to have.
+    /// Each member's highest sequence number that is known to be in the ledger.
     #[n(9)]
     pub numbers: Option<BTreeMap<KeyId, u64>>,
-    /// Until when an act has extended voting here, ms UTC.
+    /// The time until which a legal act has extended voting here, in milliseconds since the Unix epoch.
     #[n(10)]
     pub extended_ms: Option<u64>,
-    /// The protocol that `count` is to replace: it stays in force if the members give the correction up.
+    /// The protocol that `count` corrects. It stays in force if the members abandon the correction.
     #[n(11)]
     pub corrected: Option<Count>,
-    /// Identifications that were on their way when the line broke, and whose voters got the ballot without a line since.
+    /// Identifications that were in flight when the connection failed, and whose voters have since got a ballot
+    /// offline.
     #[n(12)]
     pub unanswered: Option<Vec<RecordId>>,
 }
@@ -207,59 +210,60 @@ impl Day {
         numbers.filter_map(Phase::from_number).find(|phase| phases.contains(phase))
     }
 
-    /// The unit has opened and not closed, and is not interrupted.
+    /// Whether the unit has opened and is neither closed nor suspended.
     #[must_use]
     pub fn is_open(&self) -> bool {
         match self.last_of(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close]) {
             Some(last) => matches!(last, Phase::Open | Phase::Resume),
-            // This machine took the place of another one, which had opened the unit.
+            // This machine may have replaced the one that opened the unit.
             None => self.has_begun(),
         }
     }
 
-    /// The unit's reports were all signed elsewhere: this machine has no part in the day yet.
+    /// Whether no report has been signed on this machine yet.
     #[must_use]
     pub fn is_new_here(&self) -> bool {
         self.reports.iter().all(|report| report.elsewhere == Some(true))
     }
 
-    /// The unit has opened, whatever came then.
+    /// Whether the unit has opened, regardless of what happened afterwards.
     #[must_use]
     pub fn has_begun(&self) -> bool {
         self.last_of(&[Phase::Open, Phase::Replace]).is_some()
     }
 
-    /// The mobile box is out.
+    /// Whether the mobile ballot box is out.
     #[must_use]
     pub fn is_box_out(&self) -> bool {
         self.last_of(&[Phase::BoxOut, Phase::BoxIn]) == Some(Phase::BoxOut)
     }
 
-    /// The unit has closed.
+    /// Whether the unit has closed.
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.last_of(&[Phase::Open, Phase::Resume, Phase::Close]) == Some(Phase::Close)
     }
 
-    /// The members have declared that this machine works without a line.
+    /// Whether the members have declared this machine offline.
     #[must_use]
     pub fn is_offline(&self) -> bool {
         let phases = [Phase::OfflineStart as u8, Phase::OfflineEnd as u8, Phase::Close as u8];
-        // Another machine of the unit may have no line while this one has.
+        // Another machine of the unit may be offline while this one is online.
         let here = |report: &&Report| report.elsewhere != Some(true) || report.phase == Phase::Close as u8;
         let last =
             self.reports.iter().rev().filter(here).find(|report| report.refusal == 0 && phases.contains(&report.phase));
         last.is_some_and(|report| report.phase == Phase::OfflineStart as u8)
     }
 
-    /// The members have declared the unit offline, on this machine or another.
+    /// Whether the members have declared the unit offline, on this machine or another.
     #[must_use]
     pub fn is_declared_offline(&self) -> bool {
         self.last_of(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
     }
 
-    /// What the ledger compares with the numbers in a report of this phase: seals of the box that is out or of the
-    /// interruption, serial numbers in use. None where it compares nothing, or this machine does not know them.
+    /// Returns the earlier numbers that the ledger will compare with a report of this phase: the seals from when the
+    /// box went out or voting was suspended, or the serial numbers in use. Returns `None` if nothing is compared or
+    /// this machine does not know them.
     #[must_use]
     pub fn named_before(&self, phase: Phase) -> Option<Vec<&String>> {
         let mut named: Option<Vec<&String>> = None;
@@ -282,11 +286,11 @@ impl Day {
         named
     }
 
-    /// Members have signed a report.
+    /// Adds a report that the members have signed.
     pub(super) fn report(&mut self, report: Report, phase: &StationPhase) {
         match Phase::from_number(report.phase) {
             Some(Phase::Open) => self.list_total = Some(phase.list_total),
-            // This machine takes the place of another one.
+            // This machine is replacing another one.
             Some(Phase::Replace) if phase.list_total > 0 => {
                 self.list_total = Some(phase.list_total);
                 self.count_before([phase.counters.identified_local, phase.counters.identified_remote]);
@@ -297,13 +301,14 @@ impl Day {
         self.reports.push(Report { named: named(phase), ..report });
     }
 
-    /// So many voters were admitted in this unit until now, by the members' word: own constituency's, and others'.
+    /// Records the members' count of all voters admitted in this unit so far, from its own and from other
+    /// constituencies.
     pub(super) fn count_before(&mut self, [own, other]: [u32; 2]) {
         let [own_here, other_here] = self.here();
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
     }
 
-    /// What the ledger said about a record of this station. Hearing it twice changes nothing.
+    /// Applies the ledger's verdict on one of this station's records. This is idempotent.
     pub(super) fn settle(&mut self, record: &RecordId, judged: &Judged) {
         let leaf = judged.leaf.get();
         let refusal = match &judged.verdict {
@@ -330,15 +335,16 @@ impl Day {
                     visit.progress = Progress::Due as u8;
                 }
                 let collision = flags.iter().find(|flag| flag.code == FlagCode::OfflineCollision.number());
-                // The line broke while this station asked, and it asked again: one voter, one ballot.
+                // A collision with this station's own retry after a lost connection is no conflict: only one ballot was
+                // issued.
                 let elsewhere = collision.filter(|flag| !visit.leaves.contains(&flag.detail));
                 elsewhere.map(|flag| Conflict { first: Some(flag.detail), ..conflict })
             }
-            // Another record about the same voter follows.
+            // A later record about the same voter decides.
             Verdict::Refused(_) if visit.records.last() != Some(record) => None,
             Verdict::Refused(_) if self.unanswered.iter().flatten().any(|unanswered| unanswered == record) => None,
             Verdict::Refused(_) if had_ballot => Some(conflict),
-            // Where the voter was admitted is known since.
+            // The station has since learned where the voter was admitted.
             Verdict::Refused(_) if visit.was_on_failed_machine() => None,
             Verdict::Refused(refusal) => {
                 let elsewhere = *refusal == Refusal::AlreadyAdmitted;
@@ -350,26 +356,27 @@ impl Day {
         self.conflicts.extend(conflict.filter(|_| !known));
     }
 
-    /// As [`settle`](Self::settle), for a record that the device forgets next. No fact can be written in its place any more, so
-    /// a refusal is a conflict if the voter has the ballot.
+    /// Like [`settle`](Self::settle), for a record that the device is about to discard. It can no longer be replaced by
+    /// an offline identification, so a refusal is a conflict if the voter has a ballot.
     pub(super) fn settle_for_good(&mut self, record: &RecordId, judged: &Judged) {
         self.forget_unanswered(record);
         self.settle(record, judged);
     }
 
-    /// The ledger has answered, or never will.
+    /// Stops tracking an in-flight identification, because the ledger has answered or never will.
     pub(super) fn forget_unanswered(&mut self, record: &RecordId) {
         self.unanswered.iter_mut().for_each(|all| all.retain(|one| one != record));
     }
 
-    /// Admitted in this unit: own constituency's voters, and others'.
+    /// Returns the number of voters admitted in this unit, from its own and from other constituencies.
     #[must_use]
     pub fn admitted(&self) -> [u32; 2] {
         let elsewhere = self.before.or(self.elsewhere.map(|elsewhere| elsewhere.admitted));
         self.here_and(elsewhere.unwrap_or_default())
     }
 
-    /// The same by the ledger's word alone, with those who were admitted here since; none before it was read.
+    /// Returns the admitted voters using only the ledger's count for other machines, or `None` if that has not been
+    /// read.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.here_and(elsewhere.admitted))
@@ -380,7 +387,7 @@ impl Day {
         [own + own_elsewhere, other + other_elsewhere]
     }
 
-    /// Those of them whom this machine has admitted.
+    /// Returns the number of voters admitted on this machine, from its own and from other constituencies.
     fn here(&self) -> [u32; 2] {
         let mut admitted = [0; 2];
         for visit in self.visits.values().filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given)) {
@@ -389,13 +396,14 @@ impl Day {
         admitted
     }
 
-    /// Whether members have signed that the voter has left.
+    /// Whether the members have signed that the voter left without a ballot.
     pub(super) fn has_left(&self, visit: &Visit) -> bool {
         let reports = self.reports.iter().filter(|report| report.refusal == 0);
         reports.filter_map(|report| report.about).any(|identification| visit.records.contains(&identification))
     }
 
-    /// Those of the admitted who have left without a ballot: own constituency's voters, and others'.
+    /// Returns the number of admitted voters who left without a ballot, from the unit's own and from other
+    /// constituencies.
     #[must_use]
     pub fn without_ballot(&self) -> [u32; 2] {
         let mut left = [0; 2];
@@ -405,7 +413,7 @@ impl Day {
         left
     }
 
-    /// Admitted, and the ballot was not handed out yet; the earliest first. Without those who have left.
+    /// Returns the admitted voters who are still due a ballot, earliest first. Voters who have left are excluded.
     #[must_use]
     pub fn due(&self) -> Vec<&Visit> {
         let due = self.visits.values().filter(|visit| visit.progress() == Progress::Due && !self.has_left(visit));
@@ -415,7 +423,7 @@ impl Day {
     }
 }
 
-/// The book on disk.
+/// The station journal and its file.
 #[derive(Debug)]
 pub(super) struct Book {
     disk: Arc<dyn Disk>,
@@ -427,7 +435,7 @@ pub(super) struct Book {
 }
 
 impl Book {
-    /// Opens the book, or begins it.
+    /// Opens the journal, or starts an empty one if there is no file.
     pub(super) fn open(
         disk: Arc<dyn Disk>,
         entropy: Arc<dyn Entropy>,
@@ -454,7 +462,7 @@ impl Book {
         &self.day
     }
 
-    /// Changes the book; durable when it returns, or not changed at all.
+    /// Updates the journal. On success the change is durable, and on failure it is not applied.
     pub(super) fn change(&mut self, change: impl FnOnce(&mut Day)) -> io::Result<()> {
         let mut day = self.day.clone();
         change(&mut day);
@@ -492,7 +500,7 @@ mod tests {
         assert_eq!(after(Refusal::AttestationExpired), (Progress::Refused, false), "may be asked about again");
     }
 
-    /// The voter got the ballot without a line while the record was being sent, and the ledger refused it.
+    /// The voter got a ballot offline while the record was in flight, and the ledger then refused the record.
     #[test]
     fn a_refusal_that_no_fact_can_follow_is_a_conflict() {
         let record = RecordId([2; 32]);

@@ -1,10 +1,12 @@
-//! The count by hand on its way into the ledger: typed twice, settled, signed by one member after the other, sent.
+//! Takes the hand count into the ledger: it is entered twice, reconciled, signed by each member in turn, and sent.
 //!
 //! ```text
-//! first member types ─► second member types ─► where they differ: settled ─► draft ─► signatures ─► device
+//! first member types ─► second member types ─► differences are resolved ─► draft ─► signatures ─► device
 //! ```
-//! Each step is in the station's book before it is shown, so a power cut costs at most the page that is being typed. A signed
-//! protocol waits here until the embargo has ended: the ledger refuses counts before that, and for good.
+//!
+//! Each step is saved in the station journal before it is shown, so a power cut loses at most the page being typed. A
+//! signed protocol is held here until the embargo has ended, because the ledger permanently refuses counts that arrive
+//! earlier.
 
 mod secrets;
 
@@ -25,53 +27,53 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 
-/// The clocks of nodes and of this machine may differ.
+/// An extra delay after the embargo, because the nodes' clocks may differ from this machine's.
 const AFTER_EMBARGO_MS: u64 = 60_000;
 
 /// One person's figures.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Typed {
-    /// The member, as the station calls the member.
+    /// The member's name at this station.
     #[n(0)]
     pub by: String,
-    /// What was typed.
+    /// The figures that the member entered.
     #[n(1)]
     pub figures: Figures,
 }
 
-/// The protocol of the count by hand, as far as it has come.
+/// The hand-count protocol in progress.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Count {
-    /// Code of the form.
+    /// The form's code.
     #[n(0)]
     pub form: String,
-    /// Who has typed it; at most two.
+    /// The members' separate entries. There are at most two.
     #[n(1)]
     pub typed: Vec<Typed>,
-    /// Figures that were looked up again on the paper.
+    /// Figures that were resolved by checking the paper protocol again.
     #[n(2)]
     pub settled: Figures,
-    /// What members sign; empty before.
+    /// The encoded draft that members sign. Empty until it has been drafted.
     #[n(3)]
     #[cbor(with = "minicbor::bytes")]
     draft: Vec<u8>,
     #[n(4)]
     shares: Vec<Signed>,
-    /// Where it is in the ledger.
+    /// The protocol's leaf in the ledger, once it is known.
     #[n(5)]
     pub leaf: Option<u64>,
-    /// Why the ledger refused it; 0 if it did not.
+    /// The ledger's refusal code, or 0 if it did not refuse.
     #[n(6)]
     pub refusal: u16,
     /// The protocol that this one replaces.
     #[n(7)]
     pub corrects: Option<RecordId>,
-    /// Why it does; 0 for the first one.
+    /// The reason code for the correction, or 0 for the original protocol.
     #[n(8)]
     pub explanation: u32,
-    /// Seals on the packed papers, as typed last. They outlive a draft that is given up.
+    /// The seal numbers on the packed ballots, as last entered. They are kept when a draft is discarded.
     #[n(9)]
     pub seals: Option<Vec<String>>,
 }
@@ -86,7 +88,7 @@ struct Signed {
 }
 
 impl Count {
-    /// The figure on which both agree, or that was settled; none while it is open.
+    /// Returns the figure that was resolved or that both entries agree on, or `None` if there is none yet.
     #[must_use]
     pub fn figure(&self, field: Field) -> Option<u32> {
         let [first, second] = self.typed.as_slice() else { return None };
@@ -95,7 +97,7 @@ impl Count {
         self.settled.get(&field).copied().or(same)
     }
 
-    /// Fields in which the two differ, and that are not settled.
+    /// Returns the fields in which the two entries differ and that have not been resolved.
     #[must_use]
     pub fn open(&self) -> Vec<Field> {
         let typed = || self.typed.iter().flat_map(|typed| typed.figures.keys().copied());
@@ -103,14 +105,14 @@ impl Count {
         all.into_iter().filter(|field| self.typed.len() == 2 && self.figure(*field).is_none()).collect()
     }
 
-    /// All figures, once nothing is open.
+    /// Returns the agreed and resolved figures. They are complete once no field is open.
     #[must_use]
     pub fn figures(&self) -> Figures {
         let all = self.typed.iter().flat_map(|typed| typed.figures.keys());
         all.filter_map(|field| Some((*field, self.figure(*field)?))).collect()
     }
 
-    /// What the record says; none before there is one.
+    /// Returns the drafted protocol, or `None` if there is no draft yet.
     #[must_use]
     pub fn protocol(&self) -> Option<Protocol> {
         Protocol::from_bytes(&self.to_sign()?.record().body).ok()
@@ -120,13 +122,13 @@ impl Count {
         Draft::from_bytes(&self.draft).ok()
     }
 
-    /// The record that members sign; none before.
+    /// Returns the id of the record that members sign, or `None` if there is no draft yet.
     #[must_use]
     pub fn record(&self) -> Option<RecordId> {
         (!self.draft.is_empty()).then(|| RecordId::of(&self.draft))
     }
 
-    /// Who signs it, each with whether that is done.
+    /// Returns the signers, each with whether they have signed.
     #[must_use]
     pub fn signers(&self) -> Vec<(KeyId, bool)> {
         let signed = |id: &KeyId| self.shares.iter().any(|share| share.key.id() == *id);
@@ -134,26 +136,26 @@ impl Count {
         signers.into_iter().map(|id| (id, signed(&id))).collect()
     }
 
-    /// Whether members have begun to type it.
+    /// Whether a member has entered figures.
     #[must_use]
     pub const fn has_begun(&self) -> bool {
         !self.typed.is_empty()
     }
 
-    /// With the signatures of all signers.
+    /// Whether all signers have signed.
     #[must_use]
     pub fn is_signed(&self) -> bool {
         let signers = self.signers();
         !signers.is_empty() && signers.iter().all(|(_, signed)| *signed)
     }
 
-    /// In the ledger, and not refused.
+    /// Whether the ledger has accepted the protocol.
     #[must_use]
     pub const fn is_recorded(&self) -> bool {
         self.leaf.is_some() && self.refusal == 0
     }
 
-    /// A correction that is not on its way yet, or was refused.
+    /// Whether this is a correction that can be abandoned, because it is not fully signed or was refused.
     #[must_use]
     pub fn can_be_given_up(&self) -> bool {
         self.corrects.is_some() && (!self.is_signed() || self.refusal > 0)
@@ -164,7 +166,7 @@ impl Count {
         self.to_sign()?.merge(&shares.collect::<Vec<_>>()).ok()
     }
 
-    /// Back to figures that nobody has signed.
+    /// Discards the draft, its signatures and its verdict, but keeps the figures.
     fn unsigned(&mut self) {
         self.draft.clear();
         self.shares.clear();
@@ -172,11 +174,11 @@ impl Count {
     }
 }
 
-/// What the station knows of a line.
+/// Returns a form line's figure if the station already knows it.
 fn known(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
-    // No ballot was used for a voter who has left: with that voter the lines would not add up.
+    // Exclude voters who left without a ballot, or the lines would not add up.
     let ([own, other], [own_left, other_left]) = (day.admitted(), day.without_ballot());
-    // Until the unit has closed they are those of a balance, and more ballots were printed since.
+    // Before the unit closes, the counters come from an interim balance and may be out of date.
     let counters = day.counters.as_ref().filter(|_| day.is_closed());
     match meaning(line)? {
         Meaning::Listed => day.list_total.or(listed),
@@ -189,7 +191,7 @@ fn known(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
 }
 
 impl Desk {
-    /// The forms of the election, each in its newest version.
+    /// Returns the newest version of each of the election's forms.
     #[must_use]
     pub fn forms(&self) -> Vec<&Form> {
         let forms = self.definition().forms();
@@ -197,8 +199,10 @@ impl Desk {
         forms.values().filter(|form| !newer(form)).collect()
     }
 
-    /// The unit's paper: with this form, or the one that was typed before, and with the ballots of these constituencies beside
-    /// those that were handed out. None if the election has no form.
+    /// Returns the layout of the unit's protocol, or `None` if the election has no form.
+    ///
+    /// It uses the form that members have started to fill in, or else `form`. It covers the constituencies whose
+    /// ballots were handed out, and those in `also`.
     #[must_use]
     pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
         let (day, forms) = (self.day(), self.forms());
@@ -216,7 +220,7 @@ impl Desk {
         Some(Sheet { form, own: self.definition().constituency(home), others })
     }
 
-    /// Figures that need not be typed.
+    /// Returns the figures that the station already knows, which need not be typed.
     #[must_use]
     pub fn known_figures(&self, sheet: &Sheet<'_>) -> Figures {
         let (day, listed) = (self.day(), self.listed().and_then(|listed| u32::try_from(listed).ok()));
@@ -224,10 +228,11 @@ impl Desk {
         lines.filter_map(|(place, line)| Some((Field { constituency: 0, place }, known(&day, listed, line)?))).collect()
     }
 
-    /// Keeps what one member has typed. Whether it was taken: a second member has to be another one, and there is no third.
+    /// Stores one member's figures and returns whether they were accepted. Only two entries are accepted, and they must
+    /// come from different members.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub fn type_in(&self, sheet: &Sheet<'_>, by: &str, figures: Figures) -> Result<bool, DeskError> {
         let mut taken = false;
         self.book().change(|day| {
@@ -241,10 +246,10 @@ impl Desk {
         Ok(taken)
     }
 
-    /// Keeps figures that were looked up again. Nothing changes once members sign.
+    /// Stores figures that were checked again on paper. Has no effect once the protocol has been drafted for signing.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub fn settle_figures(&self, figures: Figures) -> Result<(), DeskError> {
         let settle = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| count.draft.is_empty()) {
@@ -254,10 +259,10 @@ impl Desk {
         Ok(self.book().change(settle)?)
     }
 
-    /// Forgets what was typed, unless the protocol is in the ledger or on its way.
+    /// Discards the entered figures, unless the protocol is fully signed and has not been refused.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub fn type_again(&self) -> Result<(), DeskError> {
         let again = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
@@ -267,11 +272,11 @@ impl Desk {
         Ok(self.book().change(again)?)
     }
 
-    /// Others sign than was planned: a member has gone home, or the ledger refuses a key. The figures stay. Not for a protocol that is
-    /// on its way.
+    /// Discards the draft so that other signers can be chosen, for example when a member has gone home or the ledger
+    /// refuses a key. The figures are kept. Has no effect if the protocol is fully signed and has not been refused.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub fn choose_signers(&self) -> Result<(), DeskError> {
         let choose = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
@@ -281,10 +286,10 @@ impl Desk {
         Ok(self.book().change(choose)?)
     }
 
-    /// Begins a protocol that replaces the one in the ledger, for a reason from 1 to 7 (docs/DAY.md).
+    /// Starts a correction of the protocol in the ledger. `explanation` is a reason code from 1 to 7 (docs/DAY.md).
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the station's files cannot be written.
     pub fn correct(&self, explanation: u32) -> Result<(), DeskError> {
         self.keep_part()?;
         let correct = |day: &mut Day| {
@@ -296,35 +301,36 @@ impl Desk {
         Ok(self.book().change(correct)?)
     }
 
-    /// Gives a correction up that is not on its way: the protocol in the ledger stays, and can be printed again.
+    /// Abandons a correction that is not fully signed or was refused. The protocol in the ledger stays in force and can
+    /// be printed again.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the station's files cannot be written.
     pub fn keep_protocol(&self) -> Result<(), DeskError> {
         let mut book = self.book();
         let day = book.day();
         if day.corrected.is_none() || !day.count.as_ref().is_some_and(Count::can_be_given_up) {
             return Ok(());
         }
-        // First, or it would be taken for the part of the protocol that stays.
+        // Remove the correction's part first, or it could be mistaken for that of the protocol that stays.
         self.discard_next_part()?;
         book.change(|day| day.count = day.corrected.take())?;
         self.refuse_protocol(None);
         Ok(())
     }
 
-    /// Makes the record that these members sign; the first is its author. What opens the counts that it does not show is on disk
-    /// before.
+    /// Drafts the record for these members to sign. The first signer is its author. The openings of the hidden counts
+    /// are written to disk before the draft is stored.
     ///
     /// # Errors
-    /// [`DeskError::Author`] for a hard relation that does not hold.
+    /// [`DeskError::Author`] if a hard relation is violated.
     pub fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
         let (day, sheet) = (self.day(), self.sheet(None, &[]));
         let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
         if count.typed.len() < 2 || !count.open().is_empty() {
             return Ok(());
         }
-        // An old page was sent again. Another draft would take away what opens the protocol that is on its way.
+        // A stale page was resubmitted. A new draft would overwrite the openings of the protocol that is being sent.
         if count.is_signed() && count.refusal == 0 {
             return Ok(());
         }
@@ -355,7 +361,7 @@ impl Desk {
         })?)
     }
 
-    /// Why no node has taken the protocol that was signed last, in English. It has to be signed anew.
+    /// Returns the reason, in English, why the nodes rejected the last signed protocol. It must then be signed again.
     #[must_use]
     pub fn protocol_refusal(&self) -> Option<String> {
         self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -365,11 +371,13 @@ impl Desk {
         *self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner) = reason;
     }
 
-    /// One member signs the record that was shown; nothing if there is another one meanwhile. With the last signature the
-    /// protocol is sent, if the embargo has ended; none while it waits.
+    /// Adds one member's signature to the record that was `shown`. Does nothing if the draft has changed since.
+    ///
+    /// After the last signature the protocol is sent, provided that the embargo has ended. Returns `None` if it was not
+    /// sent.
     ///
     /// # Errors
-    /// [`DeskError::Author`] for somebody who is no signer of it.
+    /// [`DeskError::Author`] if the signer is not one of the record's signers.
     pub async fn sign_protocol(&self, shown: &RecordId, signer: &dyn Signer) -> Result<Option<Reported>, DeskError> {
         let draft = self.day().count.and_then(|count| count.to_sign());
         let Some(draft) = draft.filter(|draft| draft.id() == *shown) else { return Ok(None) };
@@ -383,13 +391,13 @@ impl Desk {
         self.send_protocol().await
     }
 
-    /// When a signed protocol may be sent, ms UTC.
+    /// Returns the earliest time at which a signed protocol may be sent, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn protocol_due_ms(&self) -> u64 {
         self.device().client().trust().election().embargo_ms.saturating_add(AFTER_EMBARGO_MS)
     }
 
-    /// Whether a signed protocol is here and was not given to the device yet.
+    /// Whether there is a signed protocol that has not been passed to the device yet.
     pub(super) fn protocol_waits(&self) -> bool {
         let count = self.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
         count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
@@ -409,9 +417,9 @@ impl Desk {
         Ok(Some(reported))
     }
 
-    /// Once a correction is in the ledger, its part takes the place of the earlier protocol's.
+    /// Once a correction is in the ledger, replaces the earlier protocol's part with the correction's.
     pub(super) fn keep_part(&self) -> io::Result<()> {
-        // Held to the end: meanwhile no other correction begins, whose part would be taken for this one's.
+        // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
         let book = self.book();
         if !book.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
             return Ok(());

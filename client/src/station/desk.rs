@@ -1,12 +1,13 @@
-//! The desk at which voters are identified: one question, one answer, each step on disk before the next.
+//! The desk at which voters are identified. It handles one voter at a time, and saves each step before the next.
 //!
 //! ```text
-//! with a line:     registry attests ─► book: asked ─► device: kept, sent, judged ─► book: ballot due ─► answer
-//! without a line:  pack finds the voter ─► book: asked ─► device: kept ─► book: ballot due ─► answer
-//!                  later: device delivers in order ─► book: settled, or a conflict that people read
+//! online:   registry attests ─► journal: asked ─► device: stored, sent, judged ─► journal: ballot due ─► answer
+//! offline:  voter list has the voter ─► journal: asked ─► device: stored ─► journal: ballot due ─► answer
+//!           later: device delivers in order ─► journal: verdict applied, or a conflict for the commission
 //! ```
-//! A power cut between any two steps costs no ballot and gives nobody a second one: who was asked about is asked about
-//! again, and who was admitted is told to have a ballot due.
+//!
+//! A power cut between any two steps neither costs a voter their ballot nor gives them a second one. An unanswered
+//! identification is retried, and an admitted voter is shown as still being due a ballot.
 
 use super::answer::Answer;
 use super::attestor::{Asking, Attested, Attestor};
@@ -44,7 +45,7 @@ use tokio::time::{sleep, timeout};
 
 /// How long the registry may take while a voter waits.
 const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
-/// How patient a station's device is with the nodes. A voter waits: after this there is no line.
+/// The timeouts of a station's device. A voter is waiting, so after the deadline the connection counts as down.
 pub const PATIENCE: DeviceOptions = DeviceOptions {
     deadline: Duration::from_secs(10),
     attempt: Duration::from_secs(3),
@@ -55,47 +56,47 @@ pub const PATIENCE: DeviceOptions = DeviceOptions {
 };
 /// How long a receipt may take.
 pub const RECEIPT_WITHIN: Duration = Duration::from_secs(30);
-/// Between two attempts to deliver what is kept.
+/// The interval between attempts to deliver stored records.
 pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
-/// How often the ledger is read for what was reported of this unit elsewhere.
+/// How often the ledger is checked for this unit's reports that were submitted from elsewhere.
 const READ_EVERY: Duration = Duration::from_secs(60);
-/// By how much this machine's clock may differ from the nodes' before people are told.
+/// How far this machine's clock may differ from the nodes' before staff are warned.
 const CLOCKS_DIFFER_MS: u64 = 5 * 60_000;
-/// How often a report is signed again when the ledger has its number already.
+/// The maximum number of attempts to sign a report when its sequence number turns out to be used.
 const NUMBERS_TRIED: u32 = 3;
 
-/// What a desk is opened with.
+/// The settings and dependencies for opening a desk.
 pub struct DeskPlan {
-    /// Which unit.
+    /// The unit that the desk serves.
     pub unit: UnitId,
     /// The election's definition.
     pub definition: Definition,
     /// The key that the commission has registered for this device.
     pub key: SigningKey,
-    /// Speaks to the nodes.
+    /// The client for the nodes.
     pub client: DeviceClient,
-    /// Asks the registry; none where there is no line to it at all.
+    /// The client for the registry, or `None` if the station has no connection to it at all.
     pub attestor: Option<Arc<dyn Attestor>>,
-    /// The station's own voters, for a day without a line.
+    /// The offline voter list, which has the station's own voters.
     pub pack: Option<StationPack>,
     /// The device's disk.
     pub disk: Arc<dyn Disk>,
-    /// Its clock.
+    /// The device's clock.
     pub clock: Arc<dyn Clock>,
-    /// Its randomness.
+    /// The device's source of randomness.
     pub entropy: Arc<dyn Entropy>,
 }
 
 /// A voter on the station's own list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
-    /// As the register has it.
+    /// The voter's name, as in the register.
     pub name: String,
-    /// When the voter was admitted here, ms UTC.
+    /// When the voter was admitted here, in milliseconds since the Unix epoch.
     pub admitted_ms: Option<u64>,
 }
 
-/// One unit's desk. One voter at a time.
+/// One unit's desk, which serves one voter at a time.
 pub struct Desk {
     unit: UnitId,
     station: Station,
@@ -112,15 +113,15 @@ pub struct Desk {
     entropy: Arc<dyn Entropy>,
     folder: PathBuf,
     pub(super) in_hand: tokio::sync::Mutex<Option<Announced>>,
-    /// How much further this machine's clock is than the nodes', as far as they have said so, ms.
+    /// How far this machine's clock is ahead of the nodes', judging by their answers.
     ahead_ms: AtomicU64,
-    /// A time that the nodes' clocks had reached, ms UTC, and when this machine heard of it.
+    /// A time that the nodes' clocks had reached (Unix milliseconds), and when this machine learned of it.
     heard: Mutex<Option<(u64, Instant)>>,
-    /// Why no node has taken the protocol that was signed last. Members may have gone home before it was sent.
+    /// Why the nodes rejected the last signed protocol. The members may have gone home before it was sent.
     pub(super) protocol_refusal: Mutex<Option<String>>,
-    /// The first leaf at which the ledger was not read for reports of this unit yet.
+    /// The first leaf that has not been searched for this unit's reports yet.
     pub(super) read_to: AtomicU64,
-    /// Whether it was read since the start.
+    /// Whether the ledger has been read since the program started.
     pub(super) has_read: AtomicBool,
 }
 
@@ -131,10 +132,10 @@ impl std::fmt::Debug for Desk {
 }
 
 impl Desk {
-    /// Opens the desk in its folder, and goes on where it stopped.
+    /// Opens the desk in its folder, resuming from its saved state.
     ///
     /// # Errors
-    /// [`DeskError`].
+    /// [`DeskError`] if the election has no such unit, or the device's files or the journal cannot be opened.
     pub fn open(folder: &Path, plan: DeskPlan) -> Result<Self, DeskError> {
         let DeskPlan { unit, definition, key, client, attestor, pack, disk, clock, entropy } = plan;
         let station = definition.station(unit.station).filter(|_| definition.has_unit(unit)).cloned();
@@ -169,47 +170,49 @@ impl Desk {
         })
     }
 
-    /// The unit.
+    /// Returns the desk's unit.
     #[must_use]
     pub const fn unit(&self) -> UnitId {
         self.unit
     }
 
-    /// Its station, as the election defines it.
+    /// Returns the unit's station, as the election defines it.
     #[must_use]
     pub const fn station(&self) -> &Station {
         &self.station
     }
 
-    /// The election's definition.
+    /// Returns the election's definition.
     #[must_use]
     pub const fn definition(&self) -> &Definition {
         &self.definition
     }
 
-    /// When voting ends here: as the election defines it, or later by an act. In ms UTC.
+    /// Returns when voting ends here, including any extension by a legal act, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn closes_ms(&self) -> u64 {
         self.station.closes_ms.max(self.book().day().extended_ms.unwrap_or(0))
     }
 
-    /// Whether the unit has closed and can go on: before its hour, which an act may have put off, from version 2 of the rules on.
+    /// Whether a closed unit can reopen. This needs rules version 2 or later, and is only possible before counting has
+    /// begun and before the closing time, which an act may have extended.
     #[must_use]
     pub fn can_reopen(&self) -> bool {
         let rules = self.device.client().trust().election().rules_version;
         let day = self.day();
-        // Who has counted knows the votes, and a signed protocol would be sent with the figures of before.
+        // After counting, the members know the votes, and a signed protocol would be sent with outdated figures.
         let is_counted = day.count.as_ref().is_some_and(Count::has_begun);
         rules > 1 && day.is_closed() && !is_counted && self.nodes_ms() < self.closes_ms()
     }
 
-    /// Voters in the pack: how many are on the station's list.
+    /// Returns the number of voters on the offline voter list, if there is one.
     #[must_use]
     pub fn listed(&self) -> Option<usize> {
         self.pack.as_ref().map(StationPack::voters)
     }
 
-    /// The station's own voters by name, each with when the voter was admitted here. Empty without a pack that has names.
+    /// Returns the station's own voters sorted by name, with their admission times. Empty unless the offline voter list
+    /// has names.
     #[must_use]
     pub fn list(&self) -> Vec<Listed> {
         let visits = self.day().visits.into_values();
@@ -223,45 +226,46 @@ impl Desk {
         voters
     }
 
-    /// What the station knows of its day.
+    /// Returns a copy of the station journal's content.
     #[must_use]
     pub fn day(&self) -> Day {
         self.book().day().clone()
     }
 
-    /// What has no receipt yet.
+    /// Returns the records that have no receipt yet.
     #[must_use]
     pub fn waiting(&self) -> Vec<Waiting> {
         self.device.stages()
     }
 
-    /// The desk's clock, ms UTC.
+    /// Returns the time by the desk's clock, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
 
-    /// What the nodes' clocks show, as far as they have corrected this machine's, ms UTC. By its own clock alone, a
+    /// Estimates the nodes' time by correcting this machine's clock with their answers. Without the correction, a
     /// machine that is a day slow would send its protocol a day late.
     pub(super) fn nodes_ms(&self) -> u64 {
         self.now_ms().saturating_sub(self.ahead_ms.load(Ordering::Relaxed)).max(self.heard_ms())
     }
 
-    /// What the nodes' clocks show, if this machine's clock is wrong.
+    /// Returns the nodes' time if this machine's clock is wrong.
     #[must_use]
     pub fn right_time_ms(&self) -> Option<u64> {
         Some(self.nodes_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)
     }
 
-    /// What the nodes' clocks show at least: the time that was heard, and what has passed since. 0 before.
+    /// Returns a lower bound on the nodes' time: the last time learned plus the time elapsed since, or 0 if none is
+    /// known.
     fn heard_ms(&self) -> u64 {
         let heard = *self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         let passed_ms = |at: Instant| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX);
         heard.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
     }
 
-    /// Takes the nodes' time from a receipt's checkpoint. The earliest cosignature counts: otherwise one node with a
-    /// fast clock would have the counts sent before they may be shown.
+    /// Learns the nodes' time from a receipt's checkpoint. It uses the earliest cosignature, so that one node with a
+    /// fast clock cannot cause the counts to be sent during the embargo.
     pub(super) fn hear(&self, receipt: &VerifiedReceipt) {
         let earliest_s = receipt.checkpoint().cosignatures().iter().map(|one| one.time_s).min();
         let time_ms = earliest_s.unwrap_or(0).saturating_mul(1_000);
@@ -298,8 +302,8 @@ impl Desk {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Who stands before the device, and which ballot is due. The voter before counts as having got the ballot that was
-    /// announced, unless [`keep_ballot`](Self::keep_ballot) came in between.
+    /// Identifies a voter and says which ballot, if any, they are due. The previous voter is assumed to have received
+    /// their ballot, unless [`keep_ballot`](Self::keep_ballot) was called in between.
     pub async fn identify(&self, number: &PersonalNumber, method: u8) -> Answer {
         self.identify_subject(number, method).await.0
     }
@@ -324,7 +328,7 @@ impl Desk {
         let (answer, voter) = self.answer(number, method).await?;
         let Some(voter) = voter else { return Ok((answer, None)) };
         if in_hand.is_none_or(|last| last.voter != voter) {
-            // Another voter stands here: the one before has the ballot.
+            // A different voter is at the desk, so the previous one has their ballot.
             self.mark(*in_hand, Progress::Due, Progress::Given)?;
             *in_hand = answer.is_ballot().then_some(Announced { voter, at_ms });
         }
@@ -337,7 +341,7 @@ impl Desk {
             return Ok((if day.is_closed() { Answer::Closed } else { Answer::NotOpen }, None));
         }
         if day.is_offline() {
-            // The ledger may have answered since the line broke.
+            // Verdicts may have arrived since the connection failed.
             self.settle_judged()?;
             return self.answer_alone(number, method, &self.day());
         }
@@ -366,15 +370,15 @@ impl Desk {
         Ok((answer, Some(voter)))
     }
 
-    /// What this station has answered about the voter before; none if the voter is to be asked about anew.
+    /// Returns the answer for a voter whom this station has seen before, or `None` if a new identification is needed.
     async fn known(&self, voter: &RollLeaf) -> Result<Option<Answer>, DeskError> {
         let Some(visit) = self.day().visits.remove(voter) else { return Ok(None) };
-        // The line broke before the ledger's answer came, or the power did: the same question gets the same answer.
+        // The connection or the power failed before the verdict arrived. Resending the record yields the same verdict.
         if let (Progress::Asked, Some(record)) = (visit.progress(), visit.records.last())
             && let Some(submission) = self.device.submission(record)?
         {
             return match self.ask(&submission).await? {
-                // An attestation is good for some minutes only.
+                // An attestation is only valid for a few minutes.
                 Answer::Refused(Refusal::AttestationExpired) => Ok(None),
                 answer => Ok(Some(answer)),
             };
@@ -407,7 +411,7 @@ impl Desk {
         self.ask(&submission).await
     }
 
-    /// Without a line: the station's own voters, from the pack.
+    /// Identifies a voter offline. Only the station's own voters, on the offline voter list, can be admitted.
     fn answer_alone(
         &self,
         number: &PersonalNumber,
@@ -421,8 +425,8 @@ impl Desk {
             return Ok((answer, Some(voter)));
         }
         let constituency = self.station.constituency;
-        // Line or power broke after the record was kept, and before the book said what became of it: that record serves. A
-        // second one would count the voter twice.
+        // If the connection or the power failed after a record was stored but before the journal had its outcome, reuse
+        // that record. A second one would count the voter twice.
         let asked = day.visits.get(&voter).filter(|visit| visit.progress() == Progress::Asked);
         let kept = match asked.and_then(|visit| visit.records.last()) {
             Some(record) => self.device.submission(record)?,
@@ -448,14 +452,14 @@ impl Desk {
         Ok((Answer::Ballot { constituency, remote: false }, Some(voter)))
     }
 
-    /// Says that an own voter was identified without a line.
+    /// Builds the record stating that one of the station's own voters was identified offline.
     pub(super) fn fact(&self, tag: Tag, method: u8) -> Result<Submission, DeskError> {
         Ok(self.scribe.identification(&self.key, &self.facts(tag, self.unit.station, method)?)?)
     }
 
-    /// Facts without attestation, for an own voter.
+    /// Returns the identification fields for a local voter, without an attestation.
     fn facts(&self, tag: Tag, home_station: u32, method: u8) -> Result<IdentificationFacts, DeskError> {
-        // From the disk, not from memory: a record that could not be kept leaves no gap.
+        // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
         let device_counter = self.device.used_numbers(&self.device_id())?.identifications + 1;
         let (unit, mode) = (self.unit, Mode::Local);
         Ok(IdentificationFacts { unit, tag, home_station, method, mode, device_counter, attestation: None })
@@ -479,7 +483,7 @@ impl Desk {
         })?)
     }
 
-    /// Keeps an identification, sends it, and says what the ledger says.
+    /// Stores and sends an identification, and converts the verdict into an answer.
     async fn ask(&self, submission: &Submission) -> Result<Answer, DeskError> {
         let record = submission.signed.id();
         let answered = match self.device.submit_for_verdict(submission).await {
@@ -502,7 +506,7 @@ impl Desk {
                 })
             }
             Outcome::Refused { refusal, .. } => {
-                // It is in no ledger, and the voter is told so.
+                // The record is not in the ledger, so discard it and tell the voter.
                 self.device.withdraw(&record)?;
                 Ok(Answer::NotTaken(refusal.text))
             }
@@ -513,19 +517,20 @@ impl Desk {
         self.book().change(|day| day.settle(record, judged))
     }
 
-    /// Signs a report of the unit's members, and sends it; the first member is its author.
+    /// Signs a report with the members' keys and sends it. The first member is its author.
     ///
     /// # Errors
-    /// [`DeskError`]; nothing is recorded then.
+    /// [`DeskError`] if the report cannot be drafted, signed or saved.
     pub async fn report(&self, members: &[&dyn Signer], phase: &StationPhase) -> Result<Reported, DeskError> {
         if [Phase::OfflineEnd as u8, Phase::Close as u8].contains(&phase.phase) && self.day().is_offline() {
-            // Facts that come after this report get a remark. Without an answer they do come after it.
+            // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
+            // answer, they do come after it.
             let _ = self.hear_unanswered().await;
         }
         self.sign(members, ToSign::Phase(phase)).await
     }
 
-    /// Signs what members say while people vote, and sends it.
+    /// Signs and sends a members' report, retrying with a new sequence number if the first is already used.
     pub(super) async fn sign(&self, members: &[&dyn Signer], what: ToSign<'_>) -> Result<Reported, DeskError> {
         let mut tried = 1;
         loop {
@@ -537,7 +542,8 @@ impl Desk {
             if !taken || tried == NUMBERS_TRIED {
                 return Ok(reported);
             }
-            // The author has signed with commands meanwhile, or on another machine. Without an answer the next number is tried.
+            // The author has since signed on the command line or on another machine. If the ledger cannot be read, try
+            // the next number anyway.
             let _ = self.catch_up().await;
             tried += 1;
         }
@@ -565,13 +571,14 @@ impl Desk {
             ToSign::Left(_) => day.reports.push(report),
         })?;
         if self.day().is_offline() {
-            // The members say that there is no line: nobody waits for it.
+            // The members have declared this machine offline, so do not wait for the nodes.
             return Ok((record, Reported::Kept));
         }
         Ok((record, self.hand_in(&submission).await?))
     }
 
-    /// Members sign on other machines too, and with commands: the author's next record gets a number that none of them chooses.
+    /// Advances the author's sequence number to one that is not used elsewhere. Members also sign on other machines and
+    /// on the command line.
     pub(super) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
         if let Some(author) = signers.first().map(PublicKey::id) {
             let day = self.day();
@@ -585,7 +592,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Keeps what members have signed, sends it, and settles the book with what the ledger says.
+    /// Stores and sends a record that members have signed, and applies the verdict to the journal.
     pub(super) async fn hand_in(&self, submission: &Submission) -> Result<Reported, DeskError> {
         let record = submission.signed.id();
         let answered = match self.device.submit_for_verdict(submission).await {
@@ -597,7 +604,7 @@ impl Desk {
         match answered.outcome {
             Outcome::Promised { promise, .. } => {
                 let Some(judged) = promise.judged else { return Ok(Reported::Kept) };
-                // Members have just signed it, so this is the time.
+                // The members have only just signed the record, so its ledger time is the current time.
                 self.ahead_ms.store(self.now_ms().saturating_sub(judged.time_ms), Ordering::Relaxed);
                 self.settle(&record, &judged)?;
                 Ok(match judged.verdict {
@@ -608,7 +615,8 @@ impl Desk {
             Outcome::Refused { refusal, .. } => {
                 self.device.withdraw(&record)?;
                 if refusal.code == Refusal::Embargo.slug() {
-                    // By the nodes' clocks it is too early: this machine's is fast. What was signed stays, and waits.
+                    // This machine's clock is fast, and by the nodes' the embargo has not ended. Keep the record for
+                    // later.
                     self.ahead_ms.store(self.now_ms().saturating_sub(refusal.time_ms), Ordering::Relaxed);
                     return Ok(Reported::Kept);
                 }
@@ -617,7 +625,7 @@ impl Desk {
         }
     }
 
-    /// Settles the book with verdicts whose receipts are still due: those of records that were kept without a line.
+    /// Applies to the journal the verdicts of records that still await receipts, such as those stored while offline.
     fn settle_judged(&self) -> io::Result<()> {
         let stages = self.device.stages();
         self.book().change(|day| {
@@ -629,18 +637,19 @@ impl Desk {
         })
     }
 
-    /// Delivers what is kept, once, and settles the book with what the ledger says.
+    /// Makes one attempt to deliver the stored records, and applies their verdicts to the journal.
     ///
     /// # Errors
-    /// [`DeskError::Device`] without a line.
+    /// [`DeskError::Device`] if the nodes cannot be reached.
     pub async fn deliver(&self) -> Result<(), DeskError> {
         if let Ok(in_hand) = self.in_hand.try_lock() {
-            // No other voter comes after the last one of the day. If the disk fails, the next question says so.
+            // The day's last voter has no successor to confirm their ballot. A disk error shows up at the next
+            // identification.
             let _ = self.hand_out_late(*in_hand);
         }
         self.send_protocol().await?;
         self.keep_part()?;
-        // Before the device forgets what was refused.
+        // Do this before the device discards refused records.
         self.hear_unanswered().await?;
         let mut failed = None;
         let told = |delivered: &tamga_device::Delivered| {
@@ -654,11 +663,11 @@ impl Desk {
         failed.map_or(Ok(()), |error| Err(error.into()))
     }
 
-    /// Delivers for as long as the program runs, and reads now and then what was reported elsewhere.
+    /// Delivers records until the program ends, and periodically reads the reports that were submitted from elsewhere.
     pub async fn keep_delivering(&self) {
         let mut read: Option<Instant> = None;
         loop {
-            // Without a line the page says what waits.
+            // Errors are ignored: while offline, the page shows what is waiting.
             let delivered = self.deliver().await.is_ok();
             let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
             if delivered && due && self.catch_up().await.is_ok() {
@@ -668,20 +677,21 @@ impl Desk {
         }
     }
 
-    /// Records that no node has taken yet. A signed protocol is among them that waits for the embargo's end, or was refused.
+    /// Returns the number of records that no node has accepted yet. This includes a signed protocol that is waiting for
+    /// the embargo to end or was rejected.
     #[must_use]
     pub fn not_sent(&self) -> usize {
         self.device.not_sent() + usize::from(self.protocol_waits() || self.protocol_refusal().is_some())
     }
 }
 
-/// The confidential part of an identification that asks for a permission; none of one that reports a fact.
+/// Returns the confidential part of an online identification, which has an attestation, or `None` for an offline one.
 pub(super) fn permission(identification: &Submission) -> Option<IdentificationSecret> {
     let secret = codec::decode::<IdentificationSecret>(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
     Some(secret).filter(|secret| !secret.attestation.is_empty())
 }
 
-/// None for a voter who has to be asked about anew.
+/// Returns the answer that follows from an earlier visit, or `None` if the ledger must be asked again.
 fn answer_of(visit: &Visit) -> Option<Answer> {
     let Visit { at_ms, constituency, .. } = *visit;
     match visit.progress() {

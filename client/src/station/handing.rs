@@ -1,7 +1,8 @@
-//! Whether a voter who was admitted has the ballot.
+//! Tracks whether an admitted voter has received their ballot.
 //!
-//! The ledger admits a voter once, and nothing undoes that. Who leaves without a ballot stays admitted, and can come back for
-//! it until the unit closes. With the closing members sign that it was not taken: nothing undoes that either.
+//! The ledger admits a voter once, irreversibly. A voter who leaves without a ballot stays admitted, and can return for
+//! it until the unit closes. At closing, the members sign that the ballot was not collected, which is also
+//! irreversible.
 
 use super::book::Progress;
 use super::desk::Desk;
@@ -11,16 +12,17 @@ use tamga_ledger::kinds::{IdentificationVoid, StationPhase, VoidedBallot};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
 
-/// What members sign while people vote.
+/// A report that members sign during voting.
 #[derive(Clone, Copy)]
 pub(super) enum ToSign<'a> {
-    /// How the unit's day goes.
+    /// A change in the unit's phase.
     Phase(&'a StationPhase),
     /// An admitted voter has left without a ballot.
     Left(&'a IdentificationVoid),
 }
 
-/// Whose ballot was announced last. It counts as handed out when the next voter comes; until then it can be taken back.
+/// The voter whose ballot was announced last. It counts as handed out when the next voter arrives, and can be withdrawn
+/// until then.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Announced {
     pub(super) voter: RollLeaf,
@@ -35,23 +37,23 @@ pub(super) struct Subject {
     pub(super) holds_ballot: bool,
 }
 
-/// The same voter once more within this time is the same question again: after a failure, or a second press of Enter.
-/// Later the ballot has been handed out.
+/// Entering the same voter again within this time counts as a retry, for example after a failure or a second press of
+/// Enter. After that, the ballot counts as handed out.
 const SAME_QUESTION_MS: u64 = 2 * 60_000;
 
 impl Desk {
-    /// The ballot that was announced last is in the voter's hand.
+    /// Records that the last announced ballot was handed out.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub async fn ballot_given(&self) -> Result<(), DeskError> {
         self.mark(*self.in_hand.lock().await, Progress::Due, Progress::Given)
     }
 
-    /// The ballot that was announced last was not handed out, also if it was taken for that meanwhile: it is due.
+    /// Records that the last announced ballot was not handed out and is still due, even if it had been assumed to be.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub async fn keep_ballot(&self) -> Result<(), DeskError> {
         let mut in_hand = self.in_hand.lock().await;
         self.mark(*in_hand, Progress::Given, Progress::Due)?;
@@ -59,7 +61,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Whether [`keep_ballot`](Self::keep_ballot) has a ballot to speak of: no other voter came since it was announced.
+    /// Whether [`keep_ballot`](Self::keep_ballot) would apply: a ballot was announced and no other voter has come
+    /// since.
     #[must_use]
     pub fn can_keep_ballot(&self) -> bool {
         self.in_hand.try_lock().is_ok_and(|last| last.is_some())
@@ -87,13 +90,13 @@ impl Desk {
         Ok(true)
     }
 
-    /// After a while the ballot that was announced last counts as handed out without another voter, too.
+    /// Marks the last announced ballot as handed out once enough time has passed, even if no other voter has come.
     pub(super) fn hand_out_late(&self, last: Option<Announced>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > SAME_QUESTION_MS);
         self.mark(late, Progress::Due, Progress::Given)
     }
 
-    /// Says of the last voter's ballot what is so now, if it was so before.
+    /// Changes the last voter's state to `to`, if it is currently `from`.
     pub(super) fn mark(&self, last: Option<Announced>, from: Progress, to: Progress) -> Result<(), DeskError> {
         last.map_or(Ok(()), |last| self.mark_voter(last.voter, from, to))
     }
@@ -106,10 +109,11 @@ impl Desk {
         })?)
     }
 
-    /// Members say that a ballot that was still due is in the voter's hand. After a power cut the program does not know it.
+    /// Records the members' statement that a ballot shown as due was in fact handed out. After a power cut, the program
+    /// cannot know this itself.
     ///
     /// # Errors
-    /// [`DeskError::Book`].
+    /// [`DeskError::Book`] if the journal cannot be written.
     pub fn has_ballot(&self, identification: &RecordId) -> Result<(), DeskError> {
         Ok(self.book().change(|day| {
             let mut due = day.visits.values_mut().filter(|visit| visit.progress() == Progress::Due);
@@ -119,12 +123,13 @@ impl Desk {
         })?)
     }
 
-    /// Members say that a voter whose ballot was still due has left without it. Unless they do, the unit's figures do not add
-    /// up, and its protocol cannot be signed. If the voter comes back for the ballot afterwards, they do not add up either: so
-    /// it is signed just before the closing.
+    /// Signs and sends the members' statement that a voter left without the ballot that they were due.
+    ///
+    /// Without it the unit's figures do not add up, and its protocol cannot be signed. The figures also fail to add up
+    /// if the voter returns for the ballot afterwards, so sign it just before closing.
     ///
     /// # Errors
-    /// As [`report`](Self::report).
+    /// Same as [`report`](Self::report).
     pub async fn left_without_ballot(
         &self,
         members: &[&dyn Signer],
@@ -132,7 +137,7 @@ impl Desk {
         ballot: VoidedBallot,
     ) -> Result<Reported, DeskError> {
         let day = self.day();
-        // Else the ballot would count as handed out when the next voter comes.
+        // Otherwise the ballot would count as handed out when the next voter comes.
         self.in_hand
             .lock()
             .await
@@ -140,7 +145,7 @@ impl Desk {
         let visit = day.due().into_iter().find(|visit| visit.records.contains(identification));
         let mut records = visit.map(|visit| visit.records.clone()).unwrap_or_default();
         let mut reported = Reported::Refused(Refusal::VoidTargetInvalid);
-        // The newest first. If the line broke while the ledger was asked, an earlier one may be what has admitted the voter.
+        // Try the newest record first. If the connection failed midway, an earlier one may have admitted the voter.
         while let Some(target) = records.pop() {
             let left = IdentificationVoid { target, ballot: ballot as u8 };
             reported = self.sign(members, ToSign::Left(&left)).await?;

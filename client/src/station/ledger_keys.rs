@@ -78,7 +78,7 @@ pub fn is_registry_key(
     Ok(!is_revoked)
 }
 
-/// Calls `visit` for each accepted record of this kind from whose body `select` picks something, after proving it.
+/// Calls `visit` for each accepted record of this kind for which `select` returns a value, after verifying its proof.
 ///
 /// A node lists the records of a kind, so only their bundles are read. A copy or a mirror is read in full.
 fn visit_accepted<T>(

@@ -1,33 +1,34 @@
-//! What a polling station uses: voters are identified, and the unit's day is reported, with a line and without one.
+//! The software of a polling station. It identifies voters and reports the unit's day, online or offline.
 //!
 //! ```text
 //! browser, or a country's own identification device ─► pages ─► Desk ─► Attestor (the registry)
-//!                                                                │ └──► Device (kept, sent in order, receipt, forgotten)
-//!                                                                └► book (whose ballot is due), pack (own voters)
+//!                                                                │ └──► Device (store, send in order, get receipt)
+//!                                                                └► journal (ballots due), offline voter list
 //! ```
-//! | file | what |
-//! |---|---|
-//! | `desk` | [`Desk`]: one question, one answer; reports of the unit's members |
-//! | `error` | [`DeskError`]: why a desk fails; [`Reported`]: what became of a report |
-//! | `answer` | [`Answer`]: what to do with the voter, in three languages |
-//! | `attestor` | [`Attestor`]: the registry's word on a voter who stands here |
-//! | `pack` | [`StationPack`]: the station's own voters, sealed for one device |
-//! | `signed_pack` | [`PackFile`]: the registry's signature on a pack |
-//! | `ledger_keys` | [`RevokedKeys`], [`is_registry_key`]: key lookups in the ledger |
-//! | `card` | [`StationCard`]: what the registry knows of a device |
-//! | [`mod@line`] | the registry over mutual TLS: both ends |
-//! | `book` | what the station knows of its day, encrypted on its disk |
-//! | `handing` | who has the ballot, and who has left without it |
-//! | `unanswered` | voters about whom the ledger was asked when the line broke |
-//! | `elsewhere` | what the ledger has of the unit's day that was not signed on this machine |
-//! | `numbers` | record numbers that several machines of a station choose without meeting |
-//! | `meaning` | which lines of a form the station knows itself |
-//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and what is wrong with figures in them |
-//! | `count` | [`Count`]: typed twice, settled, signed, sent |
-//! | `pages` | the same in a browser, and for devices on this machine |
 //!
-//! Architecture invariants: a personal number is in memory only, while it is looked up; nothing about a voter is logged; no
-//! voter is linked to a paper, only to the constituency whose ballot is handed out.
+//! | module | purpose |
+//! |---|---|
+//! | `desk` | [`Desk`]: identifies voters one at a time, and sends the members' reports |
+//! | `error` | [`DeskError`]: why a desk fails; [`Reported`]: the outcome of a report |
+//! | `answer` | [`Answer`]: what to do with the voter, in three languages |
+//! | `attestor` | [`Attestor`]: gets the registry's attestation for a voter who is present |
+//! | `pack` | [`StationPack`]: the offline voter list (a "pack"), encrypted for one device |
+//! | `signed_pack` | [`PackFile`]: the registry's signature on that list |
+//! | `ledger_keys` | [`RevokedKeys`], [`is_registry_key`]: key lookups in the ledger |
+//! | `card` | [`StationCard`]: a device's public details, for the registry |
+//! | [`mod@line`] | the client and server for the registry, over mutual TLS |
+//! | `book` | the station journal, encrypted on disk |
+//! | `handing` | tracks who has received a ballot, and who left without one |
+//! | `unanswered` | identifications that were in flight when the connection failed |
+//! | `elsewhere` | reads the unit's records that were not signed on this machine |
+//! | `numbers` | lets a station's machines choose sequence numbers without coordinating |
+//! | `meaning` | recognises the form lines that the station can fill in itself |
+//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
+//! | `count` | [`Count`]: the hand count, entered twice, reconciled, signed and sent |
+//! | `pages` | the browser interface, and the API for devices on this machine |
+//!
+//! Invariants: a personal number exists only in memory, while it is looked up. Nothing about a voter is logged. A voter
+//! is never linked to an individual ballot, only to the constituency whose ballot they receive.
 
 mod answer;
 mod attestor;
@@ -62,7 +63,7 @@ pub use pack::{PACK_BYTES_MAX, PackError, StationPack};
 pub use sheet::{Field, Figures, Remark, Sheet};
 pub use signed_pack::PackFile;
 
-/// `10:12`, where the day is known.
+/// Formats a local time of day, such as `10:12`, for contexts in which the date is obvious.
 fn hour(at_ms: u64) -> String {
     let time = time_in_words(at_ms);
     time.split(' ').nth(1).unwrap_or(&time).to_owned()

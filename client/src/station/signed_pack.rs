@@ -1,12 +1,13 @@
-//! The registry's signature on a station's offline voter list.
+//! The registry's signature on a station's offline voter list, which the code calls a pack.
 //!
-//! A pack is encrypted to a public key from the device's card, so anyone who has the card can make one that opens. The
-//! signature shows who made it.
+//! A pack is encrypted to a public key from the device's card, so anyone who has the card can make one that decrypts.
+//! The signature shows who made it.
 //!
 //! ```text
 //! file    = "tamga signed station pack v1\n" ‖ registry's public key (32) ‖ signature (64) ‖ encrypted pack
 //! message = "tamga/station-pack/v1\n" ‖ election id (32) ‖ encrypted pack
 //! ```
+//!
 //! The encryption already binds the pack to its station and device.
 
 use super::pack::PackError;

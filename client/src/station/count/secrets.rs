@@ -41,7 +41,7 @@ impl Desk {
         serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
     }
 
-    /// Returns the unit's seed, and creates it on first use. A seed that staff have copied into the folder comes first.
+    /// Returns the unit's seed, creating it on first use. A seed that staff have copied into the folder takes priority.
     pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
         let mut bytes = Zeroizing::new([0; 32]);
         let key = OpeningKey::of(&self.key);
@@ -62,7 +62,7 @@ impl Desk {
         Ok(UnitSeed::new(*bytes))
     }
 
-    /// Writes the part of a new draft, and removes that of an earlier draft if it has the other form.
+    /// Writes a new draft's part. Removes an earlier draft's part if it was stored the other way (encrypted or not).
     pub(super) fn write_part(
         &self,
         part: &Part,
@@ -80,7 +80,7 @@ impl Desk {
         self.remove_if_present(name(CLEAR))
     }
 
-    /// Removes the part of a correction that the members have given up.
+    /// Removes the part of a correction that the members have abandoned.
     pub(super) fn discard_next_part(&self) -> io::Result<()> {
         self.remove_if_present(CLEAR.next)?;
         self.remove_if_present(SEALED.next)

@@ -1,4 +1,4 @@
-//! The station's end.
+//! The station's side of the connection to the registry.
 
 use super::signature::{self, SIGNATURE_HEADER, TIME_HEADER, sign_request};
 use super::{MESSAGE_BYTES_MAX, PATH, Question, REVOKED, TlsIdentity, Voter};
@@ -19,7 +19,7 @@ use tamga_platform::clock::Clock;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-/// Asks a registry at one address, whose key is known.
+/// A client for a registry at one address, with a pinned TLS key.
 pub struct RegistryLine {
     address: String,
     tls: TlsConnector,
@@ -33,10 +33,10 @@ struct RequestSigner {
 }
 
 impl RegistryLine {
-    /// A line to `HOST:PORT`, where the holder of this key answers.
+    /// Creates a client for the registry at `HOST:PORT`, which must present the given key.
     ///
     /// # Errors
-    /// If the device's TLS key cannot be used.
+    /// Fails if the device's TLS key cannot be used.
     pub fn new(address: &str, registry_spki_sha256: Digest, own: &TlsIdentity) -> Result<Self, rustls::Error> {
         let config = pin::mutual_client_config(registry_spki_sha256, own.chain(), own.private_key()?)?;
         Ok(Self { address: address.to_owned(), tls: TlsConnector::from(Arc::new(config)), signer: None })
@@ -59,14 +59,14 @@ impl RegistryLine {
         parse_reply(response.status(), response.body())
     }
 
-    /// Sends one request on a connection of its own: voters come about once a minute.
+    /// Sends one request on a new connection. Voters arrive about once a minute, so connections are not reused.
     async fn send(&self, question: &Question, time_ms: Option<u64>) -> Result<Response<Bytes>, RegistryError> {
         let name = ServerName::try_from(pin::SERVER_NAME).map_err(unavailable)?;
         let stream = TcpStream::connect(&self.address).await.map_err(unavailable)?;
         let stream = self.tls.connect(name, stream).await.map_err(unavailable)?;
         let (mut sender, connection) =
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unavailable)?;
-        // Ends with the sender.
+        // The task ends when the sender is dropped.
         tokio::spawn(connection);
         let body = serde_json::to_vec(question).map_err(unavailable)?;
         let mut request = http::Request::post(PATH)

@@ -7,7 +7,7 @@ const MINUTE_MS: u64 = 60_000;
 /// A token bucket that holds one minute's worth of requests and starts full.
 #[derive(Debug, Default)]
 pub(super) struct RequestBudget {
-    /// How much is used up. A request adds `MINUTE_MS`, and each millisecond takes off the rate per minute.
+    /// The budget used so far. A request adds `MINUTE_MS`, and each millisecond subtracts the per-minute rate.
     used: u64,
     updated_ms: u64,
 }

@@ -1,13 +1,14 @@
-//! The line between a station and the registry: JSON over HTTP/1.1 over TLS 1.3, both sides known by their keys.
+//! The connection between a station and the registry: JSON over HTTP/1.1 and TLS 1.3, with both sides' keys pinned.
 //!
 //! ```text
 //! POST /v1/attestations                                    signed in the headers: see `signature`
 //! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "method": 4 }
-//! ─► 200 { "voter": null }                                 on no roll
+//! ─► 200 { "voter": null }                                 not on any roll
 //! ─► 200 { "voter": { "tag", "home_station", "registry", "at_ms", "nonce", "signature" } }
-//! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 ask again
+//! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 retry
 //! ```
-//! Asking again is always safe: each answer has a nonce of its own, and the ledger takes one of them.
+//!
+//! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
 
 mod client;
 mod identity;
@@ -26,7 +27,7 @@ use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
 use tamga_ledger::kinds::Attestation;
 
 const PATH: &str = "/v1/attestations";
-/// Longest question or answer.
+/// The maximum size of a request or response body.
 const MESSAGE_BYTES_MAX: usize = 4_096;
 /// The body of the 403 response to a revoked device.
 const REVOKED: &str = "key-revoked\n";

@@ -1,4 +1,5 @@
-//! The registry's end, for rehearsals: an imported roll, and the registry's key, behind TLS that only known devices pass.
+//! The registry's side of the connection, for rehearsals. It signs attestations from an imported roll, and only known
+//! devices can complete its TLS handshake.
 
 use super::limit::RequestBudget;
 use super::signature::{SignatureStatus, TIME_HEADER, check_request};
@@ -29,24 +30,24 @@ use tokio_rustls::TlsAcceptor;
 
 /// How many voters one device may look up per minute by default: one every two seconds, more than a desk can serve.
 pub const DEFAULT_REQUESTS_PER_MINUTE: NonZeroU32 = NonZeroU32::new(30).unwrap();
-/// Connections at one time.
+/// The maximum number of concurrent connections.
 const CONNECTIONS_MAX: usize = 1_024;
 /// How long one connection may last.
 const CONNECTION_WITHIN: Duration = Duration::from_secs(30);
 
-/// Why there is no such server.
+/// Why the server cannot be created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ServerError {
-    /// Votes count in this election.
+    /// The election is real, and this server is only for rehearsals.
     #[error("this is a real election: its attestations come from the national register and not from this program")]
     RealElection,
-    /// Its TLS key.
+    /// The server's TLS key is unusable.
     #[error("the TLS key cannot be used: {0}")]
     Tls(#[from] rustls::Error),
 }
 
-/// Gives attestations to the devices whose cards it has.
+/// A server that issues attestations to the devices whose cards it was given.
 pub struct RegistryServer<A> {
     service: Service<A>,
     devices: Arc<Vec<Arc<KnownDevice>>>,
@@ -70,10 +71,10 @@ struct KnownDevice {
 }
 
 impl<A: RegistryAdapter + 'static> RegistryServer<A> {
-    /// A server for these devices, in a rehearsal.
+    /// Creates a server for these devices.
     ///
     /// # Errors
-    /// [`ServerError`].
+    /// [`ServerError`] if the election is not a rehearsal or the TLS key is unusable.
     pub fn new(
         trust: &Trust,
         registry: LocalRegistry<A>,
@@ -119,7 +120,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         self
     }
 
-    /// Answers until the program ends.
+    /// Serves requests until the program ends.
     pub async fn serve(self, listener: TcpListener) {
         let router = Router::new()
             .route(PATH, post(attest::<A>))
@@ -138,7 +139,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             let devices = Arc::clone(&self.devices);
             let router = router.clone();
             tokio::spawn(async move {
-                // Who goes away, or is not known, is no fault of this side.
+                // A client that disconnects or is unknown is not a server error.
                 let _ = timeout(CONNECTION_WITHIN, answer(tls, stream, &devices, router)).await;
                 drop(permit);
             });
@@ -146,7 +147,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
     }
 }
 
-/// One connection, by the device whose key it has shown.
+/// Serves one connection, identifying the device by its TLS key.
 async fn answer(tls: TlsAcceptor, stream: TcpStream, devices: &[Arc<KnownDevice>], router: Router) -> Option<()> {
     let stream = tls.accept(stream).await.ok()?;
     let shown = stream.get_ref().1.peer_certificates()?.first().and_then(pin::spki_sha256_of)?;

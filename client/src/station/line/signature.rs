@@ -1,8 +1,8 @@
 //! The device's signature on a request to the registry.
 //!
-//! The TLS key lies unencrypted in the station's folder, while the device's record key needs its passphrase. A registry
-//! that requires signatures therefore tells nothing to someone who has only the disk. The signature travels in headers
-//! because older registries reject unknown fields in the body.
+//! The TLS key is stored unencrypted in the station's folder, while the device's record key needs its passphrase. A
+//! registry that requires signatures therefore reveals nothing to someone who has only the disk. The signature travels
+//! in headers because older registries reject unknown fields in the body.
 
 use ed25519_dalek::{Signer as _, SigningKey, VerifyingKey};
 use http::HeaderMap;

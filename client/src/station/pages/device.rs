@@ -1,5 +1,5 @@
-//! The local protocol for identification devices that a country already has: JSON over HTTP on this machine
-//! (docs/STATION.md). The device recognises the person and knows the personal number; the desk says what to do.
+//! The local API for a country's existing identification devices: JSON over HTTP on this machine (docs/STATION.md). The
+//! device recognises the person and supplies their personal number, and the desk replies with what to do.
 
 use super::Site;
 use super::answers::{Asker, LoggedAnswer};
@@ -49,7 +49,7 @@ struct Identified {
     text: Texts,
 }
 
-/// For the device's display.
+/// The headline and the reason in each language, for the device's display.
 #[derive(Serialize)]
 struct Texts {
     ky: [String; 2],
@@ -71,7 +71,7 @@ async fn identify(State(site): State<Arc<Site>>, Json(mut asked): Json<Identify>
 #[serde(deny_unknown_fields)]
 struct Ballot {
     handed_out: bool,
-    /// The answer whose voter is meant. Without it, the voter whom the device identified last.
+    /// The id of the answer that this refers to. Defaults to the voter whom the device identified last.
     id: Option<String>,
 }
 
@@ -80,7 +80,7 @@ async fn ballot(State(site): State<Arc<Site>>, Json(ballot): Json<Ballot>) -> Re
     let id = ballot.id.or_else(|| site.answers().last_for_device());
     let recorded = match id {
         Some(id) => site.record_ballot(&id, ballot.handed_out).await,
-        // A device that only prints reports on the voter whom the clerk has typed in.
+        // A device that only prints ballots is reporting on the voter whom the clerk typed in.
         None if ballot.handed_out => site.desk().ballot_given().await.map(|()| true),
         None => site.desk().keep_ballot().await.map(|()| true),
     };

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use tamga_words::{Language, say};
 use zeroize::Zeroize as _;
 
-/// The operator has looked at a document.
+/// The identification method for a voter whose document the operator has checked.
 const DOCUMENT_SHOWN: u8 = 4;
 
 pub(super) fn routes() -> Router<Arc<Site>> {
@@ -42,7 +42,7 @@ async fn script() -> Response {
     ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], include_str!("identify.js")).into_response()
 }
 
-/// The fields of this page's forms and of its address.
+/// The fields of this page's forms and query string.
 #[derive(Deserialize)]
 struct Fields {
     #[serde(default)]
@@ -56,7 +56,7 @@ impl Fields {
     fn answer_id(&self, site: &Site) -> String {
         let current = || site.answers().current().map(|logged| logged.id.clone());
         let id = self.answer.clone().or_else(current).unwrap_or_default();
-        // The id is repeated in addresses.
+        // Sanitise the id, because it is echoed in URLs.
         id.chars().filter(char::is_ascii_hexdigit).collect()
     }
 }

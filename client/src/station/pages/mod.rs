@@ -1,19 +1,19 @@
-//! The desk in a browser, on this machine only.
+//! The desk's browser interface, which is reachable only from this machine.
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
-//! | `guard` | who may ask: this machine, with the token of this start, from these pages |
-//! | `frame` | what all pages have in common |
-//! | `identify` | one field, one answer in large letters |
-//! | `answers` | the most recent answers, by which pages and devices name their voter |
-//! | `day` | the unit's day: how it stands |
-//! | `reports` | what its members can report next, from the opening to the close |
-//! | `protocol` | the count by hand: typed twice, signed, printed |
-//! | `paper` | lists and forms to print, for the day on which machines fail |
-//! | `members` | members sign with their own key files, each with a passphrase |
-//! | `device` | the local protocol for identification devices |
+//! | `guard` | access control: requires this machine, this run's token, and these pages as the origin |
+//! | `frame` | the layout that all pages share |
+//! | `identify` | one input field, and the answer in large letters |
+//! | `answers` | the most recent answers, by which pages and devices refer to a voter |
+//! | `day` | the current state of the unit's day |
+//! | `reports` | the reports that members can sign next, from opening to closing |
+//! | `protocol` | the hand count: entered twice, signed and printed |
+//! | `paper` | printable lists and forms, in case the machines fail |
+//! | `members` | signing with the members' own key files and passphrases |
+//! | `device` | the local API for identification devices |
 //!
-//! A new page is a file of its own with a `routes` function, and a line in `router` and in `frame::pages`.
+//! To add a page, create a file with a `routes` function, and add a line to `router` and to `frame::pages`.
 
 mod answers;
 mod day;
@@ -39,32 +39,32 @@ use tamga_platform::disk::Disk;
 use tamga_words::Language;
 use tokio::net::TcpListener;
 
-/// Longest request: a protocol with the ballots of 512 constituencies, 64 positions each.
+/// The maximum size of a request. It fits a protocol with 512 constituencies of 64 ballot positions each.
 const REQUEST_BYTES_MAX: usize = 1 << 20;
 
-/// What the pages are made of.
+/// The settings and dependencies of the station's pages.
 pub struct SitePlan {
-    /// Answers.
+    /// The desk that the pages operate.
     pub desk: Arc<Desk>,
-    /// Who can sign the unit's reports here.
+    /// The members who can sign the unit's reports here.
     pub members: Vec<Member>,
-    /// How many have to.
+    /// The number of members who must sign.
     pub quorum: usize,
-    /// Where the members' keys are read.
+    /// The disk from which the members' keys are read.
     pub disk: Arc<dyn Disk>,
     /// The language of the first page.
     pub language: Language,
-    /// Where people find the ledger's site, for the code on the paper: `http://host:port`.
+    /// The address of the public site (`http://host:port`), for the code on the printed protocol.
     pub site: Option<String>,
-    /// 32 random bytes of this start, in the address that is opened.
+    /// The browser's access token, which is part of the start URL: 32 random bytes, new for each run.
     pub browser_token: String,
-    /// 32 random bytes for an identification device on this machine.
+    /// The access token of an identification device on this machine: 32 random bytes.
     pub device_token: String,
-    /// Nobody's vote counts in this election.
+    /// Whether the election is a rehearsal.
     pub rehearsal: bool,
 }
 
-/// The pages, and what they show next.
+/// The state that the page handlers share.
 struct Site {
     plan: SitePlan,
     /// `127.0.0.1:PORT`.
@@ -75,9 +75,9 @@ struct Site {
 
 #[derive(Default)]
 struct Shown {
-    /// The last report that was signed, and what became of it.
+    /// The last signed report and its outcome.
     signed: Option<(Phase, Reported)>,
-    /// What the ledger remarked about the protocol.
+    /// The ledger's remark about the protocol, if any.
     remark: Option<String>,
 }
 
@@ -91,39 +91,39 @@ impl Site {
     }
 }
 
-/// Pages that listen on this machine.
+/// The station's local web server.
 pub struct Pages {
     listener: TcpListener,
     site: Arc<Site>,
 }
 
 impl Pages {
-    /// Listens on the loopback address, on this port or (0) on a free one.
+    /// Listens on the loopback address. Port 0 selects a free port.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Fails if the socket cannot be bound.
     pub async fn listen(plan: SitePlan, port: u16) -> io::Result<Self> {
         let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
         let host = listener.local_addr()?.to_string();
         Ok(Self { listener, site: Arc::new(Site { plan, host, shown: Mutex::default(), answers: Mutex::default() }) })
     }
 
-    /// What a browser on this machine opens. Whoever has it can identify voters.
+    /// Returns the URL to open in a browser on this machine. Keep it secret: anyone who has it can identify voters.
     #[must_use]
     pub fn address(&self) -> String {
         format!("http://{}/?start={}", self.site.host, self.site.plan.browser_token)
     }
 
-    /// Where an identification device on this machine asks.
+    /// Returns the base URL for an identification device on this machine.
     #[must_use]
     pub fn device_address(&self) -> String {
         format!("http://{}/device/v1", self.site.host)
     }
 
-    /// Serves pages, and delivers in the background what the desk has kept.
+    /// Serves the pages, and delivers the desk's stored records in the background.
     ///
     /// # Errors
-    /// As the operating system gives them.
+    /// Any I/O error from the server.
     pub async fn serve(self) -> io::Result<()> {
         let desk = Arc::clone(&self.site.plan.desk);
         let delivering = tokio::spawn(async move { desk.keep_delivering().await });
