@@ -1,7 +1,7 @@
-//! Pages of a mirror: plain HTML in three languages, computed by the mirror itself out of the ledger that it has audited.
+//! A mirror's pages: plain HTML in three languages, which the mirror computes from the ledger that it has audited.
 //!
-//! A node's pages are the node's word; a mirror publishes only what was verified. So it says less than a node's site does, and each figure
-//! follows from entries that lie beside it.
+//! A node's pages have to be taken on trust, whereas a mirror publishes only what it has verified. It therefore shows
+//! less than a node's site, but every figure follows from entries that it serves alongside.
 
 use crate::evidence::Language;
 use crate::report::audit::STYLE;
@@ -13,18 +13,18 @@ use tamga_ledger::kinds::{Candidate, Constituency, Election, Title};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tally::{ConstituencyResult, Coverage, Seats};
 
-/// What every page names.
+/// The election and checkpoint that every page cites.
 #[derive(Debug, Clone, Copy)]
 pub struct About<'a> {
     /// The genesis record.
     pub election: &'a Election,
-    /// Its digest, hexadecimal.
+    /// The genesis digest, in hexadecimal.
     pub id: &'a str,
-    /// At which checkpoint the figures hold.
+    /// The checkpoint that the figures are based on.
     pub checkpoint: &'a VerifiedCheckpoint,
-    /// Organisations that the policy in force counts.
+    /// The number of organisations in the trust policy in force.
     pub organisations_of: usize,
-    /// Time of the last entry, ms UTC.
+    /// The time of the last entry, in milliseconds since the Unix epoch.
     pub sequenced_ms: u64,
 }
 
@@ -32,10 +32,10 @@ pub(super) const LANGUAGES: [(Language, &str, &str); 3] =
     [(Language::Ky, "ky", "Кыргызча"), (Language::Ru, "ru", "Русский"), (Language::En, "en", "English")];
 const TABLES: [&str; 6] =
     ["candidates.csv", "constituencies.csv", "units.csv", "differences.csv", "acts.csv", "turnout.csv"];
-/// Bishkek has had UTC+6 without summer time since 2005.
+/// Bishkek has been on UTC+6 all year round since 2005.
 const BISHKEK_MS: u64 = 6 * 3_600_000;
 
-/// All pages: addresses below the mirror's, and bytes.
+/// Renders all pages, and returns each one's path relative to the mirror's root with its content.
 #[must_use]
 pub fn pages(about: &About<'_>, results: &ResultsView, definition: &Definition) -> Vec<(String, Vec<u8>)> {
     let mut files = vec![("index.html".to_owned(), choice(about).into_string().into_bytes())];
@@ -52,7 +52,7 @@ pub fn pages(about: &About<'_>, results: &ResultsView, definition: &Definition) 
     files
 }
 
-/// The first page: a static server does not know the reader's language.
+/// Renders the language chooser. It is the first page because a static server does not know the reader's language.
 fn choice(about: &About<'_>) -> Markup {
     let main = html! {
         h1 { (about.election.title.ky) }
@@ -94,7 +94,7 @@ impl Page<'_> {
     }
 
     fn name<'t>(&self, candidate: &'t Candidate) -> &'t str {
-        // The ballot has no English.
+        // Ballots have no English names.
         if self.language == Language::Ru { &candidate.name_ru } else { &candidate.name_ky }
     }
 
@@ -174,7 +174,7 @@ impl Page<'_> {
         }
     }
 
-    /// Who gets the seats, or why no candidate can be named.
+    /// Names the elected candidates, or explains why none can be named.
     fn seats(&self, known: &Constituency, row: &ConstituencyResult) -> String {
         match &row.seats {
             _ if row.standing.second_round.is_some() => {
@@ -250,7 +250,7 @@ impl Page<'_> {
         self.whole("../../", &format!("{}. {}", row.constituency, self.title(&known.title)), &main)
     }
 
-    /// At which checkpoint the figures hold, who vouches for it, and how to check this copy.
+    /// Renders the section that shows the checkpoint, who signed it, and how to verify this copy.
     fn checkpoint(&self, path: &str) -> Markup {
         let (about, head) = (self.about, self.about.checkpoint.checkpoint());
         let signed: Vec<String> = about.checkpoint.organisations().iter().map(ToString::to_string).collect();
@@ -281,7 +281,7 @@ fn coverage(coverage: Coverage) -> String {
     format!("{} / {}", coverage.n, coverage.of)
 }
 
-/// `2025-11-30 20:15:00`, Bishkek.
+/// Formats a timestamp in Bishkek time, for example `2025-11-30 20:15:00`.
 fn clock(ms: u64) -> String {
     instant(ms.saturating_add(BISHKEK_MS)).replace('T', " ").replace('Z', "")
 }

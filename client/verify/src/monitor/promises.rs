@@ -1,4 +1,5 @@
-//! Promises that people handed to the monitor: each is looked for in the published ledger, and its absence proven.
+//! Checks the promises given to the monitor. Each is looked up in the published ledger, and a missing record is proven
+//! to be absent.
 
 use super::{AlarmKind, Event, Monitor, happened};
 use crate::source::{Files, Source};
@@ -11,27 +12,28 @@ use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_ledger::trust::Trust;
 
-/// Most files looked at in a folder.
+/// The maximum number of files checked in the folder.
 const FILES_MAX: usize = 100_000;
 
-/// What became of a promise.
+/// Whether a promise has been kept.
 #[derive(Debug)]
 pub enum PromiseStatus {
-    /// Neither can be proven yet.
+    /// The promise cannot be proven kept or broken yet.
     Pending,
     /// The ledger has what was promised.
     Kept,
-    /// It has not.
+    /// The promise was broken. Holds the evidence.
     Broken(Claim),
 }
 
-/// Looks for what was promised in a ledger that was opened; `bytes` are the signed promise, verified as `promise`.
+/// Checks a promise against an opened ledger. `bytes` is the signed promise, and `promise` its verified content.
 ///
-/// A promise that names a leaf is compared with it at once. Otherwise absence counts once a quorum, the promising organisation in it,
-/// has cosigned after the deadline; then all entries are read.
+/// A promise that names a leaf is compared with that leaf as soon as it is published. Otherwise, a missing record
+/// counts only once a quorum that includes the promising organisation has cosigned after the deadline. All entries are
+/// then read to prove its absence.
 ///
 /// # Errors
-/// What cannot be read, in a sentence.
+/// A message if the ledger cannot be read or verified.
 pub fn check_promise(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<PromiseStatus, String> {
     status_of(opened, promise, bytes).map_err(|error| error.to_string())
 }
@@ -49,7 +51,7 @@ fn status_of(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<Pro
         }
         return Ok(PromiseStatus::Broken(Claim::PromisedLeaf { promise: bytes.to_vec(), receipt: receipt.to_bytes() }));
     }
-    // Where the source says that it is, a proof decides; that it says nothing proves nothing.
+    // If the source gives a leaf, a proof confirms it. A source that gives none proves nothing.
     if let Ok(Some(leaf)) = opened.files.source().find(&promise.record)
         && leaf.within(size).is_ok()
         && let Ok((_, verified)) = prove(opened, leaf)
@@ -70,7 +72,7 @@ fn status_of(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<Pro
     Ok(PromiseStatus::Broken(Claim::Promise { promise: bytes.to_vec(), checkpoint, entries }))
 }
 
-/// As the verifier of such a file decides it.
+/// Whether the promise is overdue, by the same rule that the evidence verifier applies.
 fn is_due(opened: &Opened<'_>, promise: &Promise) -> bool {
     let trust = &opened.trust;
     let late =
@@ -82,8 +84,8 @@ fn is_due(opened: &Opened<'_>, promise: &Promise) -> bool {
 
 /// Returns the entries that prove a record absent, or `None` if it is there. They are verified against the checkpoint.
 ///
-/// The first half of the id decides, as it does for the rules: an author who has made two records that share it gets
-/// only one into the ledger, and the node is not to blame.
+/// Only the first half of the id is compared, as in the rules. If an author makes two records that share it, only one
+/// can enter the ledger, and the node is not to blame.
 fn entries_without(opened: &Opened<'_>, record: &RecordId) -> Result<Option<Entries>, VerifyError> {
     over_entries(
         opened,
@@ -105,7 +107,7 @@ fn entries_without(opened: &Opened<'_>, record: &RecordId) -> Result<Option<Entr
 }
 
 impl Monitor {
-    /// Looks at every promise in the folder that is not settled.
+    /// Checks every promise in the folder whose outcome is not yet known.
     pub(super) fn look_for_promises(
         &mut self,
         checkpoint: &VerifiedCheckpoint,
@@ -147,7 +149,7 @@ impl Monitor {
         }
         let promise = match promise {
             Ok(promise) if promise.election == *self.trust.election_id() => promise,
-            // Receipts, or promises of another election: not ours to watch.
+            // Skip other files, such as receipts or another election's promises.
             _ => return,
         };
         let opened = Opened {
@@ -179,7 +181,7 @@ impl Monitor {
                 events.push(happened(AlarmKind::BrokenPromise, &about, text, evidence, now_ms));
             }
             Err(error) => {
-                // Another source, another round. That something cannot be read does not make it false.
+                // Retry with another source or in the next round. Being unreadable does not make data false.
                 let is_false = error.weight() == Weight::Refuted;
                 let kind = if is_false { AlarmKind::FalseFiles } else { AlarmKind::Unreachable };
                 self.set(kind, source.name(), Some(error.to_string()), now_ms, events);
@@ -187,7 +189,7 @@ impl Monitor {
         }
     }
 
-    /// Writes evidence, and says so or why not.
+    /// Writes an evidence file. Returns `text` with the file's path or the error appended, and the path.
     pub(super) fn written(&mut self, text: &str, claim: Claim, now_ms: u64) -> (String, Option<PathBuf>) {
         match self.write(claim, Vec::new(), now_ms) {
             Ok(path) => (format!("{text}; evidence: {}", path.display()), Some(path)),

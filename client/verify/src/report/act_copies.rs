@@ -32,7 +32,7 @@ fn identity(scope: Scope, act: &LegalAct, effect: &ActEffect) -> Vec<u8> {
     codec::encode(&(act.issuer, act.issuer_number, number, scope, effect))
 }
 
-/// Returns the first record in `acts` that says the same as `act`.
+/// Returns the first record in `acts` that is a copy of `act`.
 #[must_use]
 pub fn earlier_copy<'a>(acts: &'a [RecordedAct], scope: Scope, act: &LegalAct) -> Option<&'a RecordedAct> {
     let wanted = identity(scope, act, &act.effect);

@@ -1,6 +1,7 @@
-//! The anomaly report: what was refused, what was recorded although it broke a rule, and what should be there and is not.
+//! The anomaly report: records that were refused, records that were accepted despite breaking a rule, and records that
+//! are missing.
 //!
-//! It accuses nobody. Each line names the entries it is made from; who reads it looks there.
+//! The report makes no accusations. Each line cites the entries that it is based on, so that the reader can check them.
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -14,26 +15,26 @@ use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-/// A hand protocol is late if it comes more than so long after its station closed.
+/// A hand-count protocol is late if it arrives this long after its station closed or, if later, the embargo ended.
 const PROTOCOL_LATE_MS: u64 = 12 * 3_600_000;
 
-/// What kind of irregularity.
+/// A kind of irregularity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AnomalyKind {
-    /// Somebody tried to be admitted a second time; refused.
+    /// A voter tried to be admitted a second time and was refused.
     SecondAttempt,
-    /// Identified offline although admitted before.
+    /// A voter was identified offline despite having been admitted before.
     OfflineConflict,
     /// Other identifications that were refused.
     IdentificationRefused,
-    /// Outside the station's hours.
+    /// A record was made outside the station's polling hours.
     AfterHours,
     /// Counters of a unit that do not add up, or differ from the ledger's.
     BalanceBroken,
-    /// More papers than voters.
+    /// There are more ballots than voters.
     PapersAboveVoters,
-    /// Offline work outside what was declared or allowed.
+    /// A unit worked offline without declaring it, or beyond what is allowed.
     OfflineUndeclared,
     /// A device's or a scanner's numbers have gaps.
     NumberGap,
@@ -41,39 +42,39 @@ pub enum AnomalyKind {
     RelationBroken,
     /// A protocol that replaces an earlier one.
     Correction,
-    /// Machine and hand, or protocol and batches, do not fit.
+    /// The machine and hand counts differ, or a protocol does not match the batches.
     CountsDiffer,
-    /// Members who hold another opinion.
+    /// Members recorded a dissenting opinion.
     Dissent,
-    /// An observer's copy has other figures than the protocol.
+    /// An observer's copy differs from the protocol.
     CopyDiffers,
     /// A copy was refused, or the protocol was not posted.
     CopyWithheld,
-    /// A summary table that is not the sum of what it names.
+    /// A summary table does not equal the sum of its sources.
     TableFlagged,
-    /// A hand protocol that came late.
+    /// A hand-count protocol arrived late.
     LateProtocol,
-    /// A unit paused.
+    /// A unit suspended voting.
     Suspension,
     /// A voter was admitted and got no ballot.
     VoidIdentification,
     /// A device, scanner or box was replaced.
     Replacement,
-    /// Seals, box or equipment are not what was reported before.
+    /// Seals, a ballot box or equipment do not match earlier reports.
     CustodyFlagged,
-    /// Keys were taken back: of a lost or replaced device, for example.
+    /// Keys were revoked, for example those of a lost or replaced device.
     KeysRevoked,
-    /// A legal act or a case that contradicts the ledger's computation, rank or deadline.
+    /// A legal act or a case conflicts with the computed results, the ranking of issuers, or a deadline.
     ActFlagged,
-    /// Voters came onto a sealed roll, or stand on several.
+    /// Voters were added to a sealed roll, or are on several rolls.
     RollFlagged,
-    /// Units that the commission closed, that went on after their close, or that never opened.
+    /// A unit was closed by the commission, reopened after closing, or never opened.
     UnitFlagged,
     /// Other records that were refused.
     OtherRefused,
     /// Other broken rules.
     OtherFlagged,
-    /// An entry is dated before the previous one. The detail is the size of the step, ms.
+    /// An entry is dated before the previous one. The detail is the size of the step, in milliseconds.
     TimeSetBack,
 }
 
@@ -136,55 +137,56 @@ impl AnomalyKind {
 /// One entry that shows an irregularity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// Its leaf.
+    /// The entry's leaf.
     pub leaf: u64,
-    /// Its sequenced time, ms UTC.
+    /// When it was sequenced, in milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// The station it speaks about, if it speaks about one.
+    /// The station that it concerns, if any.
     pub station: Option<u32>,
-    /// The unit.
+    /// The unit that it concerns, if any.
     pub unit: Option<u32>,
-    /// What the ledger said: a code's name.
+    /// The name of the refusal, flag or other irregularity.
     pub code: &'static str,
-    /// What the code says its detail is; else 0.
+    /// A number whose meaning depends on the code, or 0 if the code has none.
     pub detail: u64,
-    /// The unit did nothing wrong: a voter whom another unit had identified already explains it, by the records at
-    /// these leaves.
+    /// The leaves of records that show that the unit was not at fault, because another unit had already identified one
+    /// of its voters.
     pub explained_by: Vec<u64>,
 }
 
 /// All entries of one kind of irregularity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Group {
-    /// Which kind.
+    /// The kind of irregularity.
     pub anomaly: AnomalyKind,
-    /// How many entries.
+    /// The total number of findings.
     pub count: u64,
-    /// The first of them, in leaf order.
+    /// The first findings, in leaf order.
     pub findings: Vec<Finding>,
 }
 
-/// The report.
+/// The anomaly report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Anomalies {
-    /// By kind, ascending; kinds that did not occur are left out.
+    /// The findings grouped by kind, in ascending order. Kinds that did not occur are omitted.
     pub groups: Vec<Group>,
-    /// Units without a zero report.
+    /// Units without an opening (zero) report.
     pub never_opened: Vec<String>,
     /// Units that opened and have no final report.
     pub never_closed: Vec<String>,
-    /// Units without a hand protocol, where one is due.
+    /// Units that owe a hand-count protocol.
     pub without_hand_protocol: Vec<String>,
     /// Units still in an offline phase.
     pub still_offline: Vec<String>,
-    /// Voters who are on two rolls, or more: `leaf: stations`. Under version 1 of the rules the Roll seal waits until
-    /// there are none; under version 2 they vote once.
+    /// Voters who are on two or more rolls, formatted as `leaf: stations`. Under rules version 1 they block the Roll
+    /// seal. Under version 2 they can vote once.
     pub on_two_rolls: Vec<String>,
 }
 
-/// Reads entries in leaf order; `listed` findings of each kind are kept, all are counted. `state` is that after the last entry.
+/// Builds the report from entries in leaf order. It keeps `listed` findings of each kind and counts all of them.
+/// `state` is the state after the last entry.
 ///
-/// Entries that cannot be read are passed over: an audit speaks of them.
+/// Unreadable entries are skipped, because the audit reports them.
 pub fn anomalies<E: AsRef<[u8]>>(
     state: &State,
     entries: impl IntoIterator<Item = (u64, E)>,
@@ -241,7 +243,7 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
     missing.map(|id| id.to_string()).collect()
 }
 
-/// Leaves of the collisions that explain a unit's flag.
+/// Returns the leaves of the offline collisions that explain a unit's flag.
 fn explained(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
     let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {
@@ -255,7 +257,7 @@ fn line(voter: &OnTwoRolls) -> String {
     format!("{}: {}", voter.leaf, stations.join(", "))
 }
 
-/// Each irregularity of one entry: kind, code, detail.
+/// Returns the kind, code and detail of each irregularity in one entry.
 fn of_entry(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'static str, u64)> {
     let record = record_of(entry);
     let number = match &entry.payload {
@@ -279,7 +281,7 @@ fn of_entry(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'stati
     found
 }
 
-/// What is irregular about a record that breaks no rule.
+/// Returns an accepted record's irregularity that the rules do not flag, if it has one.
 fn of_record(
     (state, legal): (&State, &Legal),
     time_ms: u64,
@@ -311,9 +313,9 @@ fn of_record(
             let basis = ProtocolBasis::from_number(Protocol::from_bytes(&record.body).ok()?.basis)?;
             let closes_ms = state.closing_hour_ms(unit, legal);
             let late_ms = time_ms.saturating_sub(closes_ms);
-            // The embargo holds protocols back: nobody is late because of it.
+            // The embargo holds protocols back, so it must not make them count as late.
             let due_ms = state.election()?.embargo_ms.max(closes_ms).saturating_add(PROTOCOL_LATE_MS);
-            // What a correction replaces was there before. The machine's count is preliminary, and due at no hour.
+            // A correction follows an earlier protocol. The machine count is preliminary and has no deadline.
             let is_due = record.supersedes.0.is_none() && basis.side() == Basis::Hand;
             (is_due && time_ms > due_ms).then_some((AnomalyKind::LateProtocol, "late-protocol", late_ms))
         }

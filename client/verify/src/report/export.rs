@@ -1,5 +1,5 @@
-//! Results as tables, for people and for programs, each row with the checkpoint it was made from. Columns are documented in
-//! docs/EXPORTS.md.
+//! Exports results as tables, for both spreadsheets and programs. Each row cites the checkpoint that it is based on.
+//! The columns are documented in docs/EXPORTS.md.
 
 use super::words::{about_word, effect_word, issuer_word, outcome, withheld_word};
 use crate::evidence::Language;
@@ -9,35 +9,35 @@ use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{BasisResult, Seats, SecondRound, Shares};
 use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
 
-/// The file that has all tables as sheets.
+/// The name of the workbook that has every table as a sheet.
 pub const WORKBOOK_FILE: &str = "tables.xlsx";
 
-/// What every row names.
+/// The provenance that every row includes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stamp {
     /// The election's id, hexadecimal.
     pub election: String,
-    /// Entries the figures are of.
+    /// The number of entries that the figures are based on.
     pub size: u64,
     /// The checkpoint's SHA-256 root, base64.
     pub sha256: String,
-    /// Not a real election.
+    /// Whether the election is a rehearsal.
     pub rehearsal: bool,
 }
 
-/// One file.
+/// One exported CSV file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Table {
-    /// Its name.
+    /// The file's name.
     pub name: &'static str,
-    /// Its bytes.
+    /// The file's content.
     pub csv: Vec<u8>,
 }
 
-/// All tables of these results, for programs.
+/// Exports all result tables as machine-readable CSV.
 ///
 /// # Errors
-/// None: writing to memory does not fail.
+/// Never fails in practice, because it writes to memory.
 pub fn tables(results: &ResultsView, definition: &Definition, stamp: &Stamp) -> Result<Vec<Table>, csv::Error> {
     let file = |(name, sheet): (&'static str, Sheet)| {
         let csv = sheet.write(Form::Plain).map_err(std::io::Error::other)?;
@@ -46,7 +46,7 @@ pub fn tables(results: &ResultsView, definition: &Definition, stamp: &Stamp) -> 
     result_tables(results, definition, stamp, Language::En).into_iter().map(file).collect()
 }
 
-/// The same tables before they are written, with the names of their CSV files. People read them in `language`.
+/// Builds the result tables without serialising them, each with its CSV file name. Labels are in `language`.
 #[must_use]
 pub fn result_tables(
     results: &ResultsView,
@@ -72,7 +72,7 @@ struct Make<'a> {
     language: Language,
 }
 
-/// A value's name as JSON has it, and its words.
+/// Builds a cell with the value's JSON name for programs, and its label for people.
 fn code<T: serde::Serialize + Copy>(value: Option<T>, words: impl FnOnce(T) -> &'static str) -> Cell {
     let Some(value) = value else { return Cell::Empty };
     let name = serde_json::to_value(value).ok();
@@ -80,7 +80,7 @@ fn code<T: serde::Serialize + Copy>(value: Option<T>, words: impl FnOnce(T) -> &
     Cell::Code(name, words(value).to_owned())
 }
 
-/// What is still open is an empty cell for people. Programs read what they always have.
+/// Leaves an undecided value blank in the human-readable table. The machine-readable value stays, for compatibility.
 fn unless_open(is_known: bool, cell: impl Into<Cell>) -> Cell {
     match cell.into() {
         Cell::Flag(holds) if !is_known => Cell::Code(u8::from(holds).to_string(), String::new()),
@@ -97,7 +97,8 @@ fn share_cell(shares: &Shares, place: usize) -> Cell {
 }
 
 impl Make<'_> {
-    /// A table whose rows begin with what they were made from; people have that at their end.
+    /// Builds a table whose rows start with their provenance. The human-readable version moves those columns to the
+    /// end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
         let (language, stamp) = (self.language, self.stamp);
         let stamped = [
@@ -124,7 +125,7 @@ impl Make<'_> {
         self.definition.station(number).map(|station| &station.title).into()
     }
 
-    /// Who stands at a place of the ballot: candidates, against all, invalid papers.
+    /// Returns the label of a ballot position: a candidate, "against all" or "invalid".
     fn choice(&self, known: Option<&Constituency>, place: usize) -> Cell {
         let Some(Constituency { candidates, .. }) = known else { return Cell::Empty };
         let last = [self.language.say("against all"), self.language.say("invalid")];
@@ -146,7 +147,8 @@ impl Make<'_> {
             Column::new("hand_elsewhere", language.say("Of them cast elsewhere")),
             Column::new("machine", language.say("Votes counted by machine")),
             Column::new("share_hundredths", language.say("Share of the valid votes")),
-            // Votes and shares without these are taken for the result. Programs find them in the table of constituencies.
+            // Without coverage, readers would take partial counts for the result. Programs find it in the constituency
+            // table.
             Column::from(language.say("Units counted by hand")).for_people(),
             Column::from(language.say("Units counted by machine")).for_people(),
             Column::from(language.say("Units in all")).for_people(),
@@ -165,7 +167,7 @@ impl Make<'_> {
             let Some(known) = self.definition.constituency(row.constituency) else { continue };
             let (elected, round) = (row.elected(), row.standing.second_round.as_ref());
             let going_on = round.and_then(SecondRound::positions);
-            // Before a second round, and where the vote is void, it is known that no candidate is elected.
+            // If a second round is needed or the vote is annulled, it is certain that no candidate is elected.
             let is_decided =
                 (elected.is_some() || round.is_some() || row.seats == Seats::Annulled) && row.recounts().is_empty();
             let round_is_known = is_decided && (going_on.is_some() || round.is_none());
@@ -241,7 +243,7 @@ impl Make<'_> {
         self.sheet(language.say("Constituencies"), columns, rows)
     }
 
-    /// One row a unit and ballot position; one with an empty position where no counts are shown.
+    /// Builds one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
     fn units(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
@@ -338,7 +340,7 @@ impl Make<'_> {
                 Cell::Code(act.effect.to_owned(), effect_word(act.effect, language).to_owned()),
                 Cell::Code(act.about.to_string(), about_word(act.about, language)),
                 act.effective_ms.into(),
-                // 0: from its entry on.
+                // 0 means that the act took effect when it was recorded.
                 Cell::Time(if act.effective_ms == 0 { act.recorded_ms } else { act.effective_ms }),
                 act.final_act.into(),
                 act.in_force.into(),

@@ -1,18 +1,19 @@
-//! What a ledger tells beyond its results, for prosecutors, observers and journalists. Pure: entries and state in, tables out.
+//! Reports on a ledger for prosecutors, observers and journalists. The functions are pure: they take entries and state,
+//! and return tables.
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
-//! | `anomalies` | everything that was refused, flagged or is missing, each with its entries |
-//! | `audit` | an audit's report in sentences and as one page |
-//! | `custody` | the inventory against what units use, the history of one serial number |
+//! | `anomalies` | everything that was refused, flagged or is missing, with the relevant entries |
+//! | `audit` | the audit report, as sentences and as a page |
+//! | `custody` | compares the inventory with what units use, and traces one serial number |
 //! | `export` | results as tables with documented columns |
-//! | `majority` | why a seat that needs a majority is given or not |
-//! | `nist` | results as NIST SP 1500-100 |
-//! | `programs` | with what program the nodes judge, as they state it |
-//! | `receipt` | a verified receipt as one page |
-//! | `sheet` | what all pages for people have in common |
-//! | `unit` | one unit in full, with every version of its protocols; summary tables checked |
-//! | `words` | what results call things |
+//! | `majority` | explains why a seat that needs a majority was or was not awarded |
+//! | `nist` | results in the NIST SP 1500-100 format |
+//! | `programs` | the program that each node claims to run |
+//! | `receipt` | a verified receipt as a page |
+//! | `sheet` | the layout that all pages share |
+//! | `unit` | one unit in full, with every version of its protocols; checks of summary tables |
+//! | `words` | the labels used in results |
 
 mod act_copies;
 mod anomalies;

@@ -1,4 +1,4 @@
-//! A node's public listener or a mirror, over HTTP or HTTPS.
+//! Reads a ledger from a node's public listener or from a mirror, over HTTP or HTTPS.
 
 use super::tls::{Known, agent, is_refused, split_pin};
 use super::{DraftAnswer, DraftQuestion, Fetched, LeafPage, Listed, Resource, Source, SourceError, is_page};
@@ -10,11 +10,11 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
-/// Longest text of a server that is repeated to people.
+/// The maximum number of characters of a server's message that are shown to users.
 const TEXT_MAX: usize = 300;
-/// Longest answer to a look-up.
+/// The maximum size of a lookup response.
 const LOOKUP_BYTES_MAX: u64 = 256 * 1024;
-/// Longest page of archived checkpoints: a hundred notes of at most 64 KiB, escaped, with room for what stands beside them.
+/// The maximum size of a page of archived checkpoints: a hundred escaped notes of up to 64 KiB each, plus metadata.
 const LIST_BYTES_MAX: u64 = 16 << 20;
 
 /// How long an answer may take.
@@ -23,25 +23,28 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// How long one request may wait in total for a server that is busy.
 const BUSY_WAIT_MAX: Duration = Duration::from_secs(60);
 
-/// Files under an address.
+/// A source that fetches a ledger's files from a base URL.
 ///
-/// Compressed answers are read. The limits are those of what comes out, so that a small answer cannot become an endless one.
+/// It accepts compressed responses. Size limits apply after decompression, so a small response cannot expand without
+/// bound.
 pub struct HttpSource {
-    /// For what is verified after it is read.
+    /// The agent for data that is verified after it is read.
     reading: ureq::Agent,
-    /// For what is not.
+    /// The agent for unsigned answers, which requires a known certificate.
     strict: ureq::Agent,
     known: Arc<Known>,
     base: String,
 }
 
 impl HttpSource {
-    /// The ledger under `address`, for example `https://127.0.0.1:8080`. Plain HTTP is enough for reading, and so is HTTPS with
-    /// a certificate that nobody vouches for: everything is verified against signatures. `https://HOST:PORT#KEY` insists on a
-    /// server whose public key (SubjectPublicKeyInfo) has this SHA-256.
+    /// Creates a source for the ledger at `address`, for example `https://127.0.0.1:8080`.
+    ///
+    /// Plain HTTP, or HTTPS with an untrusted certificate, is enough for reading, because the data is verified by its
+    /// signatures. `https://HOST:PORT#KEY` requires a server whose public key (SubjectPublicKeyInfo) has that SHA-256
+    /// digest.
     ///
     /// # Errors
-    /// [`SourceError::Address`].
+    /// [`SourceError::Address`] if the address is not an HTTP or HTTPS URL, or its pinned key is malformed.
     pub fn new(address: &str) -> Result<Self, SourceError> {
         let fault = |what: &str| SourceError::Address { address: address.to_owned(), what: what.to_owned() };
         let (base, pinned) = split_pin(address).map_err(|what| fault(&what))?;
@@ -59,8 +62,8 @@ impl HttpSource {
         })
     }
 
-    /// The key of the certificate that the server has shown, if neither this system nor the ledger knows it. What was read and
-    /// verified is right all the same; others may have seen what was asked for.
+    /// Returns the key of the server's certificate if neither this system nor the ledger recognises it. Verified data
+    /// is still correct in that case, but a third party may have seen the requests.
     #[must_use]
     pub fn unknown_certificate(&self) -> Option<Digest> {
         self.known.unknown()
@@ -103,14 +106,14 @@ impl HttpSource {
         let retry_after = retry_after.map(|seconds: u64| Duration::from_secs(seconds.max(1)));
         // The limit of a small file, such as a partial tile, must not cut off an explanation.
         let max = if retry_after.is_some() && status != 200 { max.max(LOOKUP_BYTES_MAX) } else { max };
-        // One byte more than allowed tells "too large" from "exactly as large".
+        // Read one byte past the limit to tell "too large" from "exactly at the limit".
         let mut body = Vec::new();
         let read = response.body_mut().as_reader().take(max + 1).read_to_end(&mut body);
         read.map_err(|error| unreadable(error.into()))?;
         if body.len() as u64 <= max {
             return Ok((status, body, retry_after));
         }
-        // A page may be longer than the file that it stands for.
+        // A web page served in place of a file may be longer than that file's limit.
         if is_page(&body) {
             body.truncate(usize::try_from(max).unwrap_or(usize::MAX));
             return Ok((status, body, retry_after));
@@ -142,7 +145,7 @@ fn too_large(place: String, max: u64) -> SourceError {
     SourceError::TooLarge { place, max: usize::try_from(max).unwrap_or(usize::MAX) }
 }
 
-/// The sentence for people in an RFC 9457 problem, or the start of whatever was sent.
+/// Returns the message of an RFC 9457 problem response, or else the start of the body.
 fn explanation(body: &[u8]) -> String {
     let text = String::from_utf8_lossy(body.get(..body.len().min(4 * TEXT_MAX)).unwrap_or_default()).into_owned();
     let problem: Option<serde_json::Value> = serde_json::from_slice(body).ok();
@@ -151,7 +154,7 @@ fn explanation(body: &[u8]) -> String {
     text.chars().filter(|c| !c.is_control()).take(TEXT_MAX).collect()
 }
 
-/// A node's list of archived checkpoints.
+/// Parses a node's list of archived checkpoints.
 fn listed(body: &[u8]) -> Option<Listed> {
     let page: serde_json::Value = serde_json::from_slice(body).ok()?;
     let size = |value: &serde_json::Value| value.as_u64().and_then(|size| TreeSize::new(size).ok());
@@ -165,7 +168,7 @@ fn listed(body: &[u8]) -> Option<Listed> {
     Some(Listed { notes, next })
 }
 
-/// Parses a node's list of records. A list from which the node has dropped lines is of no use.
+/// Parses a node's list of records. Returns `None` if the node has omitted any, because the list is then incomplete.
 fn parse_leaf_page(body: &[u8]) -> Option<LeafPage> {
     let page: serde_json::Value = serde_json::from_slice(body).ok()?;
     let leaves = page.get("items")?.as_array()?.iter().map(|item| item.get("leaf")?.as_u64()).collect::<Option<_>>()?;
@@ -177,7 +180,7 @@ impl Source for HttpSource {
     fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
         let max = resource.bytes_max() as u64;
         if *resource == Resource::Genesis {
-            // A node's own address first, then a mirror's file.
+            // Try a node's API path first, then a mirror's static file.
             match self.fetch_path("api/v1/genesis", max)? {
                 Fetched::Absent => {}
                 Fetched::Found(bytes) if is_page(&bytes) => {}
@@ -211,7 +214,7 @@ impl Source for HttpSource {
     fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
         let path = format!("api/v1/checkpoints?from={from}");
         let Fetched::Found(body) = self.fetch_path(&path, LIST_BYTES_MAX)? else { return Ok(None) };
-        // No answer to this question: a plain web server that has a page for every address.
+        // A plain web server that returns a page for every URL does not support this query.
         if is_page(&body) {
             return Ok(None);
         }
@@ -231,7 +234,7 @@ impl Source for HttpSource {
         let Some((path, question)) = question.to_request() else { return Ok(None) };
         let place = format!("{}/{path}", self.base);
         let unreadable = |what: String| SourceError::Unreadable { place: place.clone(), what };
-        // The answer is not signed, and people act on it.
+        // The answer is unsigned and users act on it, so the server's certificate must be known.
         let request = self.strict.post(&place).header("Content-Type", "application/json");
         let request = request.header("Accept-Language", language.of("ky", "ru", "en"));
         let sent = request.send(question.to_string());
@@ -241,7 +244,7 @@ impl Source for HttpSource {
         read.map_err(|error| unreadable(error.to_string()))?;
         match response.status().as_u16() {
             200 => serde_json::from_slice(&body).map(Some).map_err(|error| unreadable(error.to_string())),
-            // Older nodes, mirrors and servers of files: nothing is there, or reading only.
+            // Older nodes, mirrors and file servers lack this endpoint or are read-only.
             403 | 404 | 405 | 501 => Ok(None),
             status => Err(unreadable(format!("status {status}: {}", explanation(&body)))),
         }

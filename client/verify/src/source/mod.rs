@@ -1,31 +1,31 @@
-//! A ledger as static files (C2SP tlog-tiles with a second tree beside it), wherever they are.
+//! Reads a ledger as static files from any location. The layout is C2SP tlog-tiles, with a second tree alongside.
 //!
 //! ```text
 //! checkpoint                      the latest published checkpoint, a signed note
-//! genesis                         entry 0 (a node: /api/v1/genesis)
-//! history                         decisions of the organisations with proofs; absent while nothing was decided
-//! checkpoints/index               sizes of every published checkpoint, ascending, one a line (a node: /api/v1/checkpoints)
+//! genesis                         entry 0 (on a node: /api/v1/genesis)
+//! history                         the organisations' decisions with proofs; absent until the first decision
+//! checkpoints/index               all published sizes, ascending, one per line (on a node: /api/v1/checkpoints)
 //! checkpoints/<SIZE>              the published checkpoint of that size
 //! tile/<L>/<N>[.p/<W>]            SHA-256 tiles
 //! blake3/tile/<L>/<N>[.p/<W>]     BLAKE3 tiles
 //! tile/entries/<N>[.p/<W>]        entry bundles
-//! tile/confidential/<N>[.p/<W>]   confidential bodies, an empty one where there is none; public after the Voting seal
+//! tile/confidential/<N>[.p/<W>]   confidential bodies (empty for entries without one); public after the Voting seal
 //! ```
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
 //! | `http` | [`HttpSource`]: a node or a mirror |
-//! | `tls` | whose certificates are taken, and for what |
-//! | `directory` | [`DirectorySource`]: a copy |
-//! | `drafts` | [`DraftAnswer`]: a number for a draft, and what the ledger would say of it |
-//! | `files` | [`Files`]: the typed reads on top of either |
-//! | `page` | web pages that servers give in place of files that they do not have |
+//! | `tls` | decides which certificates are accepted for which requests |
+//! | `directory` | [`DirectorySource`]: a local copy |
+//! | `drafts` | [`DraftAnswer`]: a draft's sequence number and expected verdict |
+//! | `files` | [`Files`]: typed reads on top of any source |
+//! | `page` | detects web pages that servers return in place of missing files |
 //! | `archive` | [`Archive`]: every published checkpoint, page by page |
-//! | `download` | [`download`]: makes a copy |
-//! | `kept` | what of an earlier download is as it has to be |
-//! | `narrow` | partial tiles of earlier published sizes, out of the newest ones |
+//! | `download` | [`download`]: makes a local copy |
+//! | `kept` | checks which files of an earlier download are still valid |
+//! | `narrow` | derives the partial tiles of earlier published sizes from the newest ones |
 //!
-//! Nothing read here is believed. Every read has a limit.
+//! Nothing read here is trusted, and every read has a size limit.
 
 mod archive;
 mod directory;
@@ -62,15 +62,16 @@ use tamga_ledger::tree::{
     BundleError, ENTRIES_PER_BUNDLE, ENTRY_BYTES_MAX, LeafIndex, TILE_BYTES, TileError, TileKind, TilePath, TreeSize,
 };
 
-/// Longest index of an archive: a checkpoint a second for a fortnight, ten digits and a line end each.
+/// The maximum size of an archive index. It fits one checkpoint per second for two weeks, at ten digits and a newline
+/// each.
 const ARCHIVE_INDEX_BYTES_MAX: usize = 16 << 20;
 
-/// Which hash tree.
+/// One of the ledger's two hash trees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tree {
-    /// RFC 6962's.
+    /// The RFC 6962 tree.
     Sha256,
-    /// The keyed BLAKE3 one.
+    /// The keyed BLAKE3 tree.
     Blake3,
 }
 
@@ -79,7 +80,7 @@ pub enum Tree {
 pub enum Resource {
     /// The latest published checkpoint.
     Checkpoint,
-    /// Entry 0.
+    /// The genesis entry.
     Genesis,
     /// The organisations' decisions with their proofs.
     History,
@@ -96,7 +97,7 @@ pub enum Resource {
 }
 
 impl Resource {
-    /// Most bytes it can have.
+    /// Returns the file's maximum size.
     #[must_use]
     pub const fn bytes_max(&self) -> usize {
         match self {
@@ -109,7 +110,7 @@ impl Resource {
         }
     }
 
-    /// The same file, full, where it is a partial tile or bundle.
+    /// Returns the full version of a partial tile or bundle. Any other file is returned unchanged.
     #[must_use]
     pub fn to_full(self) -> Self {
         match self {
@@ -121,7 +122,7 @@ impl Resource {
     }
 }
 
-/// The path in the static layout.
+/// Formats the file's path in the static layout.
 impl fmt::Display for Resource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -141,21 +142,21 @@ impl fmt::Display for Resource {
     }
 }
 
-/// What a source has of a file.
+/// The result of fetching a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fetched {
-    /// Its bytes, within the limit.
+    /// The file's content, which is within the size limit.
     Found(Vec<u8>),
-    /// It is not there.
+    /// The source does not have the file.
     Absent,
-    /// It is there, but not public now; in the source's words.
+    /// The file is not public at present. Holds the source's explanation.
     Withheld(String),
 }
 
 /// One page of a node's list of the records of one kind.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeafPage {
-    /// Where the records are.
+    /// The leaves of the records.
     pub leaves: Vec<u64>,
     /// The page covers the leaves before this one.
     pub end: u64,
@@ -163,72 +164,73 @@ pub struct LeafPage {
 
 /// Where a ledger's files come from.
 pub trait Source: Send + Sync {
-    /// One file.
+    /// Fetches one file.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the source cannot be read or the file is too large.
     fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError>;
 
-    /// Where a record is, in the source's word; `None` if it cannot say. Not to be believed: a proof decides.
+    /// Asks the source for a record's leaf. Returns `None` if it cannot say. The answer is unverified: confirm it with
+    /// a proof.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the source cannot be read.
     fn find(&self, record: &RecordId) -> Result<Option<LeafIndex>, SourceError>;
 
-    /// The size of the last checkpoint published by a time (as the source reads it), in the source's word; `None` if it cannot
-    /// say.
+    /// Asks the source for the size of the last checkpoint published by `time`, which the source parses. Returns `None`
+    /// if it cannot say. The answer is unverified.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the source cannot be read.
     fn published_by(&self, time: &str) -> Result<Option<TreeSize>, SourceError> {
         let _ = time;
         Ok(None)
     }
 
-    /// A page of the archive of published checkpoints, ascending, from the first of at least that size on; `None` if the source
-    /// answers no such question (a static copy has an index instead).
+    /// Fetches a page of published checkpoints in ascending order, starting with the first of at least size `from`.
+    /// Returns `None` if the source does not support this query; a static copy has an index instead.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the source cannot be read or its answer is malformed.
     fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
         let _ = from;
         Ok(None)
     }
 
-    /// Lists the records of one kind, starting at leaf `from`. The list is not verified. Returns `None` if the
-    /// source has no complete list, as with a copy or a mirror.
+    /// Lists the records of one kind, starting at leaf `from`. The list is not verified. Returns `None` if the source
+    /// has no complete list, as with a copy or a mirror.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the source cannot be read.
     fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
         let _ = (kind, from);
         Ok(None)
     }
 
-    /// A number for a record that is being drafted, and what the ledger would say of it. `None` if the source answers
-    /// no such question: a copy, a mirror, an older node.
+    /// Asks for a draft's sequence number and expected verdict. Returns `None` if the source does not support this, as
+    /// with a copy, a mirror or an older node.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the request fails.
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {
         let _ = question;
         Ok(None)
     }
 
-    /// Hears who the nodes are, once the ledger has been verified that far: a node may show its own certificate.
+    /// Tells the source about the verified set of nodes, so that it can recognise a node's own certificate.
     fn recognise(&self, nodes: &Nodes) {
         let _ = nodes;
     }
 
-    /// The id of the node that this source is, in its own word; `None` for a copy or a mirror.
+    /// Returns the node id that this source claims, or `None` for a copy or a mirror.
     ///
     /// # Errors
-    /// [`SourceError`].
+    /// [`SourceError`] if the source cannot be read.
     fn node(&self) -> Result<Option<u32>, SourceError> {
         Ok(None)
     }
 
-    /// The source's name, for people.
+    /// Returns the source's display name.
     fn name(&self) -> &str;
 }
 
@@ -270,94 +272,94 @@ impl<S: Source + ?Sized> Source for Arc<S> {
     }
 }
 
-/// Why something cannot be read.
+/// An error from reading a source.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SourceError {
-    /// Not reached, or the medium failed.
+    /// The source is unreachable, or an I/O error occurred.
     #[error("{place}: {what}")]
     Unreadable {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// What happened.
+        /// The underlying error's message.
         what: String,
     },
-    /// It is not there.
+    /// The file does not exist.
     #[error("{0} is not there")]
     Missing(String),
-    /// Something else is given in its place.
+    /// The server returned a web page or a text in place of the file.
     #[error("{0} gives a web page or a text instead of the file: the server has no such file, or hides it")]
     Page(String),
-    /// Larger than it can be.
+    /// The file exceeds its size limit.
     #[error("{place} has more than the {max} bytes it can have")]
     TooLarge {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// The limit.
+        /// The limit, in bytes.
         max: usize,
     },
-    /// It is not public now.
+    /// The file is not public at present.
     #[error("{place} is not public now: {what}")]
     Withheld {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// The source's words.
+        /// The source's explanation.
         what: String,
     },
-    /// Not what it has to be.
+    /// The content is malformed.
     #[error("{place}: {what}")]
     Malformed {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// Not a tile.
+    /// The file is not a valid tile.
     #[error("{place}: {error}")]
     Tile {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// What is wrong.
+        /// The underlying error.
         error: TileError,
     },
-    /// Not a bundle.
+    /// The file is not a valid bundle.
     #[error("{place}: {error}")]
     Bundle {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// What is wrong.
+        /// The underlying error.
         error: BundleError,
     },
     /// A bundle with fewer entries than it must have.
     #[error("{place} has {found} entries where {due} are due")]
     BundleShort {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// Entries in it.
+        /// The number of entries found.
         found: usize,
-        /// Entries due.
+        /// The number of entries expected.
         due: usize,
     },
-    /// A bundle with more in it than its name says. All that is due is there.
+    /// The bundle has all the expected entries, followed by trailing data.
     #[error("{place} has something behind the {due} entries that are due, for which nobody has signed")]
     BundleLong {
-        /// Which file or address.
+        /// The file or address.
         place: String,
-        /// Entries due.
+        /// The number of entries expected.
         due: usize,
     },
     /// An address that cannot be used.
     #[error("{address:?} is not an http address: {what}")]
     Address {
-        /// What was given.
+        /// The address as given.
         address: String,
-        /// Why.
+        /// Why it cannot be used.
         what: String,
     },
 }
 
 impl SourceError {
-    /// Whether the bytes are there and wrong, rather than out of reach.
+    /// Whether the data was retrieved but is invalid, as opposed to being unavailable.
     #[must_use]
     pub const fn is_malformed(&self) -> bool {
         matches!(

@@ -1,8 +1,8 @@
-//! An audit's report for people: plain sentences in Kyrgyz, Russian and English, and one page that needs nothing else.
+//! The human-readable audit report: plain sentences in Kyrgyz, Russian and English, and a self-contained HTML page.
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
-//! | `words` | the sentence for each check, class and limit (docs/AUDIT.md says the same at length) |
+//! | `words` | the sentence for each check, class and limitation (docs/AUDIT.md explains them in full) |
 //! | `page` | the HTML page |
 
 mod page;

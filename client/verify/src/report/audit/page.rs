@@ -1,4 +1,4 @@
-//! The audit's page: one HTML file without scripts, pictures or addresses, the same in three languages.
+//! Renders the audit report as one HTML file in three languages, without scripts, images or external links.
 
 use super::words::{check_name, class_name, not_proven, sentence, step_back_sentence};
 use crate::evidence::Language;
@@ -9,42 +9,42 @@ use tamga_ledger::audit::Report;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::time::StepBack;
 
-/// What the page says beside the report.
+/// An audit report, with the context that its page shows.
 #[derive(Debug, Clone, Copy)]
 pub struct Page<'a> {
     /// The election's name.
     pub title: &'a Title,
     /// The pinned digest.
     pub election: &'a str,
-    /// Not a real election.
+    /// Whether the election is a rehearsal.
     pub rehearsal: bool,
     /// Where the ledger was read from.
     pub source: &'a str,
     /// Organisations that cosigned the latest checkpoint.
     pub organisations: &'a [String],
-    /// Organisations that the policy in force counts.
+    /// The number of organisations in the trust policy in force.
     pub organisations_of: usize,
-    /// Number of the trust policy in force; 0 is the genesis record's.
+    /// The epoch of the trust policy in force. The genesis record's policy is epoch 0.
     pub policy_epoch: usize,
-    /// Version of the program.
+    /// The version of the program that ran the audit.
     pub version: &'a str,
-    /// What was found.
+    /// The audit's findings.
     pub report: &'a Report,
 }
 
-/// Makes the page.
+/// Renders the page.
 #[must_use]
 pub fn page(about: &Page<'_>) -> String {
     page_with(about, &[])
 }
 
-/// Makes the page, with the programs that the nodes say they judge with.
+/// Renders the page, including the programs that the nodes claim to run.
 #[must_use]
 pub fn page_with(about: &Page<'_>, programs: &[Program]) -> String {
     page_with_steps(about, programs, &[])
 }
 
-/// Makes the page, with the nodes' programs and the steps back in the ledger's time.
+/// Renders the page, including the nodes' programs and any steps back in the ledger's time.
 #[must_use]
 pub fn page_with_steps(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
     sheet(&about.title.ky, |language| section(about, programs, steps_back, language))
@@ -66,7 +66,7 @@ fn program_table(programs: &[Program], language: Language) -> Markup {
     }
 }
 
-/// The release that a node says it runs, or what is to be said in its place.
+/// Returns the release that a node claims to run, or a phrase that explains why none is known.
 #[must_use]
 pub fn program_word(program: &Program, language: Language) -> String {
     match (&program.release, &program.sha256) {

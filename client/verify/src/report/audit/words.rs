@@ -1,4 +1,4 @@
-//! Plain sentences about findings. Numbers and meanings: docs/AUDIT.md and FORMAT.md §17.
+//! Plain-language descriptions of audit findings. docs/AUDIT.md and FORMAT.md §17 give their numbers and meanings.
 
 use crate::evidence::Language;
 use tamga_ledger::audit::{Check, Class, Finding, NotProven};
@@ -6,7 +6,7 @@ use tamga_ledger::time::StepBack;
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
-/// What kind of promise is broken.
+/// Returns the name of the class of guarantee that a finding violates.
 #[must_use]
 pub const fn class_name(class: Class, language: Language) -> &'static str {
     match class {
@@ -18,7 +18,7 @@ pub const fn class_name(class: Class, language: Language) -> &'static str {
     }
 }
 
-/// What a check looks at, as a heading.
+/// Returns a heading that states what a check verifies.
 #[must_use]
 pub const fn check_name(check: Check, language: Language) -> &'static str {
     match check {
@@ -43,7 +43,7 @@ pub const fn check_name(check: Check, language: Language) -> &'static str {
     }
 }
 
-/// A finding in one sentence, with its place.
+/// Describes a finding and its location in one sentence.
 #[must_use]
 pub fn sentence(finding: &Finding, language: Language) -> String {
     format!("{}{}", place(finding, language), what(finding.check, language))
@@ -95,7 +95,7 @@ const fn what(check: Check, language: Language) -> &'static str {
     }
 }
 
-/// A step back in the ledger's time, as a sentence.
+/// Describes a step back in the ledger's time.
 #[must_use]
 pub fn step_back_sentence(step: &StepBack, language: Language) -> String {
     let leaf = step.leaf;
@@ -104,7 +104,7 @@ pub fn step_back_sentence(step: &StepBack, language: Language) -> String {
     say!(language, "Entry {leaf} sets the ledger's time back from {from} to {to}.", leaf, from, to)
 }
 
-/// What an audit cannot prove.
+/// Describes something that an audit cannot prove.
 #[must_use]
 pub const fn not_proven(what: NotProven, language: Language) -> &'static str {
     language.say(what.text())

@@ -1,18 +1,19 @@
-//! What a run of an audit leaves for the next one.
+//! The audit cache: the state that one audit run saves for the next.
 //!
-//! A folder of one's own: `journal` and `head-a`/`head-b` are the judging state as [`tamga_ledger::saved`] writes it, `audit` says
-//! which head counts and what had been found by then; `checkpoint` is the newest one seen (`seen`). It is as trustworthy as the machine that it lies on, and nobody else's word:
-//! never take such a folder from somebody.
+//! The cache is a private folder. `journal` and `head-a`/`head-b` hold the judging state as [`tamga_ledger::saved`]
+//! writes it. `audit` names the current head and holds the findings so far. `checkpoint` is the newest checkpoint seen
+//! (see `seen`). The cache is only as trustworthy as the machine that stores it, so never accept one from someone else.
 //!
 //! ```text
-//! journal appended, synced ─► the head that does not count written, synced ─► `audit` replaced: now it counts
-//!       crash before that: the earlier `audit` names the other head, and the journal still begins with what that one names
+//! append to journal, sync ─► write the inactive head, sync ─► replace `audit` (the commit point)
+//!       after a crash before that, the old `audit` names the other head, whose prefix of the journal is intact
 //! ```
-//! Whatever is odd about it (checksum, version, election) is told and costs a full run.
 //!
-//! A checksum finds damage; a *sealed* memory ([`Memory::sealed`]) finds changes too. The first line of `audit` is then a keyed
-//! digest over what `audit` says, which has the digest of the head, whose stamp has the journal's chain: without the key not
-//! a byte of the three can be changed unnoticed.
+//! Any mismatch (checksum, version or election) is reported and causes a full audit.
+//!
+//! A checksum detects damage, and an *authenticated* cache ([`Memory::sealed`]) also detects tampering. The first line
+//! of `audit` is then a keyed digest of its content. That content includes the head's digest, and the head includes the
+//! journal's hash chain, so none of the three files can be changed undetected without the key.
 
 use super::unused::Unused;
 use super::{Reading, Scratch};
@@ -29,16 +30,16 @@ use tamga_ledger::state::State;
 use tamga_ledger::time::ConfirmedTime;
 use tamga_platform::disk::{Disk, Open};
 
-/// Longest `audit` file: a thousand findings of some hundred bytes.
+/// The maximum size of the `audit` file, which holds up to a thousand findings of a few hundred bytes each.
 const FILE_BYTES_MAX: u64 = 16 << 20;
-/// The journal is read ahead by so much.
+/// The buffer size for reading the journal.
 const READ_BYTES: usize = 1 << 20;
-/// Entries between two saves: some seconds of work.
+/// The number of entries between saves, which is a few seconds of work.
 const SAVED_EVERY: u64 = 1 << 18;
 const CONTEXT: &str = "tamga 2025 audit memory v1";
 const VERSION: u32 = 1;
 
-/// What earlier runs have verified, in a folder.
+/// An audit cache: a folder with what earlier runs have verified.
 #[derive(Debug)]
 pub struct Memory {
     pub(super) disk: Arc<dyn Disk>,
@@ -46,9 +47,9 @@ pub struct Memory {
     every: u64,
     mark: Mark,
     slot: Slot,
-    /// With which what is put down is sealed.
+    /// The key that authenticates the cache, if any.
     key: Option<[u8; 32]>,
-    /// The time that is put down, ms UTC.
+    /// The timestamp to save, in milliseconds since the Unix epoch.
     now_ms: Option<u64>,
     afresh: bool,
     /// The time that the loaded run had confirmed.
@@ -84,22 +85,22 @@ struct File {
     version: u32,
     election: ElectionId,
     slot: Slot,
-    /// Entries read: the size of the state in the slot.
+    /// The number of entries read, which is the size of the state in the slot.
     entries: u64,
     reading: Reading,
     progress: Progress,
     #[serde(default)]
     confirmed_time: ConfirmedTime,
-    /// BLAKE3 of the head that counts; in sealed memories.
+    /// The BLAKE3 digest of the current head. Present only in an authenticated cache.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     head: Option<String>,
-    /// When this was put down, ms UTC.
+    /// When the file was saved, in milliseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     time_ms: Option<u64>,
 }
 
 impl Memory {
-    /// The memory in `folder`, which need not exist yet.
+    /// Creates a handle to the cache in `folder`, which need not exist yet.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path) -> Self {
         Self {
@@ -115,35 +116,36 @@ impl Memory {
         }
     }
 
-    /// Takes only what was put down with this key, and puts down with it. It belongs where the pinned digests lie: somebody who
-    /// can write there can change what is trusted in any case.
+    /// Authenticates the cache with this key, and accepts only data that was saved with it.
+    ///
+    /// Store the key next to the pinned digests: anyone who can write there already controls what is trusted.
     #[must_use]
     pub const fn sealed(mut self, key: [u8; 32]) -> Self {
         self.key = Some(key);
         self
     }
 
-    /// Puts the time down with what is verified.
+    /// Sets the timestamp that is saved with the cache.
     #[must_use]
     pub const fn at(mut self, now_ms: u64) -> Self {
         self.now_ms = Some(now_ms);
         self
     }
 
-    /// Reads everything again, and leaves that for the next run. The newest checkpoint that was seen still counts.
+    /// Makes the next run read everything again and save the result. The newest checkpoint seen is still checked.
     #[must_use]
     pub const fn afresh(mut self) -> Self {
         self.afresh = true;
         self
     }
 
-    /// When the earlier runs have put down what they verified, ms UTC.
+    /// Returns when the cache was last saved, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn time_ms(&self) -> Option<u64> {
         self.file().ok().flatten()?.time_ms
     }
 
-    /// Puts down where the audit stands after every so many entries, not counting those that are under way.
+    /// Saves progress after every `entries` entries, not counting those still in flight.
     #[must_use]
     pub const fn saving_every(mut self, entries: u64) -> Self {
         self.every = entries;
@@ -154,16 +156,16 @@ impl Memory {
         self.every
     }
 
-    /// How many entries the earlier runs have verified; none if there was no run, or it left nothing usable.
+    /// Returns the number of entries that earlier runs verified, or `None` if there is no usable cache.
     #[must_use]
     pub fn entries(&self) -> Option<u64> {
         self.file().ok().flatten().map(|file| file.entries)
     }
 
-    /// Throws away what earlier runs have left: the next run begins anew.
+    /// Discards the cache, so that the next run starts from the beginning.
     ///
     /// # Errors
-    /// As the disk gives them.
+    /// Fails if the cache's files cannot be removed or the folder cannot be synced.
     pub fn discard(&self) -> io::Result<()> {
         self.forget_seen()?;
         match self.disk.remove(&self.folder.join("audit")) {
@@ -173,28 +175,28 @@ impl Memory {
         }
     }
 
-    /// The folder takes what a run needs for itself, too.
+    /// Returns scratch space for a run, inside the cache's folder.
     pub(super) fn scratch(&self) -> io::Result<Scratch> {
         self.disk.create_dir_all(&self.folder)?;
         Ok(Scratch::new(Arc::clone(&self.disk), &self.folder))
     }
 
-    /// The next save begins anew.
+    /// Makes the next save rewrite the journal from the start.
     pub(super) fn forget(&mut self) {
         self.mark = Mark::new();
     }
 
-    /// What the last run left for this ledger; `None` if there was none.
+    /// Loads the last run's state for this ledger, or returns `None` if there is none.
     ///
     /// # Errors
-    /// Why it is of no use.
+    /// The reason why the cache cannot be used.
     pub(super) fn load(&mut self, opened: &Opened<'_>) -> Result<Option<(State, Progress, Reading)>, Unused> {
         if self.afresh {
             return Ok(None);
         }
         let Some(file) = self.file()? else { return Ok(None) };
         let (state, found, reading) = self.load_file(file, opened)?;
-        // Nodes erase bodies once the ledger is archived. What they had erased by then, reading everything again would not bring back.
+        // Nodes erase confidential bodies once the ledger is archived, and a full rerun would not bring those back.
         let erased = state.seal(Stage::Archive).is_some() && reading.confidential && found.findings_total() == 0;
         if found.withheld > 0 && !erased && bodies_public(opened) {
             return Err(Unused::BodiesPublic);
@@ -202,7 +204,7 @@ impl Memory {
         Ok(Some((state, found, reading)))
     }
 
-    /// What the last run left, whatever the source shows now: to compare with. None if it is of no use.
+    /// Loads the last run's state for comparison, whatever the source shows now. Returns `None` if it is unusable.
     pub(super) fn known(&mut self, opened: &Opened<'_>) -> Option<(State, Progress)> {
         let file = self.file().ok()??;
         self.load_file(file, opened).ok().map(|(state, progress, _)| (state, progress))
@@ -248,7 +250,7 @@ impl Memory {
     }
 
     fn sum_line(&self, json: &[u8]) -> String {
-        // The key has a purpose of its own, whatever else is made of the same bytes.
+        // Derive a dedicated key, in case the same bytes are used for something else.
         let hasher = match self.key {
             Some(key) => blake3::Hasher::new_keyed(&blake3::derive_key(CONTEXT, &key)),
             None => blake3::Hasher::new_derive_key(CONTEXT),
@@ -256,7 +258,7 @@ impl Memory {
         format!("{}\n", { hasher }.update(json).finalize().to_hex())
     }
 
-    /// Puts down where the audit stands. Durable when this returns.
+    /// Saves the audit's progress. It is durable when this returns.
     pub(super) fn save(&mut self, auditor: &Auditor, reading: &Reading) -> io::Result<()> {
         self.disk.create_dir_all(&self.folder)?;
         let journal = self.disk.open(&self.folder.join("journal"), Open::ReadWrite)?;
@@ -293,7 +295,7 @@ impl Memory {
     }
 }
 
-/// Whether the source gives confidential bodies now.
+/// Whether the source serves confidential bodies now.
 fn bodies_public(opened: &Opened<'_>) -> bool {
     let size = opened.size();
     opened.files.confidential(0, size).is_ok_and(|bodies| bodies.is_some())

@@ -1,14 +1,14 @@
-//! The ledger's audit over a source: reads bundle after bundle, in bounded memory.
+//! Audits the ledger from a source, reading one bundle after another in bounded memory.
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
-//! | `mod` | the walk: the way to the policies, the archive, the entries, the tiles |
-//! | `reading` | the next bundles, never many bytes at once |
-//! | `memory` | what a run leaves for the next one: to go on after an interruption, and to read only what is new |
-//! | `earlier` | the state at an earlier size, by what earlier runs have left |
-//! | `unused` | why a memory was of no use, in sentences |
-//! | `seen` | the newest checkpoint that any run has seen, which every later one is held against first |
-//! | `scratch` | a file for what would take too much memory |
+//! | `mod` | the main pass over the policy history, the archive, the entries and the tiles |
+//! | `reading` | fetches the next bundles, a limited number of bytes at a time |
+//! | `memory` | the audit cache, which lets a run resume after an interruption and read only new entries |
+//! | `earlier` | computes the state at an earlier size, using the cache |
+//! | `unused` | messages that explain why the cache was not used |
+//! | `seen` | the newest checkpoint that any run has seen; each later one is checked against it first |
+//! | `scratch` | a temporary file for data that would take too much memory |
 
 mod earlier;
 mod memory;
@@ -34,33 +34,33 @@ use tamga_ledger::state::State;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TreeSize};
 use unused::Unused;
 
-/// What an audit gave.
+/// The result of an audit.
 #[derive(Debug)]
 pub struct Audited {
-    /// What does and does not hold.
+    /// The checks and their findings.
     pub report: Report,
-    /// The state by the rules at the checkpoint: results are computed from it.
+    /// The state that the rules produce at the checkpoint. Results are computed from it.
     pub state: State,
     /// The state at the earlier size that was asked for.
     pub earlier: Option<State>,
-    /// Whether confidential bodies were at hand.
+    /// Whether confidential bodies were available.
     pub confidential: bool,
-    /// Why a memory that was given was not used, or is not kept any more, in a sentence.
+    /// A sentence that explains why the given cache was not used or is no longer being saved.
     pub memory_unused: Option<String>,
 }
 
-/// Audits everything the checkpoint covers. `progress` hears entries read and entries in all.
+/// Audits everything that the checkpoint covers. `progress` receives the number of entries read and their total.
 ///
 /// # Errors
-/// [`VerifyError::Source`] when something cannot be read; whatever is read and wrong is a finding.
+/// [`VerifyError::Source`] if something cannot be read. Data that is readable but wrong is a finding, not an error.
 pub fn audit(opened: &Opened<'_>, progress: impl FnMut(u64, u64) + Send) -> Result<Audited, VerifyError> {
     audit_keeping(opened, None, progress)
 }
 
-/// As [`audit`], keeping the state at an earlier size too.
+/// Like [`audit`], but also keeps the state at an earlier size.
 ///
 /// # Errors
-/// As [`audit`].
+/// Same as [`audit`].
 pub fn audit_keeping(
     opened: &Opened<'_>,
     earlier: Option<TreeSize>,
@@ -70,22 +70,25 @@ pub fn audit_keeping(
     if let Some(size) = earlier {
         auditor.keep_state_at(size);
     }
-    // Where there is no room on the disk, memory has to do.
+    // If no scratch file can be created, keep the ids in memory.
     if let Some(file) = opened.scratch.as_ref().and_then(|scratch| scratch.file().ok()) {
         auditor.keep_ids_aside(file);
     }
     walk(opened, auditor, Reading::new(), Keeping::default(), &mut progress)
 }
 
-/// As [`audit`], going on from what `memory` has, and leaving there what the next run can go on from: after an interruption, or
-/// when the ledger has grown. Entries of earlier runs are not read again; that today's ledger continues them is proven by tiles,
-/// and by the root that they give together with the new ones.
+/// Like [`audit`], but resumes from the cache in `memory` and updates it, so that the next run can continue after an
+/// interruption or when the ledger has grown.
 ///
-/// Before anything else the source's checkpoint is held against the newest one that was ever seen. A source that contradicts it, or
-/// shows less, is audited as a whole, and the memory stays as it was.
+/// Entries from earlier runs are not read again. The tiles, and the root that the old and new entries produce together,
+/// prove that the current ledger extends them.
+///
+/// The source's checkpoint is first compared with the newest one ever seen. If the source contradicts it or is smaller,
+/// the source is audited in full and the cache is left unchanged.
 ///
 /// # Errors
-/// As [`audit`]. A memory that cannot be read or written costs a full run, or the next one, and is told in the answer.
+/// Same as [`audit`]. An unreadable or unwritable cache is not an error: it is reported in the result, and makes this
+/// run or the next a full one.
 pub fn audit_remembering(
     opened: &Opened<'_>,
     memory: &mut Memory,
@@ -94,7 +97,7 @@ pub fn audit_remembering(
     remembering(opened, memory, None, progress)
 }
 
-/// As [`audit_remembering`], keeping the state at an earlier size too, unless the memory has gone further.
+/// Like [`audit_remembering`], but also keeps the state at an earlier size, unless the cache is already past it.
 fn remembering(
     opened: &Opened<'_>,
     memory: &mut Memory,
@@ -121,7 +124,7 @@ fn remembering(
     Ok(audited)
 }
 
-/// The source goes on from what was seen: judges what is new, or everything if the memory is of no use for that.
+/// Audits a source that extends the last checkpoint seen. Judges only new entries, or all if the cache is unusable.
 fn go_on(
     opened: &Opened<'_>,
     fresh: Auditor,
@@ -140,7 +143,7 @@ fn go_on(
     let start = match start {
         Some((state, found, reading)) => match extends_head(opened, &state.head()) {
             Err(error) if error.is_out_of_reach() => return Err(error),
-            // Nobody has signed for what was read then: files of a copy that were damaged.
+            // The cached entries were never signed for, for example because they came from a damaged copy.
             Err(VerifyError::NotExtended { .. }) => {
                 unused = Some(Unused::NotPublished);
                 None
@@ -168,17 +171,18 @@ fn go_on(
     Ok(audited)
 }
 
-/// What a walk has to do with a memory.
+/// How a pass uses the audit cache.
 #[derive(Default)]
 struct Keeping<'m> {
-    /// Where to put down what was judged.
+    /// The cache to save progress to.
     memory: Option<&'m mut Memory>,
-    /// What an earlier run has judged beyond what the source shows: of the entries that both have, the records are compared.
+    /// An earlier run's state, if it went further than the source does. The records that both have are compared.
     known: Option<(State, Progress)>,
 }
 
 impl Keeping<'_> {
-    /// Two published ledgers of which one is not the beginning of the other. Only what a published checkpoint confirms counts.
+    /// Reports a split view if neither ledger is a prefix of the other. Only entries confirmed by a published
+    /// checkpoint are compared.
     fn compare(&self, auditor: &mut Auditor) {
         let Some((known, found)) = &self.known else { return };
         let confirmed = found.confirmed.min(auditor.progress().confirmed);
@@ -202,7 +206,7 @@ fn walk(
     let mut blake3 = TileSide::<Blake3Tree>::new(opened.files, Tree::Blake3, size, &roots.blake3)?;
     let (mut unused, mut held) = (None, None);
     while auditor.state().size() < size {
-        // A span at a time, so that what was found can be put down in between; within one, reading and judging overlap.
+        // Work in spans, so that progress can be saved between them. Within a span, reading and judging overlap.
         let mut found = Vec::new();
         let mut left = keeping.memory.as_ref().map_or(u64::MAX, |memory| memory.every());
         let next = || -> Result<_, SourceError> {
@@ -241,18 +245,19 @@ fn walk(
     Ok(Audited { report, state, earlier, confidential: reading.confidential, memory_unused: unused })
 }
 
-/// Whether entries were read that are not the published ones: a memory of them would be held against honest sources.
+/// Whether the entries read differ from the published ones. Caching those would make honest sources look wrong later.
 fn is_of_other_entries(auditor: &Auditor) -> bool {
     let other = [Check::LeafDiffers, Check::RootDiffers, Check::OtherElection];
     auditor.findings().iter().any(|finding| other.contains(&finding.check))
 }
 
-/// Nothing is said, or put down, on the word of a disk that failed.
+/// Fails if the scratch file has failed, so that nothing is reported or saved based on a faulty disk.
 fn relied_on(auditor: &Auditor) -> Result<(), VerifyError> {
     auditor.state().ids_failure().map_or(Ok(()), |why| Err(VerifyError::Scratch(why.to_owned())))
 }
 
-/// Every published checkpoint that the source shows: those under which a policy was changed, the archive, the latest.
+/// Gives the auditor every published checkpoint that the source has: those in the policy history, those in the archive,
+/// and the latest.
 fn add_checkpoints(opened: &Opened<'_>, auditor: &mut Auditor) -> Result<(), VerifyError> {
     let (after, size) = (auditor.state().size(), opened.size());
     let covered = |note: &&str| {
