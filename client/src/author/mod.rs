@@ -1,22 +1,22 @@
-//! Typed builders for every kind of record, so that devices and commissions never touch bytes.
+//! Typed builders for every kind of record, so that devices and commissions never handle raw bytes.
 //!
-//! | file | records |
+//! | module | records |
 //! |---|---|
-//! | `draft` | [`Draft`]: a record whose signers may sit in different rooms |
+//! | `draft` | [`Draft`]: a record that its signers can sign separately |
 //! | `genesis` | Election |
-//! | [`ceremony`] | how several organisations make and sign it, each apart |
+//! | [`ceremony`] | how several organisations build the genesis record and sign it separately |
 //! | `definition` | DefinitionPart |
 //! | `keys`, `roll` | Key, RollChunk, RollAmendment |
 //! | `station` | StationPhase, Identification, IdentificationVoid |
 //! | `count` | BallotBatch, TotalOpening |
-//! | `protocol` | Protocol: control relations are checked before anybody signs |
+//! | `protocol` | Protocol, whose control relations are checked before signing |
 //! | `governance` | Governance |
 //! | `legal` | LegalAct, Case |
-//! | `seal` | Seal, and what is missing before one |
-//! | `time` | times as people type and read them |
+//! | `seal` | Seal, and the checks for its missing prerequisites |
+//! | `time` | parsing and formatting of times for users |
 //!
-//! A [`Scribe`] numbers records per key. The numbers of a key that signs in more than one process, or again after a
-//! restart, must go on from where they stopped: [`Scribe::resume`].
+//! A [`Scribe`] assigns sequence numbers per key. If a key signs in more than one process, or again after a restart,
+//! call [`Scribe::resume`] so that its numbers continue where they stopped.
 
 pub mod ceremony;
 
@@ -46,7 +46,7 @@ pub use seal::{
     Lack, admitted_root, archive_seal, lacking, results_seal, roll_seal, voting_seal, voting_seal_of_units,
 };
 pub use station::{IdentificationFacts, Mode, balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
-/// What is signed, in Kyrgyz, Russian and English. They live in `tamga-verify`.
+/// Descriptions of records for signers, in Kyrgyz, Russian and English. Re-exported from `tamga-verify`.
 pub use tamga_verify::words::{
     custody_word, item_word, phase_word, place_in_words, record_in_words, role_word, rotation_word, sealed_in_words,
     stage_word,
@@ -63,38 +63,38 @@ use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-/// Writes records of one election.
+/// Builds the records of one election.
 ///
-/// Invariant: no two drafts of one author carry the same sequence number.
+/// Invariant: no two drafts by the same author have the same sequence number.
 #[derive(Debug)]
 pub struct Scribe {
     election: ElectionId,
     entropy: Arc<dyn Entropy>,
-    /// Last number used, by author.
+    /// The last sequence number used by each author.
     sequences: Mutex<BTreeMap<KeyId, u64>>,
 }
 
 impl Scribe {
-    /// A scribe whose keys have signed nothing yet.
+    /// Creates a builder that assumes no key has signed anything yet.
     #[must_use]
     pub fn new(election: ElectionId, entropy: Arc<dyn Entropy>) -> Self {
         Self { election, entropy, sequences: Mutex::default() }
     }
 
-    /// The election.
+    /// Returns the election's id.
     #[must_use]
     pub const fn election(&self) -> &ElectionId {
         &self.election
     }
 
-    /// Goes on after `last_used` for this author; a lower number than already known is ignored.
+    /// Continues this author's sequence numbers after `last_used`. A number below the known one is ignored.
     pub fn resume(&self, author: KeyId, last_used: u64) {
         let mut sequences = self.sequences.lock().unwrap_or_else(PoisonError::into_inner);
         let last = sequences.entry(author).or_default();
         *last = (*last).max(last_used);
     }
 
-    /// The last number this author has used; 0 for none. Keep it to [`resume`](Self::resume) later.
+    /// Returns the author's last sequence number, or 0 if there is none. Save it to [`resume`](Self::resume) later.
     #[must_use]
     pub fn last_used(&self, author: &KeyId) -> u64 {
         self.sequences.lock().unwrap_or_else(PoisonError::into_inner).get(author).copied().unwrap_or(0)
@@ -111,10 +111,11 @@ impl Scribe {
         random_bytes(&*self.entropy)
     }
 
-    /// A record to be signed by all of `signers`; the first is its author.
+    /// Drafts a record that all of `signers` must sign. The first signer is its author.
     ///
     /// # Errors
-    /// [`AuthorError::SignerCount`], [`AuthorError::SignerTwice`], [`AuthorError::TooLong`].
+    /// [`AuthorError::SignerCount`] if there are no signers or too many, [`AuthorError::SignerTwice`] if one is
+    /// repeated, and [`AuthorError::TooLong`] if the record exceeds the size limit.
     pub fn draft<B: Body>(&self, scope: Scope, signers: &[PublicKey], body: &B) -> Result<Draft, AuthorError> {
         let author = signers.first().ok_or(AuthorError::SignerCount(0))?.id();
         let mut ids: Vec<KeyId> = signers.iter().map(PublicKey::id).collect();
@@ -127,16 +128,16 @@ impl Scribe {
         Draft::new(record)
     }
 
-    /// A record whose signers' keys are all at hand.
+    /// Drafts and signs a record in one step, for a caller that holds all the signers' keys.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Same as [`Scribe::draft`].
     pub fn write<B: Body>(&self, scope: Scope, keys: &[&SigningKey], body: &B) -> Result<Submission, AuthorError> {
         self.draft(scope, &public_keys(keys), body)?.sign(keys)
     }
 }
 
-/// The public halves, in the same order.
+/// Returns the public keys, in the same order.
 pub(crate) fn public_keys(keys: &[&SigningKey]) -> Vec<PublicKey> {
     keys.iter().map(|key| sign::public_key(key)).collect()
 }

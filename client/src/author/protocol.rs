@@ -1,4 +1,4 @@
-//! Protocols. The ledger records whatever the quorum signed; the device insists on correctness before anybody signs.
+//! Builds protocols. The ledger records whatever a quorum signed, so the figures are checked here before signing.
 
 use super::error::AuthorError;
 use super::{Scribe, public_keys};
@@ -11,18 +11,18 @@ use tamga_ledger::kinds::{Form, LineValue, Protocol, Relation};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 
-/// A control relation that does not hold, with its figures.
+/// A violated control relation, with the values of both sides.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct BrokenRelation {
-    /// Its number in the form, from 0.
+    /// The relation's zero-based index in the form.
     pub number: u64,
-    /// Whether it may not be signed.
+    /// Whether the relation is hard, meaning that a protocol that violates it must not be signed.
     pub hard: bool,
-    /// As the form states it, for example `L7 + L8 = L9 + L10`.
+    /// The relation as the form states it, for example `L7 + L8 = L9 + L10`.
     pub relation: String,
-    /// What the left side gives.
+    /// The value of the left side.
     pub left: u128,
-    /// What the right side gives.
+    /// The value of the right side.
     pub right: u128,
 }
 
@@ -34,17 +34,19 @@ impl fmt::Display for BrokenRelation {
     }
 }
 
-/// The form's lines in order, with the figures that `value` gives by code.
+/// Returns the form's lines in order, calling `value` with each line's code to get its figure.
 #[must_use]
 pub fn lines_of(form: &Form, mut value: impl FnMut(&str) -> u64) -> Vec<LineValue> {
     form.lines.iter().map(|line| LineValue { code: line.code.clone(), value: value(&line.code) }).collect()
 }
 
-/// Checks a protocol against its form: all lines in order, and every relation. Soft relations that do not hold are
-/// returned: to be shown to the members before they sign.
+/// Checks that a protocol has all the lines of its form in order, and satisfies every relation.
+///
+/// Returns the violated soft relations. Show them to the members before they sign.
 ///
 /// # Errors
-/// [`AuthorError::OtherForm`], [`AuthorError::Line`], [`AuthorError::RelationsBroken`] for hard ones.
+/// [`AuthorError::OtherForm`] if the protocol names a different form or version, [`AuthorError::Line`] if a line is
+/// missing, extra or out of order, and [`AuthorError::RelationsBroken`] if a hard relation is violated.
 pub fn check_protocol(form: &Form, protocol: &Protocol) -> Result<Vec<BrokenRelation>, AuthorError> {
     if (&form.code, form.version) != (&protocol.form, protocol.form_version) {
         return Err(AuthorError::OtherForm {
@@ -103,10 +105,11 @@ fn describe(
 }
 
 impl Scribe {
-    /// A protocol, signed by the members; the first is the author. `corrects` names the one in force that it replaces.
+    /// Checks a protocol and signs it with the members' keys. The first member is the author. `corrects` names the
+    /// protocol in force that this one replaces.
     ///
     /// # Errors
-    /// As [`check_protocol`] and [`Scribe::draft`].
+    /// Same as [`check_protocol`] and [`Scribe::draft`].
     pub fn protocol(
         &self,
         members: &[&SigningKey],
@@ -119,11 +122,11 @@ impl Scribe {
         self.protocol_unchecked(members, unit, protocol, corrects)
     }
 
-    /// A protocol as it is, errors included: for transcribing a paper protocol that was signed with an error. The ledger
-    /// flags it and keeps it out of the summary.
+    /// Signs a protocol without checking it. Use this to transcribe a paper protocol that was signed with an error. The
+    /// ledger flags such a protocol and excludes it from the summary.
     ///
     /// # Errors
-    /// As [`Scribe::draft`].
+    /// Same as [`Scribe::draft`].
     pub fn protocol_unchecked(
         &self,
         members: &[&SigningKey],

@@ -1,43 +1,42 @@
-//! Times as people type and read them, by the election's clock: Bishkek, which has had UTC+6 without summer time
-//! since 2005.
+//! Parses and formats times for users. Local time is Bishkek time, which has been UTC+6 all year round since 2005.
 
 use std::str::FromStr;
 use tamga_platform::calendar::{instant, iso_utc};
 
-/// The election's clock, in minutes ahead of UTC.
+/// The offset of the election's local time from UTC, in minutes.
 pub const CLOCK_OFFSET_MINUTES: i64 = 6 * 60;
 const CLOCK_OFFSET_MS: u64 = CLOCK_OFFSET_MINUTES as u64 * 60_000;
 const DAY_MS: u64 = 86_400_000;
-/// 2000-01-01. What lies before it are seconds, or a duration, given for milliseconds since 1970.
+/// 2000-01-01. A smaller timestamp is probably a duration, or in seconds rather than milliseconds.
 const PLAUSIBLE_FROM_MS: u64 = 946_684_800_000;
-/// 10000-01-01: behind it are microseconds.
+/// 10000-01-01. A larger timestamp is probably in microseconds.
 const PLAUSIBLE_UNTIL_MS: u64 = 253_402_300_800_000;
 
-/// A time that somebody typed: `20:45`, `2026-12-18 20:45`, `2026-12-18T20:45+06:00`, `2026-12-18T14:45Z`, or
+/// A time entered by a user: `20:45`, `2026-12-18 20:45`, `2026-12-18T20:45+06:00`, `2026-12-18T14:45Z`, or
 /// milliseconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TypedTime {
-    /// An instant, ms UTC.
+    /// An instant, in milliseconds since the Unix epoch.
     At(u64),
-    /// A time of day whose date follows from what it is about: milliseconds since midnight by the election's clock.
+    /// A time of day, in milliseconds since local midnight. The date comes from the context.
     OfDay(u64),
 }
 
-/// Text that is no time.
+/// An error from parsing a time.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TimeError {
-    /// Not of any form.
+    /// The text matches none of the accepted formats.
     #[error(
         "a time is written 20:45, 2026-12-18 20:45 or 2026-12-18T20:45+06:00, by the clock of Bishkek unless it says otherwise"
     )]
     Form,
-    /// A number that is no time of an election.
+    /// The number is outside the plausible range of timestamps.
     #[error("{0} would be {at}: write the time as 20:45 or 2026-12-18 20:45", at = time_in_words(*.0))]
     Implausible(u64),
 }
 
 impl TypedTime {
-    /// The instant, ms UTC; a time of day on the date that the election's clock shows at `day_ms`.
+    /// Resolves the time to milliseconds since the Unix epoch. A time of day is placed on the local date of `day_ms`.
     #[must_use]
     pub const fn on_day_of(self, day_ms: u64) -> u64 {
         match self {
@@ -114,7 +113,7 @@ fn dated(date: &str, time: &str) -> Option<u64> {
     instant((year, month, day, hour, minute, second), offset_minutes)
 }
 
-/// `+06:00`, `-03:30`.
+/// Parses a UTC offset such as `+06:00` or `-03:30` into minutes.
 fn offset(text: &str) -> Option<i64> {
     let (sign, rest) = text.split_at_checked(1)?;
     let (hour, minute, _) = of_day(rest).filter(|(hour, _, second)| *hour <= 14 && *second == 0)?;
@@ -122,7 +121,7 @@ fn offset(text: &str) -> Option<i64> {
     Some(if sign == "-" { -minutes } else { minutes })
 }
 
-/// `20:45` or `20:45:30`.
+/// Parses a time of day such as `20:45` or `20:45:30`.
 fn of_day(text: &str) -> Option<(u16, u16, u16)> {
     let mut parts = text.split(':');
     let (hour, minute) = (digits(parts.next()?, 2)?, digits(parts.next()?, 2)?);
@@ -135,11 +134,11 @@ fn digits(text: &str, count: usize) -> Option<u16> {
     fits.then(|| text.parse().ok()).flatten()
 }
 
-/// `2026-12-18 20:45 (UTC+6)`, for people.
+/// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
 #[must_use]
 pub fn time_in_words(ms: u64) -> String {
     let local = iso_utc(ms.saturating_add(CLOCK_OFFSET_MS));
-    // `2026-12-18T20:45:00.000Z`; what lies behind the year 9999 is a bare number.
+    // `local` looks like `2026-12-18T20:45:00.000Z`, or is a bare number after the year 9999.
     match (local.split_once('T'), local.get(11..16)) {
         (Some((date, _)), Some(time)) => format!("{date} {time} (UTC+6)"),
         _ => local,

@@ -1,4 +1,4 @@
-//! The file in which an operator of a scanner keeps what each window of the day counted.
+//! Parses the file in which a scanner's operator keeps the counts for each time window of the day.
 //!
 //! ```text
 //! # batch, constituency, counts by ballot position: candidates, against all, invalid
@@ -6,8 +6,9 @@
 //! 1, 2, 0, 1, 0, 0, 0
 //! 2, 1, 5, 1, 0, 0, 1
 //! ```
-//! It may be saved like any table, with a title, a heading and totals. A heading decides the order of the columns, and
-//! totals are compared. Batches ascend; a constituency that a batch omits has no ballots in it.
+//!
+//! The file may be saved like any table, with a title, a heading and totals. A heading determines the order of the
+//! columns, and totals are checked. Batch numbers must ascend. A constituency that a batch omits has no ballots in it.
 
 mod heading;
 
@@ -19,19 +20,19 @@ use tamga_ledger::commitment::COUNT_MAX;
 use tamga_ledger::definition::Definition;
 use tamga_tables::read::{Defect, Format, NotWhole, Position, Row, Table, TableError, Totals, is_total};
 
-/// Longest file: a line of every cell of 512 constituencies in 400 batches, 40 bytes each.
+/// The maximum size of a counts file: one 40-byte line for each of 512 constituencies in each of 400 batches.
 pub const COUNTS_BYTES_MAX: usize = 8 << 20;
-/// Most batches of one unit: one every twenty seconds of a day of voting.
+/// The maximum number of batches per unit, enough for one every twenty seconds of an election day.
 pub const BATCHES_MAX: u32 = 4096;
-/// Faults told at once.
+/// The maximum number of errors reported at once.
 const FAULTS_MAX: usize = 20;
 
-/// What is wrong with a line.
+/// An error in one line of a counts file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CountsFault {
-    /// Which line, from 1.
+    /// The one-based line number.
     pub line: usize,
-    /// What is wrong, and what would be right.
+    /// A description of the error and of what was expected.
     pub what: String,
 }
 
@@ -41,10 +42,11 @@ impl fmt::Display for CountsFault {
     }
 }
 
-/// Reads counts by batch.
+/// Parses a counts file into counts by batch number.
 ///
 /// # Errors
-/// The first 20 faults in order of lines; nothing of a file with a fault is used.
+/// Returns the first 20 errors in line order if the file is unreadable, too large or has an invalid line. No part of
+/// such a file is used.
 pub fn read_counts(
     bytes: &[u8],
     definition: &Definition,
@@ -70,7 +72,7 @@ pub fn read_counts(
     if faults.is_empty() { Ok(reader.batches) } else { Err(faults) }
 }
 
-/// Rows that can stand above the counts: a title, a heading of two rows.
+/// The maximum number of rows above the counts: a title and a two-row heading.
 const ROWS_ABOVE: usize = 3;
 
 /// A row of totals, for one constituency or for all.
@@ -101,7 +103,7 @@ impl CountsReader {
         if row.is_empty() {
             return Ok(());
         }
-        // An error value starts with # too, but counts follow it.
+        // A spreadsheet error value also starts with #, but unlike a comment it is followed by counts.
         let has_figures = (1..row.width()).any(|place| row.figure(place).is_ok());
         if row.text(0).starts_with('#') && !(has_figures && row.cell_defect(0).is_some()) && !self.starts_heading(row) {
             return Ok(());
@@ -144,7 +146,8 @@ impl CountsReader {
         if self.heading.constituency_first { 0 } else { 1 }
     }
 
-    /// A heading has words, or nothing, in place of the batch and the constituency. Candidates may be called 1, 2, 3.
+    /// Whether a row is a heading: its batch and constituency cells are words or empty. Candidates may be labelled 1,
+    /// 2, 3.
     fn is_heading(&self, row: &Row<'_>) -> bool {
         let is_words = |place: usize| row.figure(place) == Err(NotWhole::Other);
         let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|place| !row.text(*place).is_empty()).collect();
@@ -159,7 +162,7 @@ impl CountsReader {
     }
 
     fn read_batch_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
-        // Sheets have as many cells in each row as in the widest.
+        // Spreadsheets pad every row to the width of the widest, so ignore trailing empty cells.
         let width = (0..row.width()).rposition(|place| !row.text(place).is_empty()).map_or(0, |last| last + 1);
         let figure = |place: usize| {
             let field = row.text(place);

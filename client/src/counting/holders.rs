@@ -1,15 +1,17 @@
-//! Three holders, any two of whom open what units have counted: their keys, and the drill that proves before the day that each opens.
+//! The keys of the three holders, any two of whom can decrypt the units' counts, and the drill that tests each key
+//! before election day.
 //!
 //! ```text
 //! record.key ─► opening key ─► holder's card ─┐
-//!                                             ├► holders' list with a probe for each ─► answer of each, signed
+//!                                             ├► holder list with one probe each ─► a signed answer from each
 //! two more cards ─────────────────────────────┘
 //! ```
-//! An opening key is derived from the holder's `record.key`, so that there is one file to keep and one passphrase to know, and each public
-//! key still has one purpose.
 //!
-//! A probe is 32 random bytes, encrypted to one holder. The list has their BLAKE3 digest, so an answer can only come from whoever has
-//! opened the probe, and anybody can check it.
+//! An opening (decryption) key is derived from the holder's `record.key`. The holder thus keeps one file and one
+//! passphrase, while each public key still has a single purpose.
+//!
+//! A probe is 32 random bytes encrypted to one holder. The list contains their BLAKE3 digest, so only someone who has
+//! decrypted the probe can answer, and anyone can check the answer.
 
 use super::hpke;
 use ed25519_dalek::SigningKey;
@@ -24,28 +26,28 @@ use tamga_ledger::state::State;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use zeroize::Zeroizing;
 
-/// How many hold the counts; any two of them open.
+/// The number of holders. Any two of them can decrypt the counts.
 pub const HOLDERS: usize = 3;
-/// HPKE's `info`. What a file is stands at the head of `about`.
+/// The HPKE `info` string. The type of file is identified at the start of the associated data, `about`.
 const INFO: &[u8] = b"tamga/holders/v1";
 
-/// Why holders' files are refused.
+/// An error in a holder's card, a holder list, a drill answer or an encrypted part.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HolderError {
-    /// Not the file that it should be.
+    /// The file is not of the expected type, or its content is invalid.
     #[error("{0}")]
     Malformed(&'static str),
     /// A card or an answer whose signature does not verify.
     #[error("{0} did not sign this: it was altered, or made with another key")]
     Signature(String),
-    /// Another key than the one that a file was encrypted for, or altered bytes.
+    /// Decryption failed: the key is wrong or the data was altered.
     #[error("this key does not open it")]
     NotOpened,
-    /// A key that none of the holders has.
+    /// The key does not belong to any of the holders.
     #[error("this is the key of none of the holders: {0}")]
     Stranger(String),
-    /// The same holder twice.
+    /// The same holder appears twice.
     #[error("{0} is named twice; two different holders are needed")]
     Twice(String),
     /// A holder whose key the commission has not registered for this duty.
@@ -59,14 +61,14 @@ pub enum HolderError {
     OtherElection,
 }
 
-/// What opens for a holder. Wiped from memory when dropped.
+/// A holder's decryption key. It is zeroed when dropped.
 pub struct OpeningKey {
     secret: Zeroizing<[u8; 32]>,
     public: Digest,
 }
 
 impl OpeningKey {
-    /// The opening key that belongs to a record key.
+    /// Derives the opening key from a record key.
     #[must_use]
     pub fn of(record: &SigningKey) -> Self {
         Self::new(Zeroizing::new(blake3::derive_key("tamga 2026-12 a holder's opening key", record.as_bytes())))
@@ -76,14 +78,16 @@ impl OpeningKey {
         Self { public: Digest(hpke::public_of(&secret)), secret }
     }
 
-    /// Its public half.
+    /// Returns the public key.
     #[must_use]
     pub const fn public(&self) -> &Digest {
         &self.public
     }
 
+    /// Decrypts data that was encrypted to this key with the associated data `about`.
+    ///
     /// # Errors
-    /// [`HolderError::NotOpened`].
+    /// [`HolderError::NotOpened`] if the key or `about` is wrong, or the data was altered.
     pub(crate) fn open(&self, sealed: &[u8], about: &[u8]) -> Result<Zeroizing<Vec<u8>>, HolderError> {
         hpke::open(&self.secret, INFO, about, sealed).ok_or(HolderError::NotOpened)
     }
@@ -95,37 +99,37 @@ impl fmt::Debug for OpeningKey {
     }
 }
 
-/// Encrypts to a public opening key. `about` is not encrypted, and has to be the same when it is opened.
+/// Encrypts to a public opening key. `about` is associated data: it is not encrypted, and must match when decrypting.
 pub(crate) fn seal(to: &Digest, plain: &[u8], about: &[u8], entropy: &dyn Entropy) -> Result<Vec<u8>, HolderError> {
     let once = Zeroizing::new(random_bytes(entropy));
     let sealed = hpke::seal(&to.0, &once, INFO, about, plain);
     sealed.ok_or(HolderError::Malformed("nothing can be encrypted to one of these opening keys"))
 }
 
-/// A holder's public half, signed with the record key that the ledger knows.
+/// A holder's public keys, signed with the record key that is registered in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HolderCard {
-    /// [`HolderCard::FORMAT`].
+    /// Always [`HolderCard::FORMAT`].
     pub format: String,
-    /// Who it is, for people.
+    /// The holder's display name.
     pub name: String,
-    /// Signs for the holder.
+    /// The key that verifies the holder's signatures.
     pub record_key: PublicKey,
-    /// Files are encrypted to it.
+    /// The public key that files are encrypted to.
     pub opening_key: Digest,
-    /// Over the text.
+    /// The record key's signature over the name and both keys.
     pub proof: Signature,
 }
 
 impl HolderCard {
-    /// What stands in `format`.
+    /// The value of the `format` field.
     pub const FORMAT: &str = "tamga-holder-card/v1";
 
-    /// A holder's card.
+    /// Creates and signs a holder's card.
     ///
     /// # Errors
-    /// [`HolderError::Malformed`] for a name that is no line.
+    /// [`HolderError::Malformed`] if the name is empty, is longer than 200 bytes or contains control characters.
     pub fn make(name: &str, record: &SigningKey) -> Result<Self, HolderError> {
         let mut card = Self {
             format: Self::FORMAT.to_owned(),
@@ -142,8 +146,10 @@ impl HolderCard {
         format!("holder {}\nrecord {}\nopens {}\n", self.name, self.record_key, self.opening_key)
     }
 
+    /// Checks the card's format, name and signature.
+    ///
     /// # Errors
-    /// [`HolderError`].
+    /// [`HolderError::Malformed`] if the format or name is invalid, and [`HolderError::Signature`] if the signature is.
     pub fn check(&self) -> Result<(), HolderError> {
         if self.format != Self::FORMAT {
             return Err(HolderError::Malformed("this is no holder's card"));
@@ -161,28 +167,28 @@ impl HolderCard {
 #[serde(deny_unknown_fields)]
 pub struct Holders {
     format: String,
-    /// Their cards.
+    /// The holders' cards.
     pub holders: Vec<HolderCard>,
-    /// In the same order.
+    /// One probe per card, in the same order.
     probes: Vec<Probe>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Probe {
-    /// Encrypted to the holder, hexadecimal.
+    /// The random value encrypted to the holder, in hexadecimal.
     sealed: String,
-    /// BLAKE3 of what is in it.
+    /// The BLAKE3 digest of the random value.
     digest: Digest,
 }
 
 impl Holders {
     const FORMAT: &str = "tamga-holders/v1";
 
-    /// Encrypts a fresh probe to each.
+    /// Creates the list, encrypting a fresh probe to each holder.
     ///
     /// # Errors
-    /// [`HolderError`], if these are not three different holders.
+    /// [`HolderError`] unless the cards are valid and belong to three different holders.
     pub fn make(holders: Vec<HolderCard>, entropy: &dyn Entropy) -> Result<Self, HolderError> {
         let mut made = Self { format: Self::FORMAT.to_owned(), holders, probes: Vec::new() };
         for card in &made.holders {
@@ -193,8 +199,10 @@ impl Holders {
         made.check().map(|()| made)
     }
 
+    /// Checks the list's format and cards.
+    ///
     /// # Errors
-    /// [`HolderError`].
+    /// [`HolderError`] if the format is wrong, a card is invalid, or there are not exactly three different holders.
     pub fn check(&self) -> Result<(), HolderError> {
         if self.format != Self::FORMAT {
             return Err(HolderError::Malformed("this is no list of holders"));
@@ -236,19 +244,19 @@ impl Holders {
         Ok(ConfirmedHolders { election: state.election_id(), embargo_ms, list: self })
     }
 
-    /// Which of them has this key.
+    /// Returns the index of the holder with this record key.
     ///
     /// # Errors
-    /// [`HolderError::Stranger`].
+    /// [`HolderError::Stranger`] if no holder has the key.
     pub fn place_of(&self, key: &PublicKey) -> Result<usize, HolderError> {
         let place = self.holders.iter().position(|card| card.record_key == *key);
         place.ok_or_else(|| HolderError::Stranger(key.to_string()))
     }
 
-    /// Opens the probe of whoever has this key, and signs what was in it.
+    /// Decrypts this holder's probe and signs its value.
     ///
     /// # Errors
-    /// [`HolderError`].
+    /// [`HolderError`] if the key is not a holder's, or the probe cannot be decrypted or does not match its digest.
     pub fn answer(&self, record: &SigningKey) -> Result<Answer, HolderError> {
         let place = self.place_of(&sign::public_key(record))?;
         let (card, probe) = (&self.holders[place], &self.probes[place]);
@@ -265,10 +273,10 @@ impl Holders {
         self.opened(&answer).map(|_| answer)
     }
 
-    /// Whose probe was opened, as this answer shows.
+    /// Verifies a drill answer and returns the index of the holder who gave it.
     ///
     /// # Errors
-    /// [`HolderError`], if it shows nothing.
+    /// [`HolderError`] if the answer is malformed, is not signed by a listed holder, or belongs to another drill.
     pub fn opened(&self, answer: &Answer) -> Result<usize, HolderError> {
         if answer.format != Answer::FORMAT {
             return Err(HolderError::Malformed("this is no answer of a drill"));
@@ -307,14 +315,14 @@ impl ConfirmedHolders {
     }
 }
 
-/// What a holder found in the probe.
+/// A holder's signed answer to a drill.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Answer {
     format: String,
-    /// Who has opened it.
+    /// The name of the holder who decrypted the probe.
     pub holder: String,
-    /// What was in it.
+    /// The decrypted value.
     pub value: Digest,
     signature: Signature,
 }

@@ -1,18 +1,18 @@
-//! The scanner's side of secrecy: counts are committed, cell by cell, and only sums are ever opened.
+//! Ballot secrecy on the scanner's side: counts are committed cell by cell, and only their sums are ever opened.
 //!
-//! | file | who | what |
+//! | module | used by | purpose |
 //! |---|---|---|
-//! | `batch` | a scanner | [`BatchBuilder`]: batches, and what its unit may open afterwards |
-//! | `cells` | members at the hand count | cells of a protocol |
-//! | `file` | a scanner's operator | the counts of each window, as a file with every fault by line |
-//! | `part` | the unit's keeper | [`Part`]: openings of a unit's cells, as a secret file for the commission |
-//! | `holders` | three holders, and the drill | their keys, proven to open before they are needed |
-//! | `hpke` | | encryption to a public key |
-//! | `sealed` | a unit after closing | [`SealedPart`]: its part, which any two holders open |
-//! | `aggregate` | the commission | [`Aggregator`]: the nationwide sum of cells not shown by themselves |
+//! | `batch` | a scanner | [`BatchBuilder`]: builds batches, and the openings that its unit may reveal later |
+//! | `cells` | members, at the hand count | commits the cells of a protocol |
+//! | `file` | a scanner's operator | parses the counts for each time window, reporting errors by line |
+//! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file for the commission |
+//! | `holders` | the three holders | their keys, and the drill that tests them in advance |
+//! | `hpke` | | public-key encryption |
+//! | `sealed` | a unit, after closing | [`SealedPart`]: its part, encrypted so that any two holders can decrypt it |
+//! | `aggregate` | the commission | [`Aggregator`]: the nationwide sum of the cells that are not shown individually |
 //!
-//! The unit seed, from which every blinding derives, lies sealed with the paper. Nothing here writes it anywhere; a part has the
-//! blindings' sums in it and no seed.
+//! Every blinding factor derives from the unit's seed, which is kept under physical seal with the ballots. This module
+//! never writes the seed anywhere: a part contains only sums of blinding factors.
 
 mod aggregate;
 mod batch;
@@ -37,30 +37,30 @@ use tamga_ledger::commitment::{Blinding, Counts, CountsError};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Basis, TotalOpening};
 
-/// Counts by constituency; constituencies that are absent have no papers.
+/// Counts by constituency. A constituency that is absent has no ballots.
 pub type CountsByConstituency = BTreeMap<u32, Vec<u64>>;
 
-/// What opens a commitment, or a sum of them. Whoever has it can read the cell.
+/// The opening of a commitment, or of a sum of commitments. Anyone who has it can read the cell's counts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opening {
-    /// Batches, or hand protocols.
+    /// Whether the counts come from scanner batches or from hand-count protocols.
     pub basis: Basis,
-    /// Whose papers.
+    /// The constituency that the ballots belong to.
     pub constituency: u32,
-    /// Counts by position.
+    /// The counts by ballot position.
     pub counts: Counts,
-    /// The sum of the blindings.
+    /// The sum of the blinding factors.
     pub blinding: Blinding,
 }
 
 impl Opening {
-    /// Papers in it.
+    /// Returns the number of ballots.
     #[must_use]
     pub fn papers(&self) -> u64 {
         self.counts.total()
     }
 
-    /// The body of the record that publishes it.
+    /// Returns the body of the record that publishes this opening.
     #[must_use]
     pub fn body(&self) -> TotalOpening {
         TotalOpening {
@@ -76,39 +76,39 @@ impl Opening {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CountingError {
-    /// A constituency that the election does not have.
+    /// The election has no such constituency.
     #[error("constituency {0} does not exist in this election")]
     UnknownConstituency(u32),
-    /// Another number of positions than the ballot has.
+    /// The number of counts differs from the number of positions on the ballot.
     #[error("constituency {constituency}: {found} counts, but its ballot has {due} positions")]
     Positions {
-        /// Which.
+        /// The constituency's number.
         constituency: u32,
-        /// Counts given.
+        /// The number of counts given.
         found: usize,
-        /// Candidates, against all, invalid.
+        /// The number of positions: the candidates, "against all" and "invalid".
         due: usize,
     },
-    /// Numbers too large.
+    /// The counts are too large.
     #[error("constituency {constituency}: {error}")]
     Counts {
-        /// Which.
+        /// The constituency's number.
         constituency: u32,
-        /// What is wrong.
+        /// The underlying error.
         error: CountsError,
     },
-    /// More papers than a cell can state.
+    /// There are more ballots than a cell can represent.
     #[error("constituency {0}: more papers than a cell can state")]
     Papers(u32),
-    /// The last batch was made.
+    /// The unit's last batch has already been built.
     #[error("the unit's last batch has been made already")]
     AfterLast,
-    /// Openings of different things.
+    /// The openings have different constituencies or bases, so they cannot be added.
     #[error("an opening of constituency {found} ({found_basis:?}) cannot be added to one of {due} ({due_basis:?})")]
     Mixed {
         /// Constituency of the opening.
         found: u32,
-        /// Its basis.
+        /// Basis of the opening.
         found_basis: Basis,
         /// Constituency of the sum.
         due: u32,

@@ -1,15 +1,17 @@
-//! A unit's part, sealed for three holders: any two open it together, one alone learns nothing.
+//! Encrypts a unit's part for three holders, so that any two can decrypt it and one alone learns nothing.
 //!
 //! ```text
 //! key = a ⊕ b ⊕ c           three random pieces
 //! part ─ encrypted to that key's public half ─► `part`
 //! b, c ─ to holder 1        a, c ─ to holder 2        a, b ─ to holder 3
 //! ```
-//! Two holders have all three pieces. One holder lacks a piece, and with it every key is equally likely: no assumption about
-//! mathematics is needed for that. With three holders this is the whole of threshold secret sharing, so no field arithmetic is.
 //!
-//! Version 2 of the file also states the end of the embargo, and binds the encrypted part to each holder's pieces. So a
-//! single holder can tell that the file is intact, and has no reason to hand over a contribution early.
+//! Any two holders have all three pieces. A single holder lacks one piece, without which every key is equally likely,
+//! so the sharing relies on no computational assumption. With three holders, this is a complete threshold scheme and
+//! needs no field arithmetic.
+//!
+//! Version 2 of the file also states the end of the embargo, and binds the encrypted part to each holder's pieces. A
+//! single holder can therefore check that the file is intact, and has no reason to hand over a contribution early.
 
 use super::holders::{ConfirmedHolders, HOLDERS, HolderError, Holders, OpeningKey, seal};
 use super::{Part, PartError};
@@ -22,7 +24,7 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 type Piece = Zeroizing<[u8; 32]>;
 
-/// A part that two of three holders open.
+/// An encrypted part that any two of the three holders can decrypt.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SealedPart {
@@ -30,31 +32,31 @@ pub struct SealedPart {
     election: String,
     station: u32,
     unit: u32,
-    /// Of batches (0) or of a hand protocol (1).
+    /// The source of the counts: 0 for scanner batches, 1 for a hand-count protocol.
     basis: u8,
-    /// Holders contribute only from this time on, ms UTC. Absent in version 1.
+    /// The earliest time at which holders contribute, in milliseconds since the Unix epoch. Absent in version 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     embargo_ms: Option<u64>,
     /// The holders' opening keys.
     holders: Vec<Digest>,
-    /// Two pieces for each holder, hexadecimal.
+    /// Each holder's two pieces, encrypted and in hexadecimal.
     pieces: Vec<String>,
-    /// Hexadecimal.
+    /// The encrypted part, in hexadecimal.
     part: String,
 }
 
-/// Longest file: a part in hexadecimal digits, and what belongs to it.
+/// The maximum size of an encrypted part's file: the part in hexadecimal, plus metadata.
 pub const SEALED_BYTES_MAX: usize = 2 * super::PART_BYTES_MAX + 4_096;
 
-/// What one holder contributes to opening a part. Alone it opens nothing; with that of another holder everything.
+/// One holder's share of the key to a part. It is useless alone, but decrypts the part together with another holder's.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Contribution {
-    /// Digest of the sealed part.
+    /// The digest of the encrypted part.
     pub sealed: Digest,
-    /// Which holder.
+    /// The holder's public opening key.
     holder: Digest,
-    /// Two pieces, hexadecimal.
+    /// The holder's two pieces, in hexadecimal.
     pieces: String,
 }
 
@@ -86,11 +88,11 @@ impl SealedPart {
         Self::encrypt(part, &holders.list, Some(holders.embargo_ms), entropy)
     }
 
-    /// Writes version 1 of the file, which states no embargo, for any list of holders. Prefer
+    /// Encrypts a part in version 1 of the format, which states no embargo, for an unconfirmed list of holders. Prefer
     /// [`for_holders`](Self::for_holders).
     ///
     /// # Errors
-    /// [`HolderError`], from keys that are none.
+    /// [`HolderError`] if the list is invalid or its keys are unusable.
     pub fn seal(part: &Part, holders: &Holders, entropy: &dyn Entropy) -> Result<Self, HolderError> {
         Self::encrypt(part, holders, None, entropy)
     }
@@ -126,8 +128,10 @@ impl SealedPart {
         Ok(sealed)
     }
 
+    /// Parses an encrypted part.
+    ///
     /// # Errors
-    /// [`HolderError::Malformed`].
+    /// [`HolderError::Malformed`] if the bytes are not an encrypted part for three holders in a known format.
     pub fn from_json(bytes: &[u8]) -> Result<Self, HolderError> {
         let sealed: Self =
             serde_json::from_slice(bytes).map_err(|_| HolderError::Malformed("this is no sealed part"))?;
@@ -139,13 +143,13 @@ impl SealedPart {
         }
     }
 
-    /// Of which unit.
+    /// Returns the unit that the part belongs to.
     #[must_use]
     pub const fn unit_id(&self) -> UnitId {
         UnitId { station: self.station, unit: self.unit }
     }
 
-    /// Of which election; none if it is no id.
+    /// Returns the election's id, or `None` if it is malformed.
     #[must_use]
     pub fn election(&self) -> Option<ElectionId> {
         self.election.parse().ok()
@@ -167,7 +171,8 @@ impl SealedPart {
         about
     }
 
-    /// What is not secret of it. It is bound to everything encrypted, so that no piece fits another part.
+    /// Returns the public metadata. It is the associated data of every ciphertext, so pieces cannot be used for another
+    /// part.
     fn about(&self) -> Vec<u8> {
         let keys: String = self.holders.iter().map(|key| format!("{key}\n")).collect();
         let Self { election, station, unit, basis, .. } = self;
@@ -176,7 +181,7 @@ impl SealedPart {
         format!("{format}\n{election}\n{station}/{unit} {basis}\n{keys}{embargo}").into_bytes()
     }
 
-    /// By which contributions name it.
+    /// Returns the digest by which contributions refer to this part.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
@@ -187,10 +192,10 @@ impl SealedPart {
         Digest(*hasher.finalize().as_bytes())
     }
 
-    /// One holder's contribution.
+    /// Decrypts one holder's pieces and returns them as a contribution.
     ///
     /// # Errors
-    /// [`HolderError`], if it is not sealed for this key or was altered.
+    /// [`HolderError`] if the part was not encrypted for this key, or was altered.
     pub fn contribute(&self, key: &OpeningKey) -> Result<Contribution, HolderError> {
         let place = self.holders.iter().position(|holder| holder == key.public());
         let place = place.ok_or_else(|| HolderError::Stranger(key.public().to_string()))?;
@@ -199,10 +204,11 @@ impl SealedPart {
         Ok(Contribution { sealed: self.digest(), holder: *key.public(), pieces })
     }
 
-    /// The part, by two holders.
+    /// Decrypts the part with two holders' contributions.
     ///
     /// # Errors
-    /// [`PartError::Malformed`] with the reason.
+    /// [`PartError::Malformed`] if the contributions come from the same holder or are for another part, if decryption
+    /// fails, or if the content does not match the metadata.
     pub fn open(&self, one: &Contribution, other: &Contribution) -> Result<Part, PartError> {
         let refused = |error: HolderError| PartError::Malformed(error.to_string());
         let mut pieces: [Option<Piece>; HOLDERS] = std::array::from_fn(|_| None);
@@ -231,14 +237,14 @@ impl SealedPart {
     }
 }
 
-/// A part's file, with a space at its end for each digit that a count lacks to the longest one. An encrypted text is as long
-/// as the plain one: without the spaces its length would tell how many counts have two digits or more.
+/// Serialises a part and pads it with spaces, as if every count had the maximum number of digits. Encryption preserves
+/// length, so without padding the ciphertext would reveal how many counts have two or more digits.
 fn filled_up(part: &Part) -> Zeroizing<Vec<u8>> {
     let text = part.to_json();
     let counts = part.openings.iter().flat_map(|opening| opening.counts.as_slice());
     let digits = |count: u64| count.checked_ilog10().unwrap_or(0) as usize;
     let lacking: usize = counts.map(|count| digits(COUNT_MAX).saturating_sub(digits(*count))).sum();
-    // As long as it will be from the start: a text that grows leaves copies in memory.
+    // Allocate the final size up front: growing the buffer would leave copies of the secret in memory.
     let mut filled = Zeroizing::new(Vec::with_capacity(text.len() + lacking));
     filled.extend_from_slice(text.as_bytes());
     filled.resize(text.len() + lacking, b' ');
@@ -303,14 +309,14 @@ mod tests {
         }
         for alone in &given {
             assert!(sealed.open(alone, alone).is_err());
-            // The piece that this holder lacks is not any that he has.
+            // A holder cannot substitute their own pieces for the missing one.
             let mut forged = alone.clone();
             forged.holder =
                 sealed.holders[(sealed.holders.iter().position(|key| *key == alone.holder).unwrap() + 1) % 3];
             assert!(sealed.open(alone, &forged).is_err());
         }
         assert!(matches!(sealed.contribute(&OpeningKey::of(&keys[3])), Err(HolderError::Stranger(_))));
-        // Pieces of one part open no other.
+        // One part's pieces do not decrypt another part.
         let second = SealedPart::seal(&part(), &holders(&keys[..3]).unwrap(), &OsEntropy).unwrap();
         assert!(second.open(&given[0], &given[1]).is_err());
         let mut moved = sealed;
@@ -334,7 +340,7 @@ mod tests {
         });
         assert_eq!(short, long);
 
-        // Earlier programs sealed a part as it is.
+        // Older versions encrypted a part without padding.
         let mut old = SealedPart::seal(&part(), &holders, &SeededEntropy::new(1)).unwrap();
         let again = SeededEntropy::new(1);
         let pieces = std::array::from_fn(|_| Zeroizing::new(random_bytes(&again)));

@@ -1,4 +1,4 @@
-//! What has to hold between a definition's head and its lists.
+//! Consistency checks between a definition's main settings and its lists.
 
 use super::head::Head;
 use super::lists::{Lists, Placed};
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};
 use tamga_tables::read::{has_old_font_letters, is_garbled};
 
-/// Sorts the lists and reports what does not fit, unless an entry that could not be read may be the cause.
+/// Sorts the lists and reports inconsistencies, except those that an unreadable entry may have caused.
 pub(super) fn check(head: &Head, lists: &mut Lists, problems: &mut Problems) {
     lists.constituencies.sort_by_key(|one| one.value.number);
     lists.stations.sort_by_key(|one| one.value.number);
@@ -24,7 +24,7 @@ pub(super) fn check(head: &Head, lists: &mut Lists, problems: &mut Problems) {
     }
 }
 
-/// Rules that no constituency can have.
+/// Reports seat rules that do not fit the constituencies.
 fn check_rules(head: &Head, constituencies: &[Placed<Constituency>], problems: &mut Problems) {
     let seats = constituencies.iter().map(|one| one.value.seats).max().unwrap_or(0);
     if let (Some(rule), Some(at)) = (&head.seat_rule, &head.same_sex_max)
@@ -47,7 +47,7 @@ fn check_rules(head: &Head, constituencies: &[Placed<Constituency>], problems: &
     }
 }
 
-/// What may be meant so and mostly is not: told, and no fault.
+/// Returns warnings about entries that are valid but probably unintended.
 pub(super) fn notices(lists: &Lists) -> Vec<Problem> {
     let mut notices = Vec::new();
     for one in &lists.constituencies {
@@ -73,7 +73,7 @@ pub(super) fn notices(lists: &Lists) -> Vec<Problem> {
     notices
 }
 
-/// Numbered from 1 without gaps, and each with a station in which its voters are at home.
+/// Checks that constituencies are numbered from 1 without gaps, and that each has at least one station.
 fn check_constituencies(lists: &Lists, problems: &mut Problems) {
     let stations = &lists.stations;
     let mut due = 1;
@@ -95,7 +95,8 @@ fn check_constituencies(lists: &Lists, problems: &mut Problems) {
     }
 }
 
-/// Each number once, each constituency there, and nobody votes after counts may be shown.
+/// Checks that station numbers are unique, that their constituencies exist, and that no station closes after the
+/// embargo has ended.
 fn check_stations(lists: &Lists, embargo: Option<&Placed<u64>>, problems: &mut Problems) {
     let mut first: BTreeMap<u32, &Where> = BTreeMap::new();
     let mut told_late: Vec<&Where> = Vec::new();
@@ -105,7 +106,7 @@ fn check_stations(lists: &Lists, embargo: Option<&Placed<u64>>, problems: &mut P
         if let Some(other) = first.insert(number, &one.at) {
             problems.add(one.at.problem(&format!("station {number} is there twice: also in {other}")));
         }
-        // A group of stations is told once.
+        // Report a group of stations only once.
         if constituency != 0
             && !lists.lacks_constituencies
             && !lists.constituencies.iter().any(|one| one.value.number == constituency)

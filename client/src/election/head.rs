@@ -1,4 +1,4 @@
-//! The main file of a definition: everything but the long lists.
+//! Parses a definition's main file, apart from the lists of constituencies and stations.
 
 use super::file::{REHEARSAL_TITLES, Rules};
 use super::follows::Follows;
@@ -15,14 +15,14 @@ use tamga_ledger::kinds::{Decree, OfficialHour, SeatRule, Title};
 use tamga_ledger::note::KeyName;
 use tamga_ledger::record::SIGNERS_MAX;
 
-/// How the origin of a rehearsal begins.
+/// The prefix of a rehearsal's origin.
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
-/// Most files that a definition includes, and most forms.
+/// The maximum number of included files, and of forms.
 const FILES_MAX: usize = 64;
-/// Most official hours.
+/// The maximum number of official hours.
 const HOURS_MAX: usize = 64;
 
-/// What stands in the main file, as far as it could be read.
+/// The main file's settings, as far as they could be parsed.
 pub(super) struct Head {
     pub(super) rehearsal: Option<bool>,
     pub(super) title: Option<Title>,
@@ -33,9 +33,9 @@ pub(super) struct Head {
     pub(super) rules: Rules,
     pub(super) seat_rule: Option<SeatRule>,
     pub(super) same_sex_max: Option<Where>,
-    /// Where it says that a seat needs a majority; none if it does not.
+    /// The location of the setting that requires a majority, or `None` if no majority is required.
     pub(super) majority: Option<Where>,
-    /// The first round, where this is a second one.
+    /// The first round, if this election is a second round.
     pub(super) follows: Option<Follows>,
     pub(super) forms: Vec<(String, Where)>,
     pub(super) includes: Vec<(String, Where)>,
@@ -106,7 +106,7 @@ fn same(one: &FormFile, other: &FormFile) -> bool {
     (&one.form.code, one.form.version) == (&other.form.code, other.form.version)
 }
 
-/// A rehearsal says so in every language; a real election does not.
+/// Reads the title. A rehearsal must be marked as one in every language, and a real election must not be.
 fn read_title(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<Title> {
     let title = file.title_due("title", TITLE_BYTES_MAX)?;
     let place = file.keys().into_iter().find(|key| key.value == "title").map_or_else(|| file.span(), |key| key.span);
@@ -138,7 +138,7 @@ fn read_origin(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<String
     Some(origin.value)
 }
 
-/// The act, with the digests of its text: from a file, from the definition itself, or stated.
+/// Reads the decree and hashes its text, which is either in a separate file or inline.
 fn read_decree(section: &Section<'_, '_>, files: &dyn Files) -> Option<Decree> {
     let (number, date) = (section.text_due("number"), section.text_due("date"));
     let text = match (section.text("file"), section.text("text")) {
@@ -195,7 +195,7 @@ fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
             file.problem(&text.span, format!("{:?} is no time of day like \"10:00\"", text.value));
             continue;
         };
-        // Without a day there is a problem already.
+        // A missing date has already been reported.
         let Some(at_ms) = hours.at(time) else { continue };
         if official.last().is_some_and(|last| last.at_ms >= at_ms) {
             file.problem(&text.span, format!("{} does not come after the hour before it", text.value));
@@ -209,7 +209,7 @@ fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
     official
 }
 
-/// What `[rules]` says.
+/// The parsed `[rules]` section.
 #[derive(Default)]
 struct Ruled {
     rules: Rules,

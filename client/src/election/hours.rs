@@ -1,23 +1,23 @@
-//! When stations are open: stated once, and again by groups of stations elsewhere.
+//! Polling hours. The main file sets the default, and a group of stations can override it.
 
 use super::instant::{instant_ms, offset_minutes, time_of_day};
 use crate::document::Section;
 use toml::value::{Date, Time};
 
-/// When some stations are open.
+/// The polling hours that a set of stations share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 pub struct Voting {
-    /// Opening time, ms UTC.
+    /// The opening time, in milliseconds since the Unix epoch.
     pub opens_ms: u64,
-    /// Closing time, ms UTC.
+    /// The closing time, in milliseconds since the Unix epoch.
     pub closes_ms: u64,
-    /// How far the stations' clocks are ahead of UTC.
+    /// The offset of the stations' local time from UTC.
     pub offset_minutes: i64,
-    /// How many stations.
+    /// The number of stations with these hours.
     pub stations: usize,
 }
 
-/// Hours of voting as the definition's head states them.
+/// The default polling hours from the main file.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Hours {
     pub(super) day: Option<Date>,
@@ -27,7 +27,7 @@ pub(super) struct Hours {
 }
 
 impl Hours {
-    /// From the head, where all of them have to be.
+    /// Reads the defaults from the main file, where all the settings are required.
     pub(super) fn read(file: &Section<'_, '_>) -> Self {
         let due = |key: &str, there: bool| {
             if !there && !file.has(key) {
@@ -69,7 +69,8 @@ impl Hours {
         Self { day: None, offset_minutes: offset, opens: time("opens"), closes: time("closes") }
     }
 
-    /// When a group of stations opens and closes: what it states itself, else the head. The day is the same date everywhere.
+    /// Returns a group's polling hours, using the defaults for anything it does not set. The date is the same
+    /// everywhere.
     pub(super) fn of(&self, section: &Section<'_, '_>) -> Option<Voting> {
         let own = Self::stated(section);
         // A value that cannot be read has been reported. Replacing it with the head's could cause further errors.
@@ -85,7 +86,7 @@ impl Hours {
         Some(Voting { opens_ms, closes_ms, offset_minutes: offset, stations: 0 })
     }
 
-    /// A time of the day of voting by the clock of the head, ms UTC.
+    /// Converts a time on election day, in the default time zone, to milliseconds since the Unix epoch.
     pub(super) fn at(&self, time: Time) -> Option<u64> {
         instant_ms(self.day?, time, self.offset_minutes?)
     }

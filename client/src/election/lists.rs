@@ -1,4 +1,4 @@
-//! Constituencies with candidates, and stations: the long lists of a definition, which may stand in files of their own.
+//! Parses a definition's lists of constituencies, candidates and stations, which may be in separate files.
 
 use super::form::TITLE_BYTES_MAX;
 use super::hours::{Hours, Voting};
@@ -8,26 +8,26 @@ use std::ops::Range;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
 
-/// Most stations of an election.
+/// The maximum number of stations in an election.
 pub const STATIONS_MAX: usize = 50_000;
-/// Highest number of a station.
+/// The highest station number.
 const STATION_NUMBER_MAX: u64 = 999_999;
-/// Most units of one kind in a station.
+/// The maximum number of units of one kind in a station.
 const UNITS_MAX: u64 = 16;
-/// Most bytes of a name.
+/// The maximum length of a name, in bytes.
 const NAME_BYTES_MAX: usize = 200;
 
-/// Something read, and where it stands.
+/// A parsed value with its source location.
 #[derive(Debug, Clone)]
 pub(super) struct Placed<T> {
     pub(super) value: T,
     pub(super) at: Where,
 }
 
-/// Somebody who was on the way to the ballot and is not on it.
+/// A nominated candidate who is not on the ballot.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct NotOnBallot {
-    /// In which constituency.
+    /// The constituency's number.
     pub constituency: u32,
     /// Name in Russian.
     pub name_ru: String,
@@ -35,14 +35,14 @@ pub struct NotOnBallot {
     pub status: &'static str,
 }
 
-/// What the files list.
+/// The lists collected from all the files.
 #[derive(Debug, Default)]
 pub(super) struct Lists {
     pub(super) constituencies: Vec<Placed<Constituency>>,
     pub(super) stations: Vec<Placed<Station>>,
-    /// By station of the same place: how many of its units are mobile boxes.
+    /// The total number of units that are mobile boxes.
     pub(super) mobile: u64,
-    /// When they are open, and by which clock.
+    /// The distinct polling hours, each with its time zone.
     pub(super) voting: Vec<Voting>,
     pub(super) not_on_ballot: Vec<NotOnBallot>,
     /// Whether a constituency could not be read. Checks that would miss it are skipped: the cause is already reported.
@@ -52,7 +52,7 @@ pub(super) struct Lists {
 }
 
 impl Lists {
-    /// Takes both lists from a file.
+    /// Adds a file's constituencies and stations.
     pub(super) fn read(&mut self, file: &Section<'_, '_>, hours: &Hours) {
         for section in file.sections("constituency") {
             let before = self.constituencies.len();
@@ -118,7 +118,7 @@ impl Lists {
                     name.problem(&text.span, format!("longer than {NAME_BYTES_MAX} bytes"));
                 }
                 check_letters(&name, &text.span, &[&text.value]);
-                // Blanks around a name, or several in it, are no part of it.
+                // Trim the name and collapse repeated spaces.
                 Some(text.value.split_whitespace().collect::<Vec<_>>().join(" "))
             };
             let (ky, ru) = (text("ky"), text("ru"));
@@ -145,13 +145,13 @@ impl Lists {
                 format!("position {} where {due} is due: candidates stand in the order of the ballot", position.value);
             section.problem(&position.span, what);
         }
-        // A faulty candidate keeps the place, so that the next one is not told for it.
+        // An invalid candidate keeps their position, so that the next one is not reported as out of order.
         let (name_ky, name_ru) = name.unwrap_or_default();
         let sex = sex.map_or(0, |sex| sex.value);
         candidates.push(Candidate { position: due as u32, name_ky, name_ru, sex });
     }
 
-    /// Stations that differ in number and constituency only.
+    /// Reads a group of stations that differ only in number and constituency.
     fn group(&mut self, section: &Section<'_, '_>, hours: &Hours) {
         let kind = section.word_due("kind", &[("ordinary", 0_u8), ("remote", 1), ("abroad", 2)]);
         let title = section.text_due("title");
@@ -207,7 +207,7 @@ impl Lists {
     }
 }
 
-/// Windows-1251 has no Kyrgyz letters: whatever is saved in it has `?` in their place.
+/// Whether a name seems to have lost letters. Windows-1251 lacks the Kyrgyz letters, so they are saved as `?`.
 pub(super) fn has_lost_letters(name: &str) -> bool {
     let letters: Vec<char> = name.chars().collect();
     name.contains('\u{fffd}')
@@ -223,7 +223,7 @@ fn check_letters(section: &Section<'_, '_>, span: &Range<usize>, texts: &[&str])
     }
 }
 
-/// The constituency of each station in turn; empty for stations that have none.
+/// Returns the constituencies to assign to a group's stations in rotation, or an empty list if they have none.
 fn constituencies_of(section: &Section<'_, '_>, kind: Option<u8>) -> Vec<u32> {
     let one = section.number("constituency", 1..=CONSTITUENCIES_MAX as u64);
     let many = section.text("constituencies");

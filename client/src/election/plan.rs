@@ -1,4 +1,5 @@
-//! The definition as a whole: its head, its lists, its forms, what has to hold between them, and what the ledger will say to it.
+//! Assembles a whole definition from its main file, lists and forms. Checks that they are consistent and that the
+//! ledger would accept them.
 
 use super::checks::{check, notices};
 use super::file::ElectionFile;
@@ -15,13 +16,13 @@ use crate::document::{Document, Problem, Problems, Section, Where};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{DefinitionPart, MajorityRule, SeatRule};
 
-/// Most definition parts of a genesis record.
+/// The maximum number of definition parts that a genesis record can list.
 const PARTS_MAX: usize = 256;
-/// The first version of the rules that knows a majority.
+/// The first rules version that supports a majority requirement.
 const MAJORITY_RULES: u32 = 2;
 
-/// Everything that an election is founded from but the organisations' keys: read from files, checked, and judged by the ledger's
-/// own rules.
+/// Everything needed to create an election except the organisations' keys. It has been read from files, validated, and
+/// checked against the ledger's own rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ElectionPlan {
     file: ElectionFile,
@@ -36,7 +37,7 @@ impl ElectionPlan {
     /// Reads a definition and everything it includes.
     ///
     /// # Errors
-    /// [`Problems`]: every fault of every file, by line and column.
+    /// [`Problems`] if any file is unreadable or invalid. Every error is listed with its line and column.
     pub fn read(files: &dyn Files, name: &str) -> Result<Self, Problems> {
         let mut problems = Problems::default();
         let nowhere = Where { file: name.to_owned(), line: 1, column: 1 };
@@ -63,7 +64,7 @@ impl ElectionPlan {
             problems.extend(found);
             broken.extend(Document::new(include, &text).syntax());
         }
-        // What a list lacks may stand in the file that cannot be read.
+        // Skip the consistency checks: an entry that seems to be missing may be in the file that could not be parsed.
         if !broken.is_empty() {
             return Err(problems.sorted());
         }
@@ -75,10 +76,10 @@ impl ElectionPlan {
         }
     }
 
-    /// Reads a definition that comes with the program, by code.
+    /// Reads a built-in definition by its code.
     ///
     /// # Errors
-    /// [`Problems`]; also if there is none with this code.
+    /// [`Problems`] if there is no definition with this code, or it is invalid.
     pub fn shipped(code: &str) -> Result<Self, Problems> {
         let Some(election) = shipped_election(code) else {
             let mut problems = Problems::default();
@@ -89,13 +90,13 @@ impl ElectionPlan {
         Self::read(&election, ELECTION_FILE)
     }
 
-    /// What the files say.
+    /// Returns the parsed content of the files.
     #[must_use]
     pub const fn file(&self) -> &ElectionFile {
         &self.file
     }
 
-    /// What the files say, without the rest.
+    /// Consumes the plan and returns the parsed content of the files.
     #[must_use]
     pub fn into_file(self) -> ElectionFile {
         self.file
@@ -113,25 +114,25 @@ impl ElectionPlan {
         &self.definition
     }
 
-    /// The first round, where this is a second one.
+    /// Returns the first round, if this election is a second round.
     #[must_use]
     pub const fn follows(&self) -> Option<&Follows> {
         self.follows.as_ref()
     }
 
-    /// When stations are open by their own clocks, in the order of the files.
+    /// Returns the distinct polling hours with their time zones, in the order in which they appear in the files.
     #[must_use]
     pub fn voting(&self) -> &[Voting] {
         &self.voting
     }
 
-    /// What may be meant so and mostly is not. No faults.
+    /// Returns warnings about entries that are valid but probably unintended.
     #[must_use]
     pub fn notices(&self) -> &[Problem] {
         &self.notices
     }
 
-    /// The lowest version of the rules under which it can be founded, and at least the one for new elections.
+    /// Returns the lowest rules version that supports this definition, but no lower than the default for new elections.
     #[must_use]
     pub fn rules_version(&self) -> u32 {
         rules_version(&self.definition)
@@ -142,7 +143,8 @@ fn rules_version(definition: &Definition) -> u32 {
     if definition.needs_majority() { NEW_ELECTIONS_RULES.max(MAJORITY_RULES) } else { NEW_ELECTIONS_RULES }
 }
 
-/// Puts everything together, and lets the ledger's own rules look at it. None if something is missing, which is a problem already.
+/// Builds the plan and checks it against the ledger's rules. Returns `None` if something is missing, in which case
+/// `problems` already says what.
 fn finish(head: Head, lists: Lists, forms: Vec<FormFile>, problems: &mut Problems) -> Option<ElectionPlan> {
     let start = head.start.clone();
     let (notices, voting) = (notices(&lists), lists.voting);

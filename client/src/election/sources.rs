@@ -1,20 +1,20 @@
-//! Where the files of a definition come from: a folder, or the program itself.
+//! The sources of a definition's files: a folder, or the files built into the program.
 
 use super::shipped::ShippedElection;
 use crate::document::{DOCUMENT_BYTES_MAX, Problems, Where};
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::Disk;
 
-/// Files that a definition names, relative to it.
+/// Reads the files that a definition refers to, by their path relative to it.
 pub trait Files {
-    /// A file's bytes.
+    /// Returns a file's contents.
     ///
     /// # Errors
-    /// What happened, for people.
+    /// A human-readable message if the file cannot be read.
     fn read(&self, name: &str) -> Result<Vec<u8>, String>;
 }
 
-/// A folder.
+/// A folder on disk that holds a definition's files.
 #[derive(Debug)]
 pub struct Folder<'a> {
     disk: &'a dyn Disk,
@@ -22,7 +22,7 @@ pub struct Folder<'a> {
 }
 
 impl<'a> Folder<'a> {
-    /// The folder in which `file` stands, and the file's name in it.
+    /// Splits a path into its folder and its file name.
     #[must_use]
     pub fn of(disk: &'a dyn Disk, file: &Path) -> (Self, String) {
         let folder = file.parent().unwrap_or_else(|| Path::new("")).to_owned();
@@ -45,7 +45,7 @@ impl Files for ShippedElection {
     }
 }
 
-/// A file as text; a problem at the place that names it if it cannot be read.
+/// Reads a file as text. A failure is reported at the location that refers to the file.
 pub(super) fn text_of(files: &dyn Files, name: &str, at: &Where, problems: &mut Problems) -> Option<String> {
     let read = files.read(name).and_then(|bytes| {
         // UTF-8 is left as it is: other line ends could change the digest of a decree that is written out in the file.

@@ -1,4 +1,4 @@
-//! The whole table: each row's cells become figures, each relation is tested in each row that has the figures for it.
+//! Checks a whole table: parses each row's figures, and tests every relation for which the row has figures.
 
 use super::columns::Columns;
 use super::finding::{Broken, Finding, Place, RelationReport, Report, RowFault};
@@ -19,25 +19,25 @@ use tamga_tables::read::{
     Defect, Kind, Marks, NotWhole, Row, Table, TableError, is_area, is_date, is_total, plain, same, station_key,
 };
 
-/// Most protocols in one table: a duplicate is found by 24 bytes kept of each.
+/// The maximum number of protocols in a table. Duplicate detection keeps 24 bytes for each.
 const ROWS_MAX: u64 = 50_000_000;
-/// Faults told of one row.
+/// The maximum number of errors reported for one row.
 const ROW_FAULTS_MAX: usize = 16;
-/// Rows between two reports of progress.
+/// The number of rows between progress reports.
 const PROGRESS_ROWS: u64 = 1_024;
-/// Broken rows in which it is tried whether two lines were exchanged: each costs a test of all pairs.
+/// The maximum number of failing rows that are searched for swapped lines. Each search tests all pairs of lines.
 const EXCHANGES_MAX: u64 = 10_000;
 
 /// Why a table could not be checked.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CheckError {
-    /// It cannot be read.
+    /// The table cannot be read.
     #[error("the table cannot be read after line {line}: {error}")]
     Read {
         /// The last line read.
         line: u64,
-        /// Cause.
+        /// The underlying error.
         error: io::Error,
     },
     /// A finding cannot be written.
@@ -46,7 +46,7 @@ pub enum CheckError {
     /// Columns that the mapping names and the table does not have.
     #[error(transparent)]
     Columns(Problems),
-    /// Something that makes all rows unreadable.
+    /// A problem that affects the whole table.
     #[error("{0}")]
     Table(String),
 }
@@ -61,11 +61,12 @@ impl From<TableError> for CheckError {
     }
 }
 
-/// Checks a table. Each finding goes to `sink` in the order of the file, except those of rows without a station number,
-/// which come last. `progress` gets bytes read and rows.
+/// Checks a table. Findings go to `sink` in file order, except those for rows without a station number, which come
+/// last. `progress` receives the number of bytes and rows read.
 ///
 /// # Errors
-/// [`CheckError`]; findings so far have gone to the sink.
+/// [`CheckError`] if the table is unreadable, empty or does not fit the mapping, or if `sink` fails. Earlier findings
+/// have already been passed to `sink`.
 pub fn check(
     table: impl Read,
     form: &FormFile,
@@ -93,7 +94,7 @@ pub fn check(
     checker.finish(&mut sink).map_err(CheckError::Write)?;
     progress(table.read_bytes(), checker.report.rows + checker.report.skipped);
     if checker.report.rows == 0 {
-        // An empty export is no clean election.
+        // An empty export must not be reported as a clean election.
         return Err(heading::Unfit::NoProtocols.into());
     }
     Ok(checker.report)
@@ -116,7 +117,8 @@ fn has_numbered_stations<R: Read>(table: &mut Table<R>, columns: &Columns) -> Re
     Ok(numbered * 3 >= rows)
 }
 
-/// What `.` and `,` mean in each column, by the first rows. One question if a figure there can be two.
+/// Infers from the first rows whether `.` and `,` are decimal or thousands separators in each column. Fails with a
+/// question for the user if a figure is ambiguous.
 fn marks<R: Read>(table: &mut Table<R>, mapping: &Mapping, columns: &Columns) -> Result<Vec<Marks>, CheckError> {
     let thousands = mapping.thousands.iter().copied().find(|letter| matches!(letter, '.' | ','));
     let mut marks = vec![Marks::said(thousands, mapping.decimal); columns.width];
@@ -146,22 +148,22 @@ struct Checker<'a> {
     form: &'a FormFile,
     mapping: &'a Mapping,
     columns: Columns,
-    /// By column.
+    /// The number format of each column.
     marks: Vec<Marks>,
-    /// By relation, whether all its operands have columns.
+    /// For each relation, whether all its operands have columns.
     testable: Vec<bool>,
-    /// Lines of the form with invalid and with valid papers.
+    /// The indexes of the form lines for invalid and for valid ballots.
     papers: Option<(usize, usize)>,
     report: Report,
-    /// First 16 bytes of a hash of who a row is of → its line.
+    /// The line on which each station was first seen, keyed by a 16-byte hash of its identity.
     seen: HashMap<[u8; 16], u64>,
     sums: Sums,
     stated: StatedSums,
     has_numbered_stations: bool,
     neighbours: Neighbours,
-    /// Of the current row, as [`Columns::figures`].
+    /// The current row's figures, in the order of [`Columns::figures`].
     figures: Vec<Option<u64>>,
-    /// The same without those that have no column.
+    /// The same figures, without those that have no column.
     mapped: Vec<Option<u64>>,
 }
 
@@ -241,7 +243,7 @@ impl<'a> Checker<'a> {
         self.protocol(row, faults, true, sink).map_err(CheckError::Write)
     }
 
-    /// Judges the totals, and checks the rows that were held back and turn out to be no totals.
+    /// Verifies the totals, and checks the held-back rows that turn out not to be totals.
     fn finish(&mut self, sink: &mut impl FnMut(Finding) -> io::Result<()>) -> io::Result<()> {
         for (row, is_sum) in self.stated.release() {
             let row = row.row();
@@ -269,12 +271,12 @@ impl<'a> Checker<'a> {
         sink: &mut impl FnMut(Finding) -> io::Result<()>,
     ) -> io::Result<()> {
         self.report.rows += 1;
-        // In a form that was not filled in every relation would hold: nothing is nothing.
+        // Skip a blank form: with all zeros, every relation would hold trivially.
         let filled = read && !faults.iter().any(|fault| fault.what == Malformed::Blank);
         if read {
             let [region, constituency, ..] = self.columns.identity;
             let cell = |place: Option<usize>| place.and_then(|place| row.cell(place)).unwrap_or_default().trim_ascii();
-            // Without a column for it, all rows are of one constituency, and regions do not matter.
+            // Without a constituency column, all rows count as one constituency and the region is ignored.
             self.neighbours.go_on_to([constituency.and(region), constituency].map(cell));
             faults.extend(self.identity(row));
             faults.extend(row.defect().map(|defect| self.fault(row, None, Malformed::Row(defect))));
@@ -360,7 +362,7 @@ impl<'a> Checker<'a> {
         note(&mut self.report.notices, what, || place);
     }
 
-    /// Fills [`Self::figures`], with gaps where there is no figure, and says why.
+    /// Parses the row into [`Self::figures`]. Each unreadable figure leaves a gap and is returned as an error.
     fn read(&mut self, row: &Row<'_>) -> Vec<RowFault> {
         let mut faults = Vec::new();
         if let Some((place, byte)) = row.undecodable() {
@@ -375,7 +377,7 @@ impl<'a> Checker<'a> {
         let (mut missing, mut there) = (0, 0);
         for (number, column) in self.columns.figures().enumerate() {
             let Some(column) = column else {
-                // A line that the table does not have: nothing is missing, and nothing is tested with it.
+                // The table has no column for this line. That is not an error, but relations that use it are skipped.
                 figures.push(None);
                 continue;
             };
@@ -392,7 +394,7 @@ impl<'a> Checker<'a> {
             figures.push(figure);
             mapped.push(figure);
         }
-        // A form that was not filled in is one fault, not one a line.
+        // Report a blank form as one error rather than one per line.
         if there == 0
             && faults.iter().all(|fault| fault.what == Malformed::Empty)
             && faults.len() == missing.min(ROW_FAULTS_MAX)
@@ -403,7 +405,7 @@ impl<'a> Checker<'a> {
         faults
     }
 
-    /// What keeps the cells of a row from being read at all.
+    /// Returns an error if the row is too long or has the wrong number of cells, so that it cannot be parsed at all.
     fn shape(&self, row: &Row<'_>) -> Option<RowFault> {
         if row.too_long {
             let what = row.defect().map_or(Malformed::TooLong { lines: row.lines }, Malformed::Row);
@@ -417,7 +419,7 @@ impl<'a> Checker<'a> {
         None
     }
 
-    /// A row has to say whose it is, and nobody has two.
+    /// Checks that the row names a station, and that no earlier row names the same one.
     fn identity(&mut self, row: &Row<'_>) -> Option<RowFault> {
         let precinct = self.columns.identity[3];
         let name = precinct.map(|place| row.text(place)).unwrap_or_default();
@@ -435,7 +437,7 @@ impl<'a> Checker<'a> {
         let mut hasher = blake3::Hasher::new();
         for (column, unique) in self.columns.identity.iter().zip(self.mapping.unique) {
             let cell = column.filter(|_| unique).map(|place| row.text(place)).unwrap_or_default();
-            // Most stations are numbers: then only the zeros in front have to go.
+            // Most stations are plain numbers, which only need their leading zeros removed.
             let key = if *column == precinct { station_key } else { same };
             let spelling = if is_number(cell.as_bytes()) { None } else { Some(key(&cell)) };
             let cell = spelling.as_deref().unwrap_or(&cell).trim_start_matches('0');
@@ -455,7 +457,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Tests every relation whose figures are there.
+    /// Tests every relation for which the row has figures.
     fn relations(
         &mut self,
         row: &Row<'_>,
@@ -490,7 +492,7 @@ impl<'a> Checker<'a> {
         Ok(())
     }
 
-    /// None if a figure is missing.
+    /// Evaluates both sides of a relation. Returns `None` if a figure is missing.
     fn sides(&self, number: usize, relation: &Relation, figures: &[Option<u64>]) -> Option<Sides> {
         let testable = self.testable.get(number).copied().unwrap_or_default();
         testable.then(|| sides(relation, |operand| self.value(figures, operand)))?
@@ -505,7 +507,7 @@ impl<'a> Checker<'a> {
                 let place = self.form.form.lines.iter().position(|line| line.code == code)?;
                 *figures.get(place)?
             }
-            // Where no column says "against all", nobody could vote so.
+            // Without an "against all" column, assume that the ballot had no such option.
             Operand::Valid if self.columns.against_all.is_none() => candidates(),
             Operand::Valid => Some(candidates()? + (*against_all)?),
             Operand::Candidates => candidates(),
@@ -545,7 +547,7 @@ impl<'a> Checker<'a> {
                 }
             }
         }
-        // Neighbours are the likelier ones.
+        // Prefer adjacent lines, which are more likely to have been swapped.
         if found.iter().any(|(one, other)| one + 1 == *other) {
             found.retain(|(one, other)| one + 1 == *other);
         }
@@ -574,7 +576,7 @@ impl<'a> Checker<'a> {
     }
 }
 
-/// By two of a hundred, or by fifteen.
+/// Whether the two sides differ by at least 2%, or by at least 15.
 fn apart(sides: Sides) -> bool {
     let difference = sides.left.abs_diff(sides.right);
     difference >= 15 || (difference > 0 && difference * 50 >= sides.left.max(sides.right))
@@ -584,7 +586,7 @@ fn is_number(cell: &[u8]) -> bool {
     !cell.is_empty() && cell.iter().all(u8::is_ascii_digit)
 }
 
-/// A cell as a figure: a whole number as spreadsheets write it, and inside it what the mapping says may stand there.
+/// Parses a cell as a whole number, allowing spreadsheet formats and the separators that the mapping declares.
 fn figure(row: &Row<'_>, column: usize, mapping: &Mapping, marks: Marks, empty: EmptyCells) -> Result<u64, Malformed> {
     let cell = row.cell(column).unwrap_or_default();
     let figure = if is_number(cell) && cell.len() < 16 {
@@ -610,7 +612,7 @@ fn figure(row: &Row<'_>, column: usize, mapping: &Mapping, marks: Marks, empty: 
     }
 }
 
-/// The beginning of a text that somebody else wrote, without control characters.
+/// Truncates untrusted text and replaces its control characters.
 fn excerpt(text: &str) -> String {
     const LETTERS: usize = 80;
     let clean = text.chars().map(|letter| if letter.is_control() { '\u{fffd}' } else { letter });

@@ -1,18 +1,18 @@
-//! A mapping to begin with: what a table looks like, as a mapping file with gaps.
+//! Generates a starter mapping file from a table, with blanks for the user to fill in.
 
 use std::fmt::Write as _;
 use std::io::Read;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::{Encoding, Format, Table, TableError, plain};
 
-/// Most columns that a draft lists.
+/// The maximum number of columns listed in a draft.
 const COLUMNS_LISTED_MAX: usize = 300;
 
-/// Finds out how a table was saved and writes a mapping for `form`, with the table's columns as comments and a gap (`""`)
-/// for each line. Lines whose title is a heading, word for word, are filled in.
+/// Detects a table's file format and drafts a mapping for `form`. The draft lists the table's columns as comments and
+/// has a blank (`""`) for each form line. A line whose title exactly matches a heading is filled in.
 ///
 /// # Errors
-/// [`TableError`]: the file is nothing that can be read.
+/// [`TableError`] if the file cannot be read as a table.
 pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String, TableError> {
     let mut table = Table::open(table, format)?;
     let is_transposed = table.transpose_station_columns()?;
@@ -31,7 +31,7 @@ pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String
     let encoding = table.encoding().unwrap_or(Encoding::Utf8).name().to_lowercase();
     if let Some(separator) = table.separator() {
         let separator = if separator == b'\t' { "tab".to_owned() } else { char::from(separator).to_string() };
-        // There is no word for UTF-16: it is known by its first bytes.
+        // The mapping has no setting for UTF-16, which is detected from the first bytes.
         if !table.is_utf16() {
             let _ = writeln!(text, "encoding = \"{encoding}\"");
         }
@@ -55,13 +55,13 @@ pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String
     Ok(text)
 }
 
-/// As [`draft_of`], from the beginning of a table that is known to be a text.
+/// Like [`draft_of`], but takes the first bytes of a text table. An error is returned as a comment.
 #[must_use]
 pub fn draft(form: &Form, head: &[u8]) -> String {
     draft_of(form, head, &Format::default()).unwrap_or_else(|error| format!("# {error}\n"))
 }
 
-/// A code as a key of a TOML table: bare where that is allowed.
+/// Formats a line's code as a TOML key, quoting it unless it is alphanumeric.
 fn key(code: &str) -> String {
     let bare = code.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if bare { code.to_owned() } else { format!("\"{code}\"") }

@@ -1,22 +1,22 @@
-//! What is found in a table of protocols.
+//! The findings and the summary from checking a table of protocols.
 
 use super::malformed::Malformed;
 use super::notice::Notice;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// Whose protocol a row is, as the table has it.
+/// A row's location, and the station that it belongs to according to the table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Place {
-    /// The line at which the row begins, from 1.
+    /// The one-based line on which the row starts.
     pub line: u64,
-    /// Region.
+    /// The region.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
-    /// Constituency.
+    /// The constituency.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub constituency: Option<String>,
-    /// The commission above.
+    /// The higher-level commission.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commission: Option<String>,
     /// The polling station.
@@ -27,48 +27,48 @@ pub struct Place {
 /// A relation that does not hold in a row.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Broken {
-    /// Where.
+    /// The row's location.
     #[serde(flatten)]
     pub place: Place,
-    /// Its place among the form's relations, from 0.
+    /// The relation's zero-based index in the form.
     #[serde(skip)]
     pub relation: usize,
-    /// What the left side gives, with everything subtracted moved over to the other side.
+    /// The value of the left side, after moving every subtracted term to the other side.
     pub left: u128,
-    /// What the right side gives.
+    /// The value of the right side.
     pub right: u128,
 }
 
-/// Why a row cannot be taken.
+/// The kind of error that makes a row malformed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FaultKind {
-    /// Another number of cells than the header.
+    /// The row has a different number of cells than the header.
     Width,
-    /// More bytes or cells than a row may have.
+    /// The row exceeds the limit on bytes or cells.
     TooLong,
-    /// Bytes that are no letters of the encoding.
+    /// The row has bytes that are invalid in the table's encoding.
     Undecodable,
     /// A figure is missing.
     Empty,
     /// All figures are missing or zero.
     Blank,
-    /// A figure below zero.
+    /// A figure is negative.
     Negative,
-    /// Not a whole number in decimal digits.
+    /// A figure is not a whole decimal number.
     NotANumber,
-    /// More than 4,294,967,295.
+    /// A figure exceeds 4,294,967,295.
     TooLarge,
-    /// A row that does not say of which polling station it is.
+    /// The row does not name a polling station.
     NoPrecinct,
-    /// The second row of one polling station.
+    /// An earlier row names the same polling station.
     DuplicatePrecinct,
     /// The row is hidden or struck through in the workbook.
     Hidden,
 }
 
 impl FaultKind {
-    /// As programs read it.
+    /// Returns the machine-readable code.
     #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
@@ -87,18 +87,18 @@ impl FaultKind {
     }
 }
 
-/// A fault of a row.
+/// An error in one row.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RowFault {
-    /// Where.
+    /// The row's location.
     #[serde(flatten)]
     pub place: Place,
-    /// What kind.
+    /// The kind of error.
     pub kind: FaultKind,
-    /// Place and name of the column, if it is one's.
+    /// The column's number and heading, if the error is in one cell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub column: Option<String>,
-    /// What it is.
+    /// The error's details.
     pub what: Malformed,
 }
 
@@ -111,16 +111,16 @@ pub enum Finding {
     Fault(RowFault),
 }
 
-/// How one relation did.
+/// The results of testing one relation across the table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RelationReport {
-    /// Its code.
+    /// The relation's code.
     pub code: String,
-    /// As the form writes it.
+    /// The relation as the form states it.
     pub expression: String,
-    /// Whether a protocol that breaks it stays out of the summary.
+    /// Whether a protocol that violates it is excluded from the summary.
     pub hard: bool,
-    /// Why it could not be tested in this table; none if it was.
+    /// Why the relation could not be tested in this table, or `None` if it could.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_tested: Option<String>,
     /// Rows in which it was tested.
@@ -129,18 +129,18 @@ pub struct RelationReport {
     pub broken: u64,
 }
 
-/// What a whole table gives. `rows` = `malformed` + `accepted`.
+/// The summary of a whole table. `rows` equals `malformed` + `accepted`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
     /// Protocols in the table, malformed ones included.
     pub rows: u64,
-    /// Rows that the mapping says are no protocols.
+    /// Rows that the mapping says to skip.
     pub skipped: u64,
-    /// Rows without a cell, which spreadsheets leave behind the last one.
+    /// Empty rows, which spreadsheets often leave at the end.
     pub empty: u64,
-    /// Rows that are sums of others; they are among the notices, too.
+    /// Rows that are totals of other rows. They are also listed in `notices`.
     pub sums: u64,
-    /// Rows with a fault. Relations are tested in them as far as they have the figures.
+    /// Rows with an error. Relations are still tested on the figures that could be read.
     pub malformed: u64,
     /// Rows whose figures could all be read.
     pub accepted: u64,
@@ -150,16 +150,16 @@ pub struct Report {
     pub broken_soft_only: u64,
     /// The form's relations in order.
     pub relations: Vec<RelationReport>,
-    /// Faults by kind; a row can have several.
+    /// The number of errors of each kind. A row can have several.
     pub faults: BTreeMap<&'static str, u64>,
-    /// What is possible and unlikely. It makes no table unclean.
+    /// Warnings about figures that are possible but unlikely. They do not affect whether the table is clean.
     pub notices: Vec<Notice>,
     /// Columns that the mapping does not mention.
     pub unused_columns: Vec<String>,
 }
 
 impl Report {
-    /// Nothing was found.
+    /// Whether no row is malformed or violates a relation.
     #[must_use]
     pub const fn is_clean(&self) -> bool {
         self.malformed == 0 && self.broken_hard == 0 && self.broken_soft_only == 0

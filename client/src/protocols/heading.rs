@@ -1,4 +1,4 @@
-//! Where a table's heading stands, and the one cause why a mapping does not fit it.
+//! Locates a table's heading, and diagnoses the root cause when a mapping does not fit it.
 
 use super::check::CheckError;
 use super::columns::Columns;
@@ -6,10 +6,10 @@ use super::mapping::Mapping;
 use std::io::Read;
 use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
 
-/// Rows below the heading in which names are looked for that are not where the mapping says.
+/// How many more rows are searched for column names that are not in the row that the mapping specifies.
 const ROWS_MORE: usize = 20;
 
-/// Why a table cannot be checked with a mapping: one cause, and what to write.
+/// The root cause of a mismatch between a table and a mapping. Most messages suggest the setting that fixes it.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Unfit {
     #[error("the table ends inside its header")]
@@ -46,7 +46,7 @@ impl From<Unfit> for CheckError {
     }
 }
 
-/// A row above the figures, or one that may be.
+/// One of the first rows, which may be part of the heading.
 struct Above {
     line: u64,
     cells: Vec<String>,
@@ -67,10 +67,10 @@ impl Above {
     }
 }
 
-/// Takes the rows above the figures and finds all columns.
+/// Consumes the heading rows and resolves the mapping's columns.
 pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<Columns, CheckError> {
     table.transpose_station_columns()?;
-    // Neither number is above `HEADER_ROWS_MAX`.
+    // Neither `header_rows` nor `names_row` exceeds `HEADER_ROWS_MAX`.
     let said = mapping.header_rows.map(|rows| rows as usize);
     let mut above = Vec::new();
     table.look(|row| {
@@ -102,7 +102,7 @@ pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<C
     Ok(columns)
 }
 
-/// The names of the columns where nothing is said of the heading; takes the rows down to it.
+/// Detects and consumes the heading when the mapping does not give its size, and returns the column names.
 fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[Above]) -> Result<Vec<String>, CheckError> {
     if let Some(fault) = &above[0].fault {
         return Err(CheckError::Table(fault.clone()));
@@ -112,13 +112,13 @@ fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[Above]) -> Re
     match table.heading_unless(&wanted, |cells| is_protocol(cells, mapping)) {
         Ok(heading) if heading.rows > 0 => Ok(heading.names),
         Ok(_) => Ok(vec![String::new(); above[0].cells.len()]),
-        // The first row says best what is not there.
+        // Fall back to the first row, which gives the clearest error about missing columns.
         Err(TableError::Columns { .. } | TableError::Twice { .. }) => Ok(above[0].cells.clone()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Why nothing fits, if it is one thing.
+/// Looks for a single root cause of the mapping's columns not being found.
 fn cause<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[Above]) -> Option<Unfit> {
     if let Some(better) = table.better_separator() {
         let name =
@@ -140,13 +140,13 @@ fn cause<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[Above]) -> Optio
     Some(Unfit::Lower { line: row.line, rows: at + 1 })
 }
 
-/// Whether a row has figures where the mapping wants them, and no words.
+/// Whether a row has numbers, and no words, in the columns where the mapping expects figures.
 fn is_protocol(cells: &[String], mapping: &Mapping) -> bool {
     let Ok(columns) = Columns::resolve(mapping, vec![String::new(); cells.len()]) else { return false };
     let cells: Vec<&String> = columns.figures().flatten().filter_map(|place| cells.get(place)).collect();
     let read: Vec<_> = cells.iter().map(|cell| Marks::default().read(cell)).collect();
     let whole: Vec<u64> = read.iter().flatten().copied().collect();
-    // Headings can be the lines' codes: 1, 2, 3.
+    // Consecutive numbers (1, 2, 3) are probably line codes used as headings.
     let counts = whole.len() > 2 && whole.windows(2).all(|pair| pair[0] + 1 == pair[1]);
     !whole.is_empty() && !counts && !read.contains(&Err(NotWhole::Other))
 }

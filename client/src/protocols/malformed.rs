@@ -1,4 +1,4 @@
-//! Why a row of a table is no protocol, with the particulars: for people in three languages, for programs by [`FaultKind`].
+//! The details of why a row is malformed, with messages in three languages. Programs use [`FaultKind`] instead.
 
 use super::finding::FaultKind;
 use serde::Serialize;
@@ -6,24 +6,24 @@ use std::fmt;
 use tamga_tables::read::{Defect, ROW_BYTES_MAX};
 use tamga_words::{Language, say};
 
-/// Why a row cannot be taken.
+/// Why a row is malformed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Malformed {
-    /// Another number of cells than the header.
+    /// The row has a different number of cells than the header.
     Width {
-        /// Cells of the row.
+        /// The number of cells in the row.
         cells: usize,
-        /// Cells of the header.
+        /// The number of cells in the header.
         due: usize,
-        /// Lines that the row takes; more than one where a quotation mark is open.
+        /// The number of lines that the row spans. More than one suggests an unclosed quotation mark.
         lines: u64,
     },
-    /// More bytes or cells than a row may have.
+    /// The row exceeds the limit on bytes or cells.
     TooLong {
-        /// Lines that the row takes.
+        /// The number of lines that the row spans.
         lines: u64,
     },
-    /// A byte that is no letter of the encoding.
+    /// A byte is invalid in the table's encoding.
     Undecodable {
         /// The byte.
         byte: u8,
@@ -32,19 +32,19 @@ pub enum Malformed {
     },
     /// A figure is missing.
     Empty,
-    /// No figure above zero: the form was not filled in.
+    /// No figure is above zero, so the form was not filled in.
     Blank,
-    /// A figure below zero, as it stands there.
+    /// A figure is negative. Holds the cell's text.
     Negative(String),
-    /// Not a whole number in decimal digits: what stands there instead, cut short.
+    /// A figure is not a whole decimal number. Holds the cell's text, truncated.
     NotANumber(String),
-    /// More than 4,294,967,295.
+    /// A figure exceeds 4,294,967,295.
     TooLarge,
-    /// A row that does not say of which polling station it is.
+    /// The row does not name a polling station.
     NoPrecinct,
-    /// The second row of one polling station.
+    /// An earlier row names the same polling station.
     DuplicatePrecinct {
-        /// Line of the first.
+        /// The line of the earlier row.
         first: u64,
     },
     /// The row cannot be trusted, for a reason that applies to any table.
@@ -52,7 +52,7 @@ pub enum Malformed {
 }
 
 impl Malformed {
-    /// As programs read it.
+    /// Returns the machine-readable kind of error.
     #[must_use]
     pub const fn kind(&self) -> FaultKind {
         match self {
@@ -72,7 +72,7 @@ impl Malformed {
         }
     }
 
-    /// For people.
+    /// Returns the error message in the given language.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         match self {
@@ -120,7 +120,7 @@ impl fmt::Display for Malformed {
     }
 }
 
-/// As its English sentence, whatever the language people read.
+/// Serialises as the English message, regardless of the output language.
 impl Serialize for Malformed {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)

@@ -1,26 +1,26 @@
-//! Old and foreign protocols from CSV, checked with the relations of a form: `tamga protocols check`.
+//! Checks tables of past or foreign protocols against a form's relations. This implements `tamga protocols check`.
 //!
 //! ```text
-//! file ─► `tamga_tables`: rows ─► columns (mapping ⋈ heading) ─► check (figures, relations) ─► sink: each finding, once
+//! file ─► `tamga_tables`: rows ─► columns (mapping ⋈ heading) ─► check (figures, relations) ─► sink: findings
 //!                                                                    └─► notices: possible, but unlikely
 //! ```
 //!
-//! | file | what |
+//! | module | purpose |
 //! |---|---|
-//! | `mapping` | [`Mapping`]: which column is which line, read from a file that people write |
-//! | `heading` | where a table's heading stands, and why a mapping does not fit it |
-//! | `columns` | the mapping applied to a heading: places of columns |
-//! | `draft` | [`draft`]: a mapping to fill in, made from a header |
-//! | `check` | [`check`]: the whole file |
-//! | `sums` | rows that are sums of others, and no protocols |
-//! | `stated_sums` | compares totals with their rows, wherever they stand |
-//! | `neighbours` | votes that stand one column too far |
-//! | `notice` | [`Notice`]: what is possible and unlikely |
+//! | `mapping` | [`Mapping`]: a user-written file that assigns columns to form lines |
+//! | `heading` | locates a table's heading, and explains why a mapping does not fit it |
+//! | `columns` | applies the mapping to a heading to get column indexes |
+//! | `draft` | [`draft`]: generates a starter mapping from a header |
+//! | `check` | [`check`]: checks the whole file |
+//! | `sums` | detects rows that are totals rather than protocols |
+//! | `stated_sums` | compares totals with their rows, whether above or below them |
+//! | `neighbours` | detects votes that have slipped by one column |
+//! | `notice` | [`Notice`]: warnings about possible but unlikely figures |
 //! | `finding` | [`Finding`], [`Report`] |
-//! | `malformed` | [`Malformed`]: why a row cannot be taken, in three languages |
+//! | `malformed` | [`Malformed`]: why a row is malformed, in three languages |
 //!
-//! Integers only. Nothing of a file is trusted: widths, lengths, bytes and figures are bounded, and what cannot be read is a
-//! finding with its line, never a guess.
+//! All arithmetic uses integers. The file is untrusted: widths, lengths, bytes and figures are bounded, and anything
+//! unreadable is reported with its line number rather than guessed.
 
 mod check;
 mod columns;

@@ -1,49 +1,50 @@
-//! What is possible and unlikely. Nothing of it makes a table wrong; a person should look.
+//! Warnings about rows that are possible but unlikely. They do not make a table invalid, but someone should review
+//! them.
 
 use super::finding::Place;
 use serde::Serialize;
 use tamga_words::{Language, say};
 
-/// Places that are listed of each notice; all are counted.
+/// The maximum number of rows listed per notice. All rows are counted.
 const PLACES_MAX: usize = 100;
 
-/// What is unlikely.
+/// The reason for a warning.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Unlikely {
-    /// A row that is the sum of others: it was left out.
+    /// The row is a total of other rows, and was skipped.
     Sum,
-    /// A row that is called a sum, and is not the sum of the rows above: it was left out.
+    /// The row is labelled as a total but does not match its rows. It was skipped.
     WrongSum,
-    /// A polling station that is called like a date.
+    /// A polling station's name looks like a date.
     Date,
-    /// Voters on the list, and no paper in the boxes.
+    /// The station has voters on its list, but no ballots were cast.
     NothingCast,
-    /// Three papers of a hundred are invalid, or more.
+    /// At least 3% of the ballots are invalid.
     Invalid,
-    /// Two figures that are nearly the same elsewhere are apart by 2 % or by 15.
+    /// Two figures that are usually close differ by at least 2%, or by at least 15.
     Apart {
-        /// The relation whose sides they are.
+        /// The relation that compares them.
         relation: String,
     },
-    /// Votes that are like those of other stations once they are moved by one column.
+    /// The votes resemble those of other stations only when shifted by one column.
     Neighbour,
-    /// A broken protocol holds if two lines are exchanged.
+    /// The protocol violates a relation, but would satisfy all of them if two lines were swapped.
     Exchanged {
-        /// One line of the form.
+        /// The code of one line.
         one: String,
-        /// The other one.
+        /// The code of the other line.
         other: String,
     },
-    /// The name of a group of rows: it was left out.
+    /// The row is a subheading, and was skipped.
     Subheading,
     /// A row without a station number among numbered ones. It may be a total, and was checked as a protocol.
     Unnumbered,
 }
 
 impl Unlikely {
-    /// For people.
+    /// Returns the warning's text in the given language.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         match self {
@@ -73,15 +74,15 @@ impl Unlikely {
     }
 }
 
-/// One thing that is unlikely, and where.
+/// One kind of warning, and the rows that it applies to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Notice {
-    /// What it is.
+    /// The reason for the warning.
     #[serde(flatten)]
     pub what: Unlikely,
-    /// In how many rows.
+    /// The number of affected rows.
     pub rows: u64,
-    /// The first of them.
+    /// The first affected rows.
     pub places: Vec<Place>,
 }
 

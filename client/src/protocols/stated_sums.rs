@@ -1,12 +1,12 @@
-//! Rows that may be totals. They are judged after the last row, because a total may stand above its rows.
+//! Tracks rows that may be totals. They are checked after the last row, because a total may come before its rows.
 
 use super::finding::Place;
 use super::notice::Unlikely;
 use tamga_tables::read::{OwnedRow, Position, Row, Totals};
 
-/// Rows without a station number that are held back. Later ones are checked as protocols at once.
+/// The maximum number of rows without a station number to hold back. Later ones are checked as protocols immediately.
 const HELD_MAX: usize = 1_000;
-/// Figures of named totals that are kept for comparison with their rows.
+/// The maximum number of figures from labelled totals that are kept for comparison with their rows.
 const FIGURES_MAX: usize = 1_600_000;
 
 #[derive(Debug)]

@@ -1,9 +1,9 @@
-//! Rows that are sums of the rows above them. Counted as protocols they would make every vote two.
+//! Detects rows that are totals of the rows above them. Treating one as a protocol would count every vote twice.
 
 /// Sums of figures, column by column.
 #[derive(Debug, Default)]
 struct Sum {
-    /// None where a row lacked a figure: then nothing can be compared.
+    /// A column is `None` if any row lacked its figure, so that it cannot be compared.
     figures: Vec<Option<u64>>,
     rows: u64,
 }
@@ -13,12 +13,13 @@ impl Sum {
         self.rows += 1;
         self.figures.resize(figures.len(), Some(0));
         for (sum, figure) in self.figures.iter_mut().zip(figures) {
-            // Cannot overflow: 32 bits each, and fifty million rows.
+            // Cannot overflow: figures have 32 bits, and there are at most fifty million rows.
             *sum = sum.zip(*figure).map(|(sum, figure)| sum + figure);
         }
     }
 
-    /// Whether the row has these sums in most columns, no other figure, and says something by it.
+    /// Whether a row equals this sum: more than half of its columns are comparable, all those match, and not all are
+    /// zero.
     fn is(&self, figures: &[Option<u64>]) -> bool {
         let mut known = self.figures.iter().zip(figures).filter_map(|(sum, figure)| sum.zip(*figure));
         let (count, above_zero) = (known.clone().count(), known.clone().any(|(sum, _)| sum > 0));
@@ -30,18 +31,19 @@ impl Sum {
 #[derive(Debug, Default)]
 pub(super) struct Sums {
     all: Sum,
-    /// Since the last row that was a sum: tables have one for each district.
+    /// The sum since the last total or subheading. Tables often have a subtotal for each district.
     part: Sum,
 }
 
 impl Sums {
-    /// Takes a protocol.
+    /// Adds a protocol.
     pub(super) fn add(&mut self, figures: &[Option<u64>]) {
         self.all.add(figures);
         self.part.add(figures);
     }
 
-    /// Whether a row is the sum of several others. Two stations may well have the same figures.
+    /// Whether a row is the sum of at least two others. Matching a single row is not enough: two stations may have the
+    /// same figures.
     pub(super) fn several(&self, figures: &[Option<u64>]) -> bool {
         [&self.part, &self.all].into_iter().any(|sum| sum.rows > 1 && sum.is(figures))
     }

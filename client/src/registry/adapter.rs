@@ -1,4 +1,4 @@
-//! Where the registry's knowledge comes from: an interface, and its file-backed form.
+//! The interface to the population register, and a file-backed implementation.
 
 use super::number::PersonalNumber;
 use super::roll_file::{RollFileError, SortedRoll, read_roll};
@@ -10,12 +10,12 @@ use std::path::Path;
 use tamga_ledger::ids::{RollLeaf, Tag};
 use tamga_platform::disk::Disk;
 
-/// A voter as the registry knows one. Not `Debug`: it holds the tag.
+/// A voter's entry in the registry. It does not implement `Debug`, because it holds the tag.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct RollEntry {
     /// The voter's tag.
     pub tag: Tag,
-    /// On whose roll the voter is.
+    /// The station whose roll lists the voter.
     pub home_station: u32,
 }
 
@@ -23,13 +23,13 @@ pub struct RollEntry {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RegistryError {
-    /// The roll file.
+    /// The roll file is unreadable or invalid.
     #[error(transparent)]
     RollFile(#[from] RollFileError),
-    /// The registry behind an adapter is not there now.
+    /// The registry behind the adapter is temporarily unavailable.
     #[error("the registry does not answer: {0}; ask again")]
     Unavailable(String),
-    /// It answers, and refuses this device.
+    /// The registry refused this device.
     #[error("the registry refuses this device: compare station, unit and key with the device's card")]
     Refused,
     /// The ledger has revoked this device's key.
@@ -37,22 +37,22 @@ pub enum RegistryError {
     Revoked,
 }
 
-/// The population register, as far as an election needs it. The real one stands behind Tunduk.
+/// The parts of the population register that an election needs. The real register is accessed through Tunduk.
 pub trait RegistryAdapter: Send + Sync {
-    /// Finds a voter by personal number; `None` if there is no such voter on the roll.
+    /// Looks up a voter by personal number. Returns `None` if the voter is not on the roll.
     ///
     /// # Errors
-    /// [`RegistryError::Unavailable`].
+    /// [`RegistryError::Unavailable`] if the register cannot be reached.
     fn find(&self, number: &PersonalNumber) -> Result<Option<RollEntry>, RegistryError>;
 
-    /// The rolls of all stations with voters, ascending by station, leaves ascending.
+    /// Returns the roll of every station that has voters. Stations and leaves are in ascending order.
     ///
     /// # Errors
-    /// [`RegistryError::Unavailable`].
+    /// [`RegistryError::Unavailable`] if the register cannot be reached.
     fn rolls(&self) -> Result<BTreeMap<u32, Vec<RollLeaf>>, RegistryError>;
 }
 
-/// A registry whose roll was read from a file. Holds roll leaves, no personal numbers; 20 bytes a voter.
+/// A registry whose roll was read from a file. It stores 20 bytes per voter, and no personal numbers.
 #[derive(Debug)]
 pub struct FileRegistry {
     keys: TagKeys,
@@ -60,10 +60,10 @@ pub struct FileRegistry {
 }
 
 impl FileRegistry {
-    /// Reads the roll.
+    /// Reads the roll from a reader.
     ///
     /// # Errors
-    /// [`RollFileError`]; nothing is imported then.
+    /// [`RollFileError`] if the roll is unreadable or has any invalid line. Nothing is imported in that case.
     pub fn read(reader: impl BufRead, keys: TagKeys) -> Result<Self, RollFileError> {
         Ok(Self { roll: read_roll(reader, &keys)?, keys })
     }
@@ -71,13 +71,13 @@ impl FileRegistry {
     /// Reads the roll from a file.
     ///
     /// # Errors
-    /// [`RollFileError`]; nothing is imported then.
+    /// [`RollFileError`] if the file is unreadable or has any invalid line. Nothing is imported in that case.
     pub fn open(disk: &dyn Disk, path: &Path, keys: TagKeys) -> Result<Self, RollFileError> {
         let file = FileReader::open(disk, path).map_err(|error| RollFileError::Io { line: 0, error })?;
         Self::read(BufReader::with_capacity(1 << 16, file), keys)
     }
 
-    /// Voters on all rolls.
+    /// Returns the total number of voters.
     #[must_use]
     pub fn voters(&self) -> usize {
         self.roll.len()

@@ -1,13 +1,14 @@
-//! An imported roll: what is left of a table of voters once tags are derived. Roll leaves by station, nothing that leads back to
-//! a person without the registry's and the commission's keys.
+//! An imported roll: the roll leaves of each station, derived from a table of voters. They cannot be linked to people
+//! without both the registry's and the commission's key.
 //!
 //! ```text
 //! "tamga roll v1\n" ‖ election id (32) ‖ stations u32 ‖ voters u64
 //! per station, ascending:  station u32 ‖ voters u32 ‖ roll leaves (16 each, ascending)
 //! BLAKE3 derive_key "tamga 2025 imported roll v1" over all that comes before (32)
 //! ```
-//! Integers are big-endian. The file is written under another name and gets its own when it is whole and durable; whoever reads it
-//! checks digest, order and counts first.
+//!
+//! Integers are big-endian. The file is written under a temporary name, and renamed once it is complete and durable.
+//! Readers check its digest, order and counts before using it.
 
 use super::adapter::{RegistryAdapter, RegistryError, RollEntry};
 use super::number::PersonalNumber;
@@ -26,18 +27,18 @@ const LEAF_BYTES: usize = 16;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ImportedRollError {
-    /// It cannot be read or written.
+    /// An I/O error.
     #[error("the imported roll cannot be read: {0}")]
     Io(#[from] io::Error),
-    /// It is not what an import writes.
+    /// The file is damaged, or is not an imported roll.
     #[error("this is no imported roll, or it is damaged: {0}; import again")]
     Damaged(&'static str),
-    /// It belongs to another election.
+    /// The roll belongs to another election.
     #[error("the imported roll is of election {found}, not of {asked}")]
     OtherElection {
-        /// Whose it is.
+        /// The roll's election.
         found: ElectionId,
-        /// Whose was asked for.
+        /// The expected election.
         asked: ElectionId,
     },
 }
@@ -46,15 +47,17 @@ pub enum ImportedRollError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImportedRoll {
     election: ElectionId,
-    /// Leaves ascending; a voter is on one roll only.
+    /// Each station's leaves in ascending order. A voter is on only one roll.
     stations: BTreeMap<u32, Vec<RollLeaf>>,
 }
 
 impl ImportedRoll {
-    /// Imports a table of voters. With `known` stations, a voter of another one is a fault. `progress` gets lines and bytes.
+    /// Imports a table of voters. If `known` is given, a voter at any other station is an error. `progress` receives
+    /// the number of lines and bytes read.
     ///
     /// # Errors
-    /// [`RollFileError`]: every fault by line; nothing is imported then.
+    /// [`RollFileError`] if the table is unreadable or has invalid lines, which are reported by number. Nothing is
+    /// imported in that case.
     pub fn import(
         table: impl BufRead,
         keys: &TagKeys,
@@ -64,11 +67,11 @@ impl ImportedRoll {
         Self::import_more(table, keys, known, None, progress)
     }
 
-    /// As [`import`](Self::import), with the voters of `earlier` tables of the same election: nobody may be on the
-    /// rolls of two stations, whichever table they came in. A table that was imported before can be imported again.
+    /// Like [`import`](Self::import), but adds to an `earlier` roll of the same election. No voter may be on the rolls
+    /// of two stations, even across tables. Importing the same table again is harmless.
     ///
     /// # Errors
-    /// As [`import`](Self::import).
+    /// Same as [`import`](Self::import).
     pub fn import_more(
         table: impl BufRead,
         keys: &TagKeys,
@@ -79,11 +82,11 @@ impl ImportedRoll {
         Ok(Self::import_table(table, &Format::default(), None, keys, known, earlier, progress)?.0)
     }
 
-    /// As [`import_more`](Self::import_more), from a table of which two `columns` or one sheet are wanted. Says what was read as
-    /// what.
+    /// Like [`import_more`](Self::import_more), but can select the two `columns` and the sheet. Also returns which
+    /// columns and rows were read.
     ///
     /// # Errors
-    /// As [`import`](Self::import).
+    /// Same as [`import`](Self::import).
     pub fn import_table(
         table: impl Read,
         format: &Format,
@@ -115,33 +118,33 @@ impl ImportedRoll {
         Ok((Self { election: *keys.election(), stations: by_station(&sorted) }, read, omitted))
     }
 
-    /// Whose election.
+    /// Returns the election's id.
     #[must_use]
     pub const fn election(&self) -> &ElectionId {
         &self.election
     }
 
-    /// Rolls by station; leaves ascending.
+    /// Returns each station's roll, with its leaves in ascending order.
     #[must_use]
     pub const fn stations(&self) -> &BTreeMap<u32, Vec<RollLeaf>> {
         &self.stations
     }
 
-    /// Voters on all rolls.
+    /// Returns the total number of voters.
     #[must_use]
     pub fn voters(&self) -> u64 {
         self.stations.values().map(|leaves| leaves.len() as u64).sum()
     }
 
-    /// Writes it; returns the digest that ends it.
+    /// Writes the roll and returns its trailing digest.
     ///
     /// # Errors
-    /// As the writer gives them.
+    /// Any error from the writer.
     pub fn write(&self, writer: &mut impl Write) -> io::Result<Digest> {
         let mut out = Digested { inner: writer, hasher: blake3::Hasher::new_derive_key(CONTEXT) };
         out.write_all(HEADER)?;
         out.write_all(self.election.as_ref())?;
-        // Fit: at most VOTERS_MAX voters were imported, and no station is without one.
+        // The casts fit: there are at most VOTERS_MAX voters, and every station has at least one.
         out.write_all(&(self.stations.len() as u32).to_be_bytes())?;
         out.write_all(&self.voters().to_be_bytes())?;
         for (station, leaves) in &self.stations {
@@ -157,10 +160,10 @@ impl ImportedRoll {
         Ok(digest)
     }
 
-    /// Reads what [`Self::write`] wrote, and checks it.
+    /// Reads and validates a roll that [`Self::write`] wrote.
     ///
     /// # Errors
-    /// [`ImportedRollError`].
+    /// [`ImportedRollError`] if reading fails, or the header, counts, order or digest are wrong.
     pub fn read(reader: &mut impl Read) -> Result<(Self, Digest), ImportedRollError> {
         let damaged = |what| Err(ImportedRollError::Damaged(what));
         let mut input = Digested { inner: reader, hasher: blake3::Hasher::new_derive_key(CONTEXT) };
@@ -181,7 +184,7 @@ impl ImportedRoll {
             if here == 0 || read > voters || stations.last_key_value().is_some_and(|(last, _)| *last >= station) {
                 return damaged("stations or their voters are not as announced");
             }
-            // Grows with what is really there.
+            // Do not preallocate from the untrusted count.
             let mut leaves: Vec<RollLeaf> = Vec::new();
             for _ in 0..here {
                 let leaf = RollLeaf(input.take::<LEAF_BYTES>()?);
@@ -201,10 +204,10 @@ impl ImportedRoll {
         Ok((Self { election, stations }, digest))
     }
 
-    /// Turns it into a registry that finds voters, for whoever holds both keys.
+    /// Converts the roll into a registry that can look voters up. This needs both tag keys.
     ///
     /// # Errors
-    /// [`ImportedRollError::OtherElection`].
+    /// [`ImportedRollError::OtherElection`] if the keys are for another election.
     pub fn into_registry(self, keys: TagKeys) -> Result<ImportedRegistry, ImportedRollError> {
         if self.election != *keys.election() {
             return Err(ImportedRollError::OtherElection { found: self.election, asked: *keys.election() });
@@ -215,12 +218,12 @@ impl ImportedRoll {
 
 fn by_station(sorted: &SortedRoll) -> BTreeMap<u32, Vec<RollLeaf>> {
     let mut stations: BTreeMap<u32, Vec<RollLeaf>> = BTreeMap::new();
-    // Sorted by leaf: each station's are, too.
+    // The input is sorted by leaf, so each station's leaves are too.
     sorted.iter().for_each(|(leaf, station)| stations.entry(*station).or_default().push(*leaf));
     stations
 }
 
-/// A registry over an imported roll.
+/// A registry backed by an imported roll.
 #[derive(Debug)]
 pub struct ImportedRegistry {
     keys: TagKeys,
@@ -240,7 +243,7 @@ impl RegistryAdapter for ImportedRegistry {
     }
 }
 
-/// Bytes that pass, and their digest.
+/// A reader or writer that hashes the bytes passing through it.
 struct Digested<'a, T> {
     inner: &'a mut T,
     hasher: blake3::Hasher,

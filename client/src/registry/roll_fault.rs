@@ -1,5 +1,5 @@
-//! What can be wrong with a table of voters, told in three languages. Texts never repeat a personal number: they end
-//! up in logs.
+//! Errors in a table of voters, with messages in three languages. Messages end up in logs, so they never include a
+//! personal number.
 
 use super::roll_file::{HEADER, LINE_BYTES_MAX};
 use std::fmt;
@@ -7,53 +7,53 @@ use tamga_tables::read::Defect;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// What is wrong with a line.
+/// An error in one line of a roll file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RollFault {
-    /// Its number in the file, from 1.
+    /// The one-based line number.
     pub line: u64,
-    /// What is wrong.
+    /// The kind of error.
     pub what: RollFaultKind,
 }
 
-/// What is wrong with a line. Never repeats what stands there: it may be a voter's number.
+/// The kind of error in a line. It never holds the line's text, which may be a personal number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RollFaultKind {
-    /// No line at all.
+    /// The file is empty.
     Empty,
     /// The first line is not the header.
     NoHeader,
-    /// More bytes than a line may have.
+    /// The line exceeds the length limit.
     TooLong,
-    /// Not UTF-8.
+    /// The line is not valid UTF-8.
     NotUtf8,
-    /// No comma.
+    /// The line has too few fields.
     OneField,
-    /// More than one comma.
+    /// The line has more than two fields.
     MoreFields,
-    /// The number is not 14 decimal digits.
+    /// The personal number is not 14 decimal digits.
     Number,
-    /// The station is not a number above zero.
+    /// The station is not a positive number.
     Station,
     /// The station has no roll in the definition.
     UnknownStation(u32),
-    /// The same voter as in another line.
+    /// The voter is already listed in an earlier line.
     SameVoter {
-        /// The first line.
+        /// The earlier line.
         first: u32,
     },
-    /// The same voter as in another line, at another station.
+    /// The voter is already listed at another station.
     TwoRolls {
-        /// The first line; 0 for a table that was imported earlier.
+        /// The earlier line, or 0 if the voter is in a table that was imported before.
         first: u32,
-        /// The station there.
+        /// The station in the earlier entry.
         before: u32,
-        /// The station here.
+        /// The station in this line.
         station: u32,
     },
-    /// No voter below the heading.
+    /// There are no voters below the heading.
     NoVoters,
-    /// Other columns than the two that are wanted.
+    /// The table has columns other than the two expected ones.
     OtherTable,
     /// The heading lacks a column that was named.
     NoColumns,
@@ -61,14 +61,14 @@ pub enum RollFaultKind {
     Rounded,
     /// The number has fewer than 14 digits.
     Short,
-    /// A spreadsheet has made a date of the station.
+    /// A spreadsheet has converted the station's number to a date.
     Date,
     /// The row cannot be trusted, for a reason that applies to any table.
     Row(Defect),
 }
 
 impl RollFaultKind {
-    /// For people.
+    /// Returns the error message in the given language.
     #[must_use]
     pub fn in_words(self, language: Language) -> String {
         match self {
@@ -124,7 +124,7 @@ impl RollFaultKind {
 }
 
 impl RollFault {
-    /// For people.
+    /// Returns the error message with its line number, in the given language.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         let (line, what) = (self.line, self.what.in_words(language));

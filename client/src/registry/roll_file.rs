@@ -1,7 +1,8 @@
-//! A roll from a table: header `pin,station`, or any two columns that somebody names; one voter a row.
+//! Reads a voter roll from a table with one voter per row. The table has the header `pin,station`, or the user names
+//! the two columns.
 //!
-//! `tamga_tables` reads the table however it was saved. Rows are streamed. Faults are collected by line, duplicates
-//! across the whole file included; with a single fault nothing is imported. Fault texts never repeat a personal number.
+//! `tamga_tables` handles the file format, and rows are streamed. Errors are collected by line, including duplicates
+//! anywhere in the file, and a single error fails the whole import. Error messages never include a personal number.
 
 use super::number::PersonalNumber;
 use super::roll_fault::{RollFault, RollFaultKind};
@@ -14,11 +15,11 @@ use tamga_tables::read::{
 };
 use zeroize::Zeroizing;
 
-/// Longest line read; a correct one has 14 digits, a comma and a station number.
+/// The maximum length of a line. A valid one has 14 digits, a comma and a station number.
 pub const LINE_BYTES_MAX: usize = 256;
-/// Most voters in one file.
+/// The maximum number of voters in one file.
 pub const VOTERS_MAX: usize = 50_000_000;
-/// Faults that are listed; all are counted.
+/// The maximum number of errors listed. All errors are counted.
 pub const FAULTS_LISTED_MAX: usize = 100;
 
 pub(super) const HEADER: &str = "pin,station";
@@ -26,38 +27,38 @@ pub(super) const HEADER: &str = "pin,station";
 /// One line of the file.
 #[derive(Debug, Clone)]
 pub struct RollLine {
-    /// Its number in the file, from 1 (the header).
+    /// The one-based line number, counting the header.
     pub line: u64,
-    /// The voter.
+    /// The voter's personal number.
     pub number: PersonalNumber,
     /// The voter's station.
     pub station: u32,
 }
 
-/// Why nothing was imported.
+/// An error that fails the import of a roll file.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RollFileError {
     /// The file cannot be read.
     #[error("the roll file cannot be read after line {line}: {error}")]
     Io {
-        /// The last whole line.
+        /// The last line that was read completely.
         line: u64,
-        /// Cause.
+        /// The underlying error.
         error: io::Error,
     },
-    /// Faults in lines.
+    /// Some lines are invalid.
     #[error("{total} lines of the roll file are wrong, nothing was imported; {}", listed(.faults))]
     Faults {
-        /// The first [`FAULTS_LISTED_MAX`], by line.
+        /// The first [`FAULTS_LISTED_MAX`] errors, in line order.
         faults: Vec<RollFault>,
-        /// All of them.
+        /// The total number of errors.
         total: u64,
     },
-    /// More voters than one file may have.
+    /// The file exceeds the limit on voters.
     #[error("the roll file has more than {VOTERS_MAX} voters")]
     TooManyVoters,
-    /// The file is no table that can be read.
+    /// The file cannot be read as a table.
     #[error(transparent)]
     Table(TableError),
 }
@@ -66,16 +67,16 @@ fn listed(faults: &[RollFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
 
-/// Which columns of a table are a voter's: by number, from 1, or by the text of the heading, with `*` for any letters.
+/// Selects a table's two columns, each by one-based number or by heading. In a heading, `*` matches any characters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RollColumns {
-    /// The personal number.
+    /// The column of personal numbers.
     pub pin: String,
-    /// The number of the station.
+    /// The column of station numbers.
     pub station: String,
 }
 
-/// What was taken for what, so that a person can see it.
+/// The columns and rows that were read, for the user to review.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollRead {
     /// Number and heading of the column with the personal numbers.
@@ -86,7 +87,7 @@ pub struct RollRead {
     pub first_line: u64,
     /// The line of the last voter.
     pub last_line: u64,
-    /// Lines of the first sums, which are left out.
+    /// The line numbers of the first few totals, which were skipped.
     pub sums: Vec<u64>,
 }
 
@@ -109,25 +110,25 @@ const STATIONS: &[&str] = &[
     "Polling station",
 ];
 
-/// Whole names. The first that a table has is taken.
+/// Headings for a full-name column. The first one that a table has is used.
 const NAMES: &[&str] =
     &["name", "ФИО", "ФИО*", "Фамилия*имя*", "Аты-жөнү", "*аты-жөнү*", "Фамилиясы*аты*", "Full name"];
 const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "Last name"];
 const GIVEN_NAMES: &[&str] = &["Имя", "Аты", "Given name", "First name"];
 const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", "Patronymic", "Middle name"];
 
-/// Sums of which the lines are kept.
+/// The maximum number of totals whose line numbers are kept.
 const SUMS_LISTED_MAX: usize = 100;
 
-/// The rows of a roll file, one at a time, in bounded memory.
+/// An iterator over the rows of a roll file that uses bounded memory.
 #[derive(Debug)]
 pub struct RollFile<R> {
-    /// Not opened yet.
+    /// The input, until the table has been opened.
     reader: Option<R>,
     table: Option<Table<R>>,
     format: Format,
     columns: Option<RollColumns>,
-    /// Places of number and station, from 0.
+    /// The zero-based indexes of the personal-number and station columns.
     places: [usize; 2],
     read: RollRead,
     /// Present from the heading to the last row.
@@ -135,7 +136,7 @@ pub struct RollFile<R> {
     /// Unread columns that the user has confirmed.
     ignored: Vec<String>,
     omitted: Option<Omitted>,
-    /// Faults that only the whole table shows, the last one first.
+    /// Errors that can only be detected after the last row, in reverse order.
     late_faults: Vec<RollFault>,
 }
 
@@ -146,7 +147,7 @@ impl<R: Read> RollFile<R> {
         Self::with_columns(reader, format, None)
     }
 
-    /// Starts reading a table of which two columns are wanted.
+    /// Starts reading a table, with the given format and choice of columns.
     pub const fn with_columns(reader: R, format: Format, columns: Option<RollColumns>) -> Self {
         let pin = (0, String::new());
         let read = RollRead { pin, station: (0, String::new()), first_line: 0, last_line: 0, sums: Vec::new() };
@@ -178,7 +179,8 @@ impl<R: Read> RollFile<R> {
         self.table.as_ref().map_or(0, Table::read_bytes)
     }
 
-    /// Finds out what the file is, and the two columns. After a fault nothing follows: every row would have it.
+    /// Detects the file format and finds the two columns. An error here ends the iteration, because it affects every
+    /// row.
     fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
         let mut table = match Table::open(reader, &self.format) {
             Ok(table) => table,
@@ -196,7 +198,7 @@ impl<R: Read> RollFile<R> {
             return fault(1, RollFaultKind::Empty);
         }
         let columns = self.columns.as_ref().map(|columns| [columns.pin.as_str(), columns.station.as_str()]);
-        // A number is a place, whatever the heading is.
+        // A number always selects a column by position, whatever the heading says.
         let number = |name: &&str| name.trim().parse::<usize>().ok().filter(|number| *number > 0);
         let names = columns.map(|columns| columns.map(|name| [name]));
         let wanted: Vec<Column<'_>> = match &names {
@@ -213,7 +215,7 @@ impl<R: Read> RollFile<R> {
                     line,
                     match first.iter().filter(|name| !name.is_empty()).count() {
                         _ if columns.is_some() => RollFaultKind::NoColumns,
-                        // A table whose rows have two values lacks its heading; one with more columns is another table.
+                        // A two-column table just lacks its header. With more columns it is probably a different table.
                         0..=2 => RollFaultKind::NoHeader,
                         _ => RollFaultKind::OtherTable,
                     },
@@ -227,7 +229,7 @@ impl<R: Read> RollFile<R> {
             None => found.next().unwrap_or_default(),
         };
         self.places = [place(columns.map(|columns| columns[0])), place(columns.map(|columns| columns[1]))];
-        // More than two columns can have names and addresses: then a person has to say which ones are meant.
+        // Extra columns may hold names and addresses, so the user must say which two to read.
         if self.columns.is_none() && heading.names.iter().filter(|name| !name.is_empty()).count() > 2 {
             return fault(heading.line, RollFaultKind::OtherTable);
         }
@@ -264,7 +266,7 @@ impl<R: Read> RollFile<R> {
                 }
             };
             let line = row.line;
-            // A quotation mark that is never closed: the voters below it are in its cell.
+            // An unclosed quotation mark has swallowed the following voters into one cell.
             if row.too_long && row.lines > 1 && row.defect().is_none() {
                 return Err(RollFileError::Table(TableError::TooLong { line }));
             }
@@ -298,7 +300,8 @@ impl<R: Read> RollFile<R> {
     }
 }
 
-/// Where a table has the personal numbers, and the names: these in one column, or in several as registers have them.
+/// Returns the column of personal numbers and the columns of names. A name is either in one column, or split into
+/// several as in population registers.
 pub(crate) fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
     let mut columns = [
         Column::due("pin", PINS),
@@ -308,7 +311,7 @@ pub(crate) fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<u
         Column::optional("father's name", FATHERS_NAMES),
     ];
     let heading = match table.heading(&columns) {
-        // Nothing of the table is taken yet.
+        // No rows have been consumed yet, so the search can be retried.
         Err(error @ TableError::Columns { .. }) => {
             (columns[1].due, columns[2].due) = (false, true);
             table.heading(&columns).map_err(|_| error)?
@@ -321,7 +324,7 @@ pub(crate) fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<u
     Ok((pin.unwrap_or_default(), names))
 }
 
-/// A file that cannot be read, or is no table.
+/// Converts the error for a file that cannot be read or is not a table.
 fn unusable<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
     match error {
         TableError::Read { line, error } => Err(RollFileError::Io { line, error }),
@@ -351,7 +354,8 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
     Ok(RollLine { line: row.line, number, station })
 }
 
-/// A personal number as it stands, in groups (`1 0101 1990 00001`), or as a spreadsheet writes a number of fourteen digits.
+/// Parses a personal number that is written plainly, in groups (`1 0101 1990 00001`), or in a spreadsheet's number
+/// format.
 pub(crate) fn number(text: &str) -> Result<PersonalNumber, RollFaultKind> {
     if let Ok(number) = PersonalNumber::typed(text) {
         return Ok(number);
@@ -359,7 +363,7 @@ pub(crate) fn number(text: &str) -> Result<PersonalNumber, RollFaultKind> {
     match Marks::default().read(text) {
         Ok(number) => {
             let digits = Zeroizing::new(number.to_string());
-            // Zeros in front cannot be put back: a digit may as well be missing elsewhere.
+            // Do not restore leading zeros: the missing digit could be anywhere.
             let short = if digits.len() < 14 { RollFaultKind::Short } else { RollFaultKind::Number };
             digits.parse().map_err(|_| short)
         }
@@ -371,29 +375,29 @@ pub(crate) fn number(text: &str) -> Result<PersonalNumber, RollFaultKind> {
 impl<R: Read> Iterator for RollFile<R> {
     type Item = Result<Result<RollLine, RollFault>, RollFileError>;
 
-    /// The next row: read, or read but faulty, or unreadable (then nothing follows).
+    /// Returns the next row. The inner error is an invalid row; the outer one is a fatal error that ends the file.
     fn next(&mut self) -> Option<Self::Item> {
         self.next_voter().transpose()
     }
 }
 
-/// What a whole file gives: roll leaves ascending, each with its station. 20 bytes a voter.
+/// Roll leaves in ascending order, each with its station. Takes 20 bytes per voter.
 pub(super) type SortedRoll = Vec<(RollLeaf, u32)>;
 
-/// Reads a whole file into sorted roll leaves, or reports every fault.
+/// Reads a whole file into sorted roll leaves, each with its station.
 ///
 /// # Errors
-/// [`RollFileError`]; nothing is imported then.
+/// [`RollFileError`] if the file is unreadable or has invalid lines. Nothing is imported in that case.
 pub fn read_roll(reader: impl BufRead, keys: &TagKeys) -> Result<Vec<(RollLeaf, u32)>, RollFileError> {
     Ok(read_roll_with(RollFile::new(reader), keys, None, Vec::new(), |_, _| {})?.0)
 }
 
-/// Lines between two reports of progress.
+/// The number of lines between progress reports.
 const PROGRESS_LINES: u64 = 4_096;
 
-/// As [`read_roll`]; with `known` stations, a voter of another one is a fault. `earlier` are voters imported from
-/// other tables: who is among them at another station is a fault, who is there at the same one is not. `progress`
-/// gets lines and bytes.
+/// Like [`read_roll`], with more checks. If `known` is given, a voter at any other station is an error. `earlier` has
+/// the voters from previous tables, who may reappear only at the same station. `progress` receives the number of lines
+/// and bytes read.
 pub(super) fn read_roll_with(
     mut file: RollFile<impl Read>,
     keys: &TagKeys,
@@ -402,7 +406,7 @@ pub(super) fn read_roll_with(
     mut progress: impl FnMut(u64, u64),
 ) -> Result<(SortedRoll, RollRead, Omitted), RollFileError> {
     let mut faults = Faults::default();
-    // Each with its line; 0 for who was imported earlier.
+    // Each voter with their line number, which is 0 for those imported earlier.
     let mut voters: Vec<(RollLeaf, u32, u32)> = earlier.into_iter().map(|(leaf, station)| (leaf, station, 0)).collect();
     while let Some(line) = file.next() {
         if file.line().is_multiple_of(PROGRESS_LINES) {
@@ -415,7 +419,7 @@ pub(super) fn read_roll_with(
                     let what = RollFaultKind::UnknownStation(voter.station);
                     faults.add(RollFault { line: voter.line, what });
                 }
-                // Fits: there are at most VOTERS_MAX good lines, and bad ones fail the import.
+                // The cast fits: there are at most VOTERS_MAX valid lines, and invalid ones fail the import.
                 voters.push((keys.tag(&voter.number).roll_leaf(), voter.station, voter.line as u32));
             }
             Err(fault) => faults.add(fault),
@@ -444,11 +448,11 @@ pub(super) fn read_roll_with(
     ))
 }
 
-/// The first faults by line, and how many there are.
+/// The first errors in line order, and the total number of errors.
 #[derive(Default)]
 struct Faults {
     listed: BTreeMap<u64, RollFault>,
-    /// What a spreadsheet does to a whole column is told once.
+    /// Kinds of error already listed. Spreadsheet damage affects a whole column, so it is listed only once.
     told: Vec<RollFaultKind>,
     total: u64,
 }

@@ -27,10 +27,10 @@ pub(super) enum ArrangeError {
     Length { given: usize, number: u32, due: usize },
 }
 
-/// What a heading says about its column.
+/// The meaning of a column, according to its heading.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Label {
-    /// Nothing: the column's place decides.
+    /// No label: the column's index determines its position.
     None,
     /// A bare number: the position on the ballot, from 1.
     Position(usize),

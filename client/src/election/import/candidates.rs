@@ -1,4 +1,4 @@
-//! A table of candidates as constituencies.
+//! Converts a table of candidates into a definition's constituencies.
 
 use super::{CONSTITUENCY_NAMES, ImportError, RowFault, RowFaults, number_in, says, take_from_above};
 use crate::election::lists::has_lost_letters;
@@ -127,27 +127,27 @@ const SIGNIFICANT: &[&str] = &[
     "seat*",
     "registered",
 ];
-/// Rows of a table: twice the candidates that all ballots can hold, since some will have withdrawn.
+/// The maximum number of rows: twice what all ballots can hold, since some candidates will have withdrawn.
 const ROWS_MAX: usize = 2 * CONSTITUENCIES_MAX * CANDIDATES_MAX;
 
-/// Constituencies as a table says them.
+/// The constituencies imported from a table of candidates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Ballots {
-    /// How many constituencies.
+    /// The number of constituencies.
     pub constituencies: usize,
-    /// Names on the ballots.
+    /// The number of candidates on the ballots.
     pub candidates: usize,
-    /// Names that are on none.
+    /// The number of candidates who are not on a ballot.
     pub not_on_ballot: usize,
-    /// The first and the last name, for whoever compares.
+    /// The names of the first and the last candidate, for checking against the table.
     pub first_and_last: Option<(String, String)>,
-    /// Names that stand in the table in one language only, and now in both.
+    /// The number of names that were given in only one language and copied to the other.
     pub one_language: usize,
-    /// Rows that are sums.
+    /// Rows that were skipped as totals.
     pub totals: Vec<u64>,
-    /// Rows that have the constituency of the row above, because their own cell is empty.
+    /// Rows whose constituency cell was empty and was filled in from the row above.
     pub from_above: Vec<u64>,
-    /// The file of the definition.
+    /// The generated TOML file for the definition.
     #[serde(skip)]
     pub file: String,
 }
@@ -157,7 +157,7 @@ struct One {
     place: Option<u32>,
     ky: String,
     ru: String,
-    /// The other language's name is this one, too.
+    /// Whether the name was given in only one language and copied to the other.
     one_language: bool,
     woman: bool,
     status: Option<&'static str>,
@@ -171,10 +171,11 @@ struct Constituency {
     candidates: Vec<One>,
 }
 
-/// Reads a table of candidates. What it does not say comes from `known`, the constituencies that the definition has, or from `seats`.
+/// Reads a table of candidates. Missing titles and numbers of seats come from `seats` or from `known`, the
+/// constituencies that the definition already has.
 ///
 /// # Errors
-/// [`ImportError`]: the table as a whole, or every row that says nothing or more than one thing.
+/// [`ImportError`] if the table cannot be read, or has incomplete or ambiguous rows. All such rows are listed.
 pub fn candidates(
     table: Table<impl Read>,
     known: &BTreeMap<u32, (u32, Title)>,
@@ -281,7 +282,7 @@ fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
         None
     });
     let place = number_in(row, Noun::Quantity, PLACE);
-    // Else the order of the rows would be that of the ballot.
+    // Ignoring an unreadable position would silently make the row order the ballot order.
     if place.is_none() && status.is_none() && !row.text(PLACE).is_empty() {
         faults.add(row.line, unread(row, PLACE, "№"));
     }
@@ -289,13 +290,14 @@ fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
     Some(One { line: row.line, place, ky, ru, one_language, woman, status })
 }
 
-/// A cell that should be a number.
+/// Returns the error for a cell that should be a number but is not.
 fn unread(row: &Record, column: usize, name: &str) -> RowFault {
     let why = row.figure_as(Noun::Quantity, column).err().unwrap_or(NotWhole::Other);
     RowFault::Figure { column: name.to_owned(), why }
 }
 
-/// What keeps somebody from the ballot; none for who is on it, and nothing at all for other words.
+/// Parses a status. Returns `Some(None)` for a candidate on the ballot, `Some(Some(reason))` for one who is not, and
+/// `None` for unrecognised text.
 fn status(text: &str) -> Option<Option<&'static str>> {
     // Words that add a date or a reason without changing the status.
     const FILLER: &[&str] = &[
@@ -361,7 +363,7 @@ impl Constituency {
         (seats.is_none() || seats == self.seats) && (title.is_empty() || title == self.title)
     }
 
-    /// Puts the candidates in the order of the ballot: by their places where the table has them, else as they stand.
+    /// Sorts the candidates by ballot position if the table has positions. Otherwise the row order is kept.
     fn in_order(&mut self, number: u32, faults: &mut RowFaults) {
         let on_ballot = || self.candidates.iter().filter(|one| one.status.is_none());
         let mut places: Vec<u32> = on_ballot().filter_map(|one| one.place).collect();
@@ -374,7 +376,7 @@ impl Constituency {
         if !places.into_iter().eq(1..=due as u32) {
             faults.add(self.line, RowFault::Places { constituency: number, places: shown, due });
         }
-        // Those without a place stay at the end.
+        // Candidates without a position go last.
         self.candidates.sort_by_key(|one| one.place.filter(|_| one.status.is_none()).unwrap_or(u32::MAX));
     }
 

@@ -1,11 +1,11 @@
-//! Candidates and stations out of a spreadsheet, as the lists of a definition.
+//! Imports candidates and stations from a spreadsheet into a definition's lists.
 //!
 //! ```text
-//! table ─► rows by the names of their columns ─► every doubtful row, once ─┬─► faults: nothing is written
-//!                                                                         └─► constituencies.toml, stations.toml
+//! table ─► match columns by heading ─► check all rows in one pass ─┬─► errors: nothing is written
+//!                                                                  └─► constituencies.toml, stations.toml
 //! ```
 //!
-//! Nothing is guessed: a row that can be meant in two ways is a fault with its line.
+//! The importer never guesses: an ambiguous row is reported as an error with its line number.
 
 mod candidates;
 mod folder;
@@ -24,12 +24,12 @@ use tamga_tables::read::{
     Cell, Defect, NotWhole, Noun, Record, TableContents, TableError, is_garbled, is_one_of, words,
 };
 
-/// The file that has the constituencies with their candidates.
+/// The name of the file that lists the constituencies and their candidates.
 pub const CONSTITUENCIES_FILE: &str = "constituencies.toml";
-/// The file that has the stations.
+/// The name of the file that lists the stations.
 pub const STATIONS_FILE: &str = "stations.toml";
 
-/// What the column of a constituency's number is called.
+/// The accepted headings for the column of constituency numbers.
 const CONSTITUENCY_NAMES: &[&str] = &[
     "№ округа",
     "Номер округа",
@@ -42,170 +42,170 @@ const CONSTITUENCY_NAMES: &[&str] = &[
     "District",
 ];
 
-/// What is wrong with a table.
+/// An error from importing a table.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    /// The table as a whole.
+    /// The table as a whole is unusable.
     #[error(transparent)]
     Table(#[from] TableError),
-    /// Its rows.
+    /// Individual rows are invalid.
     #[error("{0}")]
     Rows(RowFaults),
 }
 
-/// Rows that say nothing, or more than one thing.
+/// The errors in a table's incomplete or ambiguous rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct RowFaults {
-    /// Each with its line, or row of a workbook.
+    /// Each error with its line number, or its row number in a workbook.
     pub list: Vec<(u64, RowFault)>,
 }
 
-/// What is wrong with a row.
+/// An error in one row of a table.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RowFault {
-    /// No such number.
+    /// The cell does not contain a constituency number.
     #[error("“{text}” has no number of a constituency")]
     Constituency {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// The same.
+    /// The cell does not contain a station number.
     #[error("“{text}” has no number of a station")]
     Station {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// Twice the same station.
+    /// The station is listed twice.
     #[error("station {number} is there twice: also in row {line}")]
     Again {
-        /// Its number.
+        /// The station's number.
         number: u32,
-        /// Where it stands first.
+        /// The line of the earlier occurrence.
         line: u64,
     },
-    /// Who?
+    /// The candidate's name is missing.
     #[error("the name is missing")]
     Nameless,
-    /// Neither a man nor a woman.
+    /// The candidate's sex is not recognised.
     #[error("“{text}” is no sex: write м or ж")]
     Sex {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// Is the name on the ballot or not?
+    /// The status is not recognised, so it is unclear whether the candidate is on the ballot.
     #[error("“{text}” is no status: write registered, withdrawn, refused or struck-out")]
     Status {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// The numbers are not those of the ballot.
+    /// The ballot positions do not run from 1 to the number of candidates.
     #[error(
         "constituency {constituency}: the places on the ballot are {places}, and 1 to {due} are due. If the column \
          numbers the rows of the table, call it otherwise: the order of the rows counts then"
     )]
     Places {
-        /// Which constituency.
+        /// The constituency's number.
         constituency: u32,
-        /// As they stand in the table.
+        /// The positions, in the table's order.
         places: String,
         /// How many candidates are on the ballot.
         due: usize,
     },
-    /// One constituency, two titles or numbers of seats.
+    /// The constituency's title or number of seats contradicts an earlier row.
     #[error("constituency {constituency} is called, or has seats, otherwise than in the rows above")]
     Otherwise {
-        /// Which constituency.
+        /// The constituency's number.
         constituency: u32,
     },
-    /// How many are elected?
+    /// The constituency's number of seats is missing.
     #[error("constituency {constituency} has no number of seats: add a column “Мандаты”, or give --seats")]
     Seats {
-        /// Which constituency.
+        /// The constituency's number.
         constituency: u32,
     },
-    /// Saved in a code page without Kyrgyz letters.
+    /// The table was saved in a code page that lacks the Kyrgyz letters.
     #[error(
         "{count} names have lost letters, the first is “{name}”: the table was saved without ң, ө, ү. Save the \
          original as .xlsx, or as CSV UTF-8"
     )]
     LostLetters {
-        /// How many names.
+        /// The number of affected names.
         count: usize,
-        /// One of them.
+        /// The first affected name.
         name: String,
     },
-    /// A number, and no station or no unit of the election has it.
+    /// The election has no such station or unit.
     #[error("the election has no unit {unit}")]
     Unit {
-        /// As it was read.
+        /// The unit, as read from the table.
         unit: String,
     },
     /// A cell has votes for a candidate of another constituency.
     #[error("{column}: there is a figure, and the station's ballot has no such candidate")]
     NotOnBallot {
-        /// What the column is called.
+        /// The column's heading.
         column: String,
     },
-    /// A line of the form without a figure.
+    /// A line of the form has no figure.
     #[error("line {code} of the form is missing")]
     Line {
-        /// Its code.
+        /// The line's code.
         code: String,
     },
-    /// No votes.
+    /// The candidates' votes are missing.
     #[error("the candidates' votes are missing")]
     Votes,
-    /// Votes of other constituencies only.
+    /// The station has no constituency of its own, so all its ballots are remote.
     #[error("station {station} has no constituency of its own: draft its protocol alone, with --remote")]
     Homeless {
-        /// Its number.
+        /// The station's number.
         station: u32,
     },
-    /// A paper that was not scanned.
+    /// The scan of the paper protocol is missing.
     #[error("there is no scan {name}")]
     Scan {
-        /// How it has to be called.
+        /// The expected file name.
         name: String,
     },
-    /// A figure of a protocol.
+    /// A cell does not contain a whole number.
     #[error("{column}: {why}")]
     Figure {
-        /// What the column is called.
+        /// The column's heading.
         column: String,
-        /// What stands there.
+        /// Why the cell could not be read as a number.
         why: NotWhole,
     },
-    /// Neither at home in a constituency nor abroad.
+    /// The kind of station is not recognised.
     #[error(
         "“{text}” is no kind of station: write ordinary, remote or abroad; without a constituency it is not ordinary"
     )]
     Kind {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// When does it open?
+    /// The opening or closing time is not a valid time of day.
     #[error("“{text}” is no time of day: write 08:00")]
     Time {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// Whose clock is it?
+    /// The UTC offset is not valid.
     #[error("“{text}” is no offset from UTC: write +06:00")]
     Offset {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
-    /// A station abroad without an offset from UTC: it would open by the clock of Bishkek.
+    /// A station abroad has no UTC offset, so it would open on Bishkek time.
     #[error(
         "a station abroad opens by the clock of its place: write its offset from UTC, like +09:00, into a column \
          “Часовой пояс”"
     )]
     Clock,
-    /// How many?
+    /// The number of units is not a whole number.
     #[error("“{text}” is no number of units")]
     Units {
-        /// The cell.
+        /// The cell's text.
         text: String,
     },
     /// The row cannot be trusted, for a reason that applies to any table.
@@ -253,7 +253,8 @@ impl RowFaults {
         Self { list: table.defects.iter().map(|(line, defect)| (*line, RowFault::Row(*defect))).collect() }
     }
 
-    /// Reports garbled names by row. Names that have lost letters are one fault: the whole table was saved so.
+    /// Reports each garbled name by row. Lost letters are reported once, because they come from how the table was
+    /// saved.
     fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
         let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
         for (line, name) in garbled {
@@ -276,17 +277,17 @@ impl RowFaults {
     }
 }
 
-/// A number above zero that stands alone, or among words that describe `noun`: `5`, `5.0`, `Округ № 5`.
+/// Parses a positive number, either alone or among words that describe `noun`: `5`, `5.0`, `Округ № 5`.
 fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
     let number = row.figure_as(noun, column).ok();
     number.and_then(|number| u32::try_from(number).ok()).filter(|number| *number > 0)
 }
 
-/// Gives a row without a constituency that of the row above, as merged cells are saved: one filled, several empty. Returns
-/// the lines of these rows, to be shown: a cell that was forgotten looks the same.
+/// Fills each empty constituency cell from the row above, because merged cells are saved as one filled cell followed by
+/// empty ones. Returns the affected lines for the user to review, since a forgotten cell looks the same.
 ///
-/// A column that says the same in two rows, one below the other, has no merged cells: what is empty there is a fault.
-/// Nothing is taken from above a subheading, but a subheading that names a constituency counts for the rows below it.
+/// If two consecutive rows have the same value, the column has no merged cells and an empty cell is an error. Values do
+/// not carry over a subheading, but a subheading that names a constituency applies to the rows below it.
 fn take_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
     let rows = &mut table.records.rows;
     let mut subheadings = table.subheadings.iter().peekable();

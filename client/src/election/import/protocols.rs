@@ -1,12 +1,12 @@
-//! A table of protocols as people type them from paper: a row for each unit.
+//! Reads a table of protocols that were typed in from paper, with one row per unit.
 //!
-//! | in the row | is |
+//! | input | meaning |
 //! |---|---|
-//! | a column that is called by a candidate | votes for the one who has this name on the unit's own ballot |
-//! | a figure in a column that the unit's ballot does not have | a fault: votes have slipped into a neighbour's column |
-//! | no column for invalid papers | those of the form's line that has to equal them |
-//! | no figure at all | a protocol that was not typed yet |
-//! | a figure that a copy does not show | left out and told; a commission that enters papers needs them all |
+//! | a column headed by a candidate's name | votes for the candidate of that name on the unit's own ballot |
+//! | a figure in a column that is not on the unit's ballot | an error: votes have slipped into a neighbouring column |
+//! | no column for invalid ballots | the figure comes from the form line that must equal it |
+//! | a row without any figure | a protocol that has not been typed in yet |
+//! | a figure that is illegible on a copy | skipped and reported; a commission must enter every figure |
 
 use super::{ImportError, RowFault, RowFaults, number_in};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,55 +21,55 @@ use tamga_tables::read::{
 
 const STATION: usize = 0;
 const UNIT: usize = 1;
-/// The columns before it are those above.
+/// The index of the first form-line column, after the two above.
 const LINES: usize = 2;
-/// Rows in which names of candidates are looked for: no table has a longer head.
+/// How many rows are searched for candidates' names. No table has a longer heading.
 const HEAD_ROWS: usize = 50;
-/// Rows of one table: several for each station of the largest election.
+/// The maximum number of rows: several for each station of the largest election.
 const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 
-/// A protocol that was typed.
+/// One protocol read from a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TypedProtocol {
-    /// Its row.
+    /// The row number in the table.
     pub row: u64,
-    /// Whose it is.
+    /// The unit that the protocol belongs to.
     pub unit: UnitId,
-    /// Lines of the form that the row has, by code.
+    /// The form lines that the row has figures for, by code.
     pub lines: Vec<(String, u64)>,
     /// Counts by ballot position: candidates, against all, invalid. Empty if the row has none. `None` is a count that
     /// cannot be read on a copy.
     pub counts: Vec<Option<u64>>,
 }
 
-/// Protocols of a table.
+/// The protocols read from a table, and what was skipped.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TypedProtocols {
-    /// In the order of the rows.
+    /// The protocols, in row order.
     pub protocols: Vec<TypedProtocol>,
     /// Figures that cannot be read on a copy, each with its row.
     pub illegible: Vec<(u64, RowFault)>,
     /// Rows without any figure.
     pub blank: Vec<u64>,
-    /// Rows that are sums.
+    /// Rows that were skipped as totals.
     pub totals: Vec<u64>,
-    /// Columns that are none of the form's and none of the ballot's.
+    /// Columns that match neither a form line nor a ballot position.
     pub unused: Vec<String>,
 }
 
-/// Reads a table of protocols of one form. Columns are named by the codes or titles of the form's lines, and by the places or names of
-/// the candidates.
+/// Reads a table of protocols that use one form. A column is headed by a form line's code or title, or by a candidate's
+/// position or name.
 ///
 /// # Errors
-/// [`ImportError`]: the table as a whole, or every row that cannot be taken.
+/// [`ImportError`] if the table cannot be read or has invalid rows. All such rows are listed.
 pub fn protocols(table: Table<impl Read>, known: &Definition, form: &Form) -> Result<TypedProtocols, ImportError> {
     read_protocols(table, known, form, false).map(|(typed, _)| typed)
 }
 
-/// As [`protocols`], for copies in the hands of observers: of one unit several people may have one.
+/// Like [`protocols`], but for observers' copies, of which one unit may have several.
 ///
 /// # Errors
-/// As [`protocols`].
+/// Same as [`protocols`].
 pub fn copies(table: Table<impl Read>, known: &Definition, form: &Form) -> Result<TypedProtocols, ImportError> {
     read_protocols(table, known, form, true).map(|(typed, _)| typed)
 }
@@ -126,7 +126,7 @@ pub fn read_protocols(
         let own = ballot.own(unit);
         let counts = ballot.columns(&own, |column| !row.text(column).is_empty());
         used.extend(own.iter().filter_map(|column| at(*column)));
-        // Otherwise each row would be said to lack a figure, and the cause would not be told.
+        // Report a missing column once. Otherwise every row would report a missing figure and hide the cause.
         let absent = counts.iter().enumerate().filter(|(_, column)| at(**column).is_none());
         let absent: Vec<String> = absent.map(|(place, column)| ballot.wanted(unit, place, &title(*column))).collect();
         if !absent.is_empty() {
@@ -136,7 +136,7 @@ pub fn read_protocols(
         let mut figure = |column: usize| {
             let read = row.figure(column);
             if let Err(why) = read {
-                // What a copy does not show cannot be mended. What a spreadsheet has made a date of can.
+                // An illegible figure on a copy cannot be fixed, but one that a spreadsheet turned into a date can.
                 let is_illegible = several && matches!(why, NotWhole::Empty | NotWhole::Other);
                 let told = if is_illegible { &mut typed.illegible } else { &mut faults.list };
                 told.push((row.line, RowFault::Figure { column: title(column), why }));
@@ -151,7 +151,7 @@ pub fn read_protocols(
         }
         let counts = counts.into_iter().map(&mut figure).collect();
         for column in ballot.of_others(&own) {
-            // A dash or a cross says that there is no such candidate here.
+            // A dash or a cross means that the candidate is not on this ballot.
             let has_digits = row.text(column).contains(|letter: char| letter.is_ascii_digit());
             if has_digits && row.figure(column) != Ok(0) {
                 faults.add(row.line, RowFault::NotOnBallot { column: title(column) });
@@ -172,10 +172,10 @@ pub fn read_protocols(
     faults.end((typed, omitted))
 }
 
-/// What a commission needs of a row before it can record the protocol: all lines of the form, and the votes.
+/// Checks that every row has what a commission needs to record it: all the form's lines, and the votes.
 ///
 /// # Errors
-/// [`ImportError::Rows`]: every row that lacks something.
+/// [`ImportError::Rows`] with every incomplete row.
 pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Result<(), ImportError> {
     let mut faults = RowFaults::default();
     for one in &typed.protocols {
@@ -195,8 +195,8 @@ fn asked<'a>(place: usize, names: &'a [&'a str]) -> Column<'a> {
     if place == STATION { Column::due("station", names) } else { Column::optional("figure", names) }
 }
 
-/// `12`, `УИК № 12`, `12-участок`, `УИК 12/2`, or a column of its own for the unit. A spreadsheet makes a date of `12/2`:
-/// that is no station.
+/// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. A date is
+/// rejected: spreadsheets turn `12/2` into one.
 fn unit(row: &Record) -> Result<UnitId, RowFault> {
     let text = row.text(STATION);
     let nowhere = || RowFault::Station { text: text.to_owned() };
@@ -214,14 +214,14 @@ fn unit(row: &Record) -> Result<UnitId, RowFault> {
     Ok(UnitId { station, unit })
 }
 
-/// The candidates on a unit's own ballot; none where the station has no constituency.
+/// Returns the candidates on a unit's own ballot, or an empty slice if the station has no constituency.
 fn candidates(known: &Definition, unit: UnitId) -> &[Candidate] {
     let home = known.station(unit.station).and_then(|station| known.constituency(station.constituency));
     home.map_or(&[][..], |home| &home.candidates)
 }
 
-/// What a candidate's column may be called, as names are compared. Papers put the place on the ballot in front: it tells two
-/// candidates of one name apart.
+/// Returns the normalised headings that a candidate's column may have. Paper forms put the ballot position before the
+/// name, which distinguishes candidates with the same name.
 fn spellings(one: &Candidate) -> impl Iterator<Item = String> {
     let place = one.position;
     let numbered = move |name| [format!("{place}. {name}"), format!("{place}) {name}"), format!("{place} {name}")];
@@ -229,7 +229,7 @@ fn spellings(one: &Candidate) -> impl Iterator<Item = String> {
     names.into_iter().flat_map(numbered).chain(names.into_iter().cloned()).map(|name| same_heading(&name))
 }
 
-/// Names of candidates that stand at the head of the table: as they are compared, and as they are written there.
+/// Finds candidates' names in the table's heading. Maps each normalised name to its spelling in the table.
 fn candidates_called(table: &mut Table<impl Read>, known: &Definition) -> Result<BTreeMap<String, String>, TableError> {
     let all = known.constituencies().iter().flat_map(|one| &one.candidates);
     let all: BTreeSet<String> = all.flat_map(spellings).collect();
@@ -247,31 +247,31 @@ fn candidates_called(table: &mut Table<impl Read>, known: &Definition) -> Result
     Ok(called)
 }
 
-/// The columns of votes. Ballots differ in length: there is a column for each place of the longest one, then "against all" and
-/// "invalid", which each ballot has; then those that are called by candidates.
+/// The layout of the vote columns. Ballots differ in length, so there is one column per position of the longest ballot.
+/// These are followed by "against all" and "invalid", and then by the columns headed by candidates' names.
 struct Ballot<'a> {
     known: &'a Definition,
     first: usize,
-    /// Behind "invalid".
+    /// The index just after the "invalid" column.
     end: usize,
-    /// Column of the line that has to equal the invalid papers.
+    /// The column of the form line that must equal the number of invalid ballots.
     invalid: Option<usize>,
-    /// Columns by the candidates' names, as they are compared.
+    /// Columns by normalised candidate name.
     named: BTreeMap<String, usize>,
 }
 
 impl Ballot<'_> {
-    /// Columns of the candidates on the unit's own ballot: by the name, or else by the place.
+    /// Returns the column of each candidate on the unit's own ballot, matched by name or else by position.
     fn own(&self, unit: UnitId) -> Vec<usize> {
         let by_name = |one: &Candidate| spellings(one).find_map(|name| self.named.get(&name).copied());
         let named: Vec<Option<usize>> = candidates(self.known, unit).iter().map(by_name).collect();
-        // A name that two of them have says neither.
+        // A name that two candidates share identifies neither.
         let is_alone = |column: &usize| named.iter().flatten().filter(|other| *other == column).count() == 1;
         let column = |(named, place): (&Option<usize>, usize)| named.filter(is_alone).unwrap_or(place);
         named.iter().zip(self.first..).map(column).collect()
     }
 
-    /// Columns of the unit's own counts; none if the row has none of them.
+    /// Returns the columns of the unit's own counts, or an empty list if the row has no votes.
     fn columns(&self, own: &[usize], has: impl Fn(usize) -> bool) -> Vec<usize> {
         let (against_all, invalid) = (self.end - 2, self.end - 1);
         let own: Vec<usize> = own.iter().copied().chain([against_all]).collect();
@@ -282,20 +282,20 @@ impl Ballot<'_> {
         own.into_iter().chain([invalid]).collect()
     }
 
-    /// Columns of candidates whom only other constituencies have.
+    /// Returns the columns of candidates who are not on the unit's ballot.
     fn of_others(&self, own: &[usize]) -> impl Iterator<Item = usize> {
         let all = (self.first + own.len()..self.end - 2).chain(self.named.values().copied());
         all.filter(move |column| !own.contains(column))
     }
 
-    /// How to call the column of one of the unit's counts that the table does not have.
+    /// Suggests a heading for a count column that the table lacks.
     fn wanted(&self, unit: UnitId, place: usize, title: &str) -> String {
         let name = candidates(self.known, unit).get(place).map(|one| format!(" ({})", one.name_ru));
         format!("\"{title}\"{}", name.unwrap_or_default())
     }
 }
 
-/// The column of the line that the form wants to be equal to the invalid papers.
+/// Returns the column of the form line that must equal the number of invalid ballots.
 fn invalid_line(form: &Form) -> Option<usize> {
     let equal = form.relations.iter().filter(|relation| relation.comparator == 0);
     let mut codes = equal.filter_map(|relation| match (&relation.left[..], &relation.right[..]) {
@@ -307,7 +307,7 @@ fn invalid_line(form: &Form) -> Option<usize> {
     form.lines.iter().position(|line| line.code == *code).map(|place| LINES + place)
 }
 
-/// What each column may be called, but for those with the candidates' names.
+/// Returns the accepted headings for each column, apart from candidates' names.
 fn names(known: &Definition, form: &Form) -> Vec<Vec<String>> {
     let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
     let station = [

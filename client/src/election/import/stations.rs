@@ -1,4 +1,4 @@
-//! A table of stations.
+//! Converts a table of stations into a definition's station list.
 
 use super::{CONSTITUENCY_NAMES, ImportError, RowFault, RowFaults, number_in, says, take_from_above};
 use crate::election::instant::{offset_minutes, time_of_day};
@@ -149,18 +149,18 @@ const SIGNIFICANT: &[&str] = &[
     "unit*",
 ];
 
-/// Stations as a table says them.
+/// The stations imported from a table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct StationList {
-    /// How many.
+    /// The number of stations.
     pub stations: usize,
-    /// The first and the last number, for whoever compares.
+    /// The lowest and the highest station number, for checking against the table.
     pub first_and_last: Option<(u32, u32)>,
-    /// Rows that are sums.
+    /// Rows that were skipped as totals.
     pub totals: Vec<u64>,
-    /// Rows that have the constituency of the row above, because their own cell is empty.
+    /// Rows whose constituency cell was empty and was filled in from the row above.
     pub from_above: Vec<u64>,
-    /// The file of the definition.
+    /// The generated TOML file for the definition.
     #[serde(skip)]
     pub file: String,
 }
@@ -168,7 +168,7 @@ pub struct StationList {
 /// Reads a table of stations.
 ///
 /// # Errors
-/// [`ImportError`]: the table as a whole, or every row that says nothing or more than one thing.
+/// [`ImportError`] if the table cannot be read, or has incomplete or ambiguous rows. All such rows are listed.
 pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
     read_stations(table, &[]).map(|(list, _)| list)
 }
@@ -185,7 +185,7 @@ pub fn read_stations(mut table: Table<impl Read>, ignored: &[String]) -> Result<
     }
     let mut table = table.screen(&COLUMNS, COLUMNS.len(), STATIONS_MAX)?;
     table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
-    // Those abroad have no constituency.
+    // Only ordinary stations have a constituency.
     let from_above = take_from_above(&mut table, CONSTITUENCY, |row| kind_of(row) == Some("ordinary"));
     faults = RowFaults::from_defects(&table);
     let records = table.records;
@@ -232,7 +232,7 @@ fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError>
     Ok(first.filter(|_| is_narrow || has_pin_heading))
 }
 
-/// None for words that are no kind.
+/// Parses the kind of station. Returns `None` for unrecognised text.
 fn kind_of(row: &Record) -> Option<&'static str> {
     const FILLER: &[&str] = &["участ*", "избирательный", "уик", "голосовани*", "добуш", "берүү*", "station", "voting"];
     let known: [(&str, &[&str]); 3] = [
@@ -295,7 +295,8 @@ fn station(number: u32, row: &Record, faults: &mut RowFaults, file: &mut String)
     }
 }
 
-/// `8:00`, `08.00`, `08:00:00`, and a workbook's time as `08:00`: it has a date in front, or is `PT08H00M00S` in an `.ods`.
+/// Normalises a time to `08:00`. Accepts `8:00`, `08.00`, `08:00:00`, a workbook's time with a date in front, and
+/// `PT08H00M00S` from an `.ods` file.
 fn time(text: &str) -> Option<String> {
     let text = text.rsplit('T').next()?.replace(['.', 'H', 'M'], ":");
     let text = text.trim_end_matches('S');
@@ -304,7 +305,7 @@ fn time(text: &str) -> Option<String> {
     time_of_day(&text).map(|_| text)
 }
 
-/// `+06:00`, `UTC+6`, `+6` as `+06:00`. Russian zones are named from Moscow time: `МСК+2` is `+05:00`.
+/// Normalises `+06:00`, `UTC+6` or `+6` to `+06:00`. Russian zones are relative to Moscow time: `МСК+2` is `+05:00`.
 fn offset(text: &str) -> Option<String> {
     let text = text.to_uppercase().replace(' ', "").replace('−', "-");
     if let Some(ahead) = ["МСК", "MSK"].iter().find_map(|zone| text.strip_prefix(zone)) {
