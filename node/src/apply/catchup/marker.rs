@@ -115,7 +115,7 @@ mod tests {
             assert_eq!(Marked::from_bytes(&flipped), None);
         }
         disk.open(&path(folder), Open::ReadWrite).unwrap().write_all_at(b"x", 40).unwrap();
-        assert!(matches!(read(&disk, folder), Err(CoreError::Damaged { .. })));
+        assert!(matches!(read(&disk, folder), Err(CoreError::Irreparable { .. })));
 
         write(&disk, folder, &marked).unwrap();
         remove(&disk, folder).unwrap();
