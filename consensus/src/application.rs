@@ -1,4 +1,4 @@
-//! What the caller brings: the replicated state machine and, optionally, an early look at payloads.
+//! The traits that the caller implements: the replicated state machine and an optional observer of new payloads.
 
 use std::fmt;
 
@@ -11,38 +11,42 @@ use crate::types::{Committed, LogPosition};
 /// The replicated state machine. Every replica applies the same entries in the same order.
 #[async_trait]
 pub trait Application: Send + 'static {
-    /// Position up to which entries are applied *durably or recoverably*: after a restart exactly the entries behind it
-    /// are applied again. It must never fall behind what [`Consensus::compact`](crate::Consensus::compact) was allowed
-    /// to purge.
+    /// Returns the position up to which entries are applied *durably or recoverably*.
+    ///
+    /// After a restart, exactly the entries after this position are applied again. It must never be lower than what
+    /// [`Consensus::compact`](crate::Consensus::compact) was allowed to purge.
     fn applied(&self) -> Option<LogPosition>;
 
-    /// Applies committed entries, without gaps and in order; returns one response for each entry of kind
-    /// [`Normal`](crate::EntryKind::Normal), in order.
+    /// Applies committed entries, which arrive in order and without gaps. Returns one response for each
+    /// [`Normal`](crate::EntryKind::Normal) entry, in the same order.
     ///
     /// # Errors
-    /// Any error is fatal: consensus on this node shuts down (fail-stop). A payload the application dislikes is not an
-    /// error but a response, the same on every replica.
+    /// Any error is fatal and shuts consensus down on this node (fail-stop). To reject a payload, return a response
+    /// that says so, the same on every replica, and not an error.
     async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal>;
 
-    /// A position at or before [`applied`](Self::applied), and opaque metadata (at most
-    /// [`SNAPSHOT_BYTES_MAX`](crate::SNAPSHOT_BYTES_MAX)) by which another replica can find its way to that position
-    /// without the log: for example a published size with its roots. Asked when the log is to be compacted. The
-    /// position never goes back. `None`: there is nothing yet, so that nothing is purged.
+    /// Returns a snapshot: a position at or before [`applied`](Self::applied), and opaque metadata that lets another
+    /// replica reach that position without the log, such as a published size and its roots.
+    ///
+    /// Called before the log is compacted. The metadata is limited to
+    /// [`SNAPSHOT_BYTES_MAX`](crate::SNAPSHOT_BYTES_MAX), and the position must never decrease. `None` means that there
+    /// is no snapshot yet, so nothing is purged.
     fn snapshot(&self) -> Option<(LogPosition, Bytes)> {
         None
     }
 
-    /// Brings the state to `position` with the help of `snapshot`, as another replica's
-    /// [`snapshot`](Self::snapshot) gave it. Returns at once if [`applied`](Self::applied) is already there; otherwise
-    /// `applied` is exactly `position` afterwards.
+    /// Advances the state to `position`, using the metadata from another replica's [`snapshot`](Self::snapshot).
     ///
-    /// It may take long: meanwhile this replica answers heartbeats, votes, and appends to its log; only applying waits.
-    /// The future may be dropped at any await (at shutdown): that, an error and a crash leave the state as it was, or
-    /// let the next call go on where this one ended. A later call may bring a later position.
+    /// Returns immediately if [`applied`](Self::applied) has already reached `position`. Otherwise `applied` is exactly
+    /// `position` afterwards.
+    ///
+    /// This may take a long time. Meanwhile the replica keeps answering heartbeats, voting and appending to its log;
+    /// only applying waits. At shutdown the future may be dropped at any await point. After that, an error or a crash,
+    /// the state must either be unchanged or let the next call resume the work. A later call may pass a later position.
     ///
     /// # Errors
-    /// [`InstallError`] says whether it is worth another try. The default refuses for good: a node that was cut off
-    /// beyond the log must be rebuilt.
+    /// [`InstallError`] says whether a retry can help. The default implementation always fails fatally, so a node that
+    /// has fallen behind the start of the others' logs must be rebuilt.
     async fn install(&mut self, position: LogPosition, snapshot: Bytes) -> Result<(), InstallError> {
         let _ = snapshot;
         Err(InstallError::Fatal(Fatal::new(format!(
@@ -52,29 +56,31 @@ pub trait Application: Send + 'static {
     }
 }
 
-/// Sees payloads as soon as they are appended to this node's log, so that expensive checks start before the commit; and
-/// says before that whether this node takes them.
+/// A hook that can refuse a payload before it is appended to this node's log, and sees it as soon as it is appended, so
+/// that expensive checks can start before the commit.
 pub trait Observer: Send + Sync + 'static {
-    /// Whether this node takes a payload that the leader `position.leader` proposes now. If it does not (`Err` says
-    /// why), nothing of that message is appended, and the leader is shunned for a while, as by
-    /// [`Consensus::shun`](crate::Consensus::shun): if a majority refuses, another leader is elected, and this leader
-    /// cannot commit the payload. If only this node refuses, it falls behind until the payload is committed.
+    /// Checks whether this node accepts a payload that the leader `position.leader` is proposing.
     ///
-    /// It is not called for payloads that the leader calls committed, or that come from earlier terms and so may be
-    /// committed. Those are always accepted, or a cluster could stall forever. The check therefore only stops a leader
-    /// that follows the protocol, for example one with a wrong clock. A lying leader can bypass it, so the application
-    /// must not assume that an applied payload has passed it. Must not block.
+    /// On `Err`, nothing from that message is appended, and the leader is blocked for a while, as by
+    /// [`Consensus::shun`](crate::Consensus::shun). If a majority refuses, this leader cannot commit the payload and
+    /// another is elected. If only this node refuses, it falls behind until the payload is committed.
+    ///
+    /// This is not called for payloads that the leader reports as committed, or that come from earlier terms and so may
+    /// be committed. Those are always accepted, or a cluster could stall forever. The check therefore only stops a
+    /// leader that follows the protocol, for example one with a wrong clock. A lying leader can bypass it, so the
+    /// application must not assume that an applied payload has passed it. Must not block.
     ///
     /// # Errors
-    /// Why the payload is refused, for the log.
+    /// Returns the reason for refusing the payload, which is logged.
     fn check(&self, position: LogPosition, payload: &Bytes) -> Result<(), String> {
         let _ = (position, payload);
         Ok(())
     }
 
-    /// A payload was appended, on a leader or a follower, before it is durable or committed. It may still be dropped
-    /// in favour of another one at the same index. Entries found in the log at start-up are not reported. Must not
-    /// block.
+    /// Called on leaders and followers when a payload has been appended, before it is durable or committed.
+    ///
+    /// The payload may still be replaced by another at the same index. Entries that are already in the log at startup
+    /// are not reported. Must not block.
     fn appended(&self, position: LogPosition, payload: &Bytes);
 }
 

@@ -43,8 +43,10 @@ use crate::wal::Wal;
 #[cfg(feature = "testing")]
 pub use observe::EntrySeen;
 
-/// A running replica. Cheap to clone; all clones are the same replica. It runs until [`shutdown`](Self::shutdown), a
-/// fatal error or the end of the async runtime: dropping the handles does not stop it.
+/// A handle to a running replica. Clones are cheap and refer to the same replica.
+///
+/// The replica runs until [`shutdown`](Self::shutdown), a fatal error or the end of the async runtime. Dropping the
+/// handles does not stop it.
 #[derive(Clone)]
 pub struct Consensus(Arc<Inner>);
 
@@ -59,22 +61,22 @@ struct Inner {
     shunned: Shunned,
     held: watch::Sender<bool>,
     unfit: watch::Sender<bool>,
-    /// Streams by which leaders send entries to this replica.
+    /// The number of open streams on which leaders send entries to this replica.
     streams: watch::Sender<usize>,
     last_heard: LastHeard,
     newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     log_was_new: bool,
-    /// Answers no replica. Only ever goes from true to false.
+    /// While set, this replica answers no peer. It only ever changes from true to false.
     apart: Arc<AtomicBool>,
     signals: Signals,
     fatal: watch::Receiver<Option<Fatal>>,
-    /// Bounds what proposals hold in memory, in KiB.
+    /// Limits the memory held by pending proposals. One permit is one KiB.
     room: Semaphore,
 }
 
-/// A leader whose proposal was refused is shunned for so many of the longest silences after which followers stand.
+/// How long a leader is blocked after its proposal was refused, as a multiple of the maximum election timeout.
 const SHUN_FACTOR: u64 = 4;
-/// What proposals of this node may hold in memory, in KiB.
+/// The memory that this node's pending proposals may hold, in KiB.
 const ROOM_KIB: u32 = 64 * 1024;
 
 impl fmt::Debug for Consensus {
@@ -84,10 +86,12 @@ impl fmt::Debug for Consensus {
 }
 
 impl Consensus {
-    /// The service that peers call, to be mounted on the listener for peers. That listener puts the
-    /// [`PeerIdentity`](crate::PeerIdentity) of the connection into each request's extensions. It must set `TCP_NODELAY`
-    /// on accepted connections (tonic does not when it is given a stream of connections; each write then takes 44 ms),
-    /// and should allow HTTP/2 windows of a few MiB (`initial_stream_window_size`): messages are up to 16 MiB long.
+    /// Returns the gRPC service that peers call. Mount it on the peer listener.
+    ///
+    /// The listener must put the connection's [`PeerIdentity`](crate::PeerIdentity) into each request's extensions. It
+    /// must also set `TCP_NODELAY` on accepted connections: tonic does not when it is given a stream of connections,
+    /// and each write then takes 44 ms. It should allow HTTP/2 windows of a few MiB (`initial_stream_window_size`),
+    /// because messages can be up to 16 MiB.
     #[must_use]
     pub fn raft_service(&self) -> RaftServer<Service> {
         RaftServer::new(self.service())
@@ -95,40 +99,42 @@ impl Consensus {
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Whether nothing had ever been recorded in the log when it was opened: this replica had not voted, acknowledged or
-    /// heard of anything.
+    /// Returns whether the log had never been written to when it was opened, which means that this replica had not
+    /// voted, acknowledged or received anything.
     #[must_use]
     pub fn log_was_new(&self) -> bool {
         self.0.log_was_new
     }
 
-    /// Whether this replica takes no part yet ([`Config::apart_while_new`](crate::Config::apart_while_new)): it answers
-    /// no replica, and having no members it stands for nothing and proposes nothing.
+    /// Returns whether this replica is still waiting to participate
+    /// ([`Config::apart_while_new`](crate::Config::apart_while_new)). Until then it answers no peer and, as it knows no
+    /// members, neither campaigns nor proposes.
     #[must_use]
     pub fn is_apart(&self) -> bool {
         self.0.apart.load(Ordering::SeqCst)
     }
 
-    /// Takes part from now on. Idempotent.
+    /// Lets this replica participate in the cluster from now on. Idempotent.
     pub fn take_part(&self) {
         self.0.apart.store(false, Ordering::SeqCst);
     }
 
-    /// Proposes a payload and waits until this node applied it. Only the leader takes proposals.
+    /// Proposes a payload and waits until this node has applied it. Only the leader accepts proposals.
     ///
     /// # Errors
-    /// [`ProposeError`]; each variant says whether the payload may still be committed.
+    /// Fails if the proposal is refused or its outcome is unknown. Each [`ProposeError`] variant says whether the
+    /// payload may still be committed.
     pub async fn propose(&self, payload: Bytes) -> Result<Accepted, ProposeError> {
         let _room = self.room_for(payload.len()).await?;
         let written = tokio::time::timeout(self.patience(), self.0.raft.client_write(Payload(payload))).await;
         accepted(written.map_err(|_| self.late())?.map_err(|error| self.propose_error(error))?)
     }
 
-    /// As [`propose`](Self::propose), for a payload that is void in any term but the one it was made for. A leader that was
-    /// deposed and elected again meanwhile leads in another one, and refuses it.
+    /// Like [`propose`](Self::propose), for a payload that is only valid in `term`. A leader that has been deposed and
+    /// re-elected in the meantime is in a later term and refuses it.
     ///
     /// # Errors
-    /// As [`propose`](Self::propose); the leader that `NotLeader` names may be this replica.
+    /// The same as [`propose`](Self::propose). The leader named in `NotLeader` may be this replica.
     pub async fn propose_in(&self, term: u64, payload: Bytes) -> Result<Accepted, ProposeError> {
         let _room = self.room_for(payload.len()).await?;
         let written = async {
@@ -136,14 +142,14 @@ impl Consensus {
             let leader = LeaderId { term, node_id: self.0.config.node.0 };
             let taken = self.0.raft.write(Payload(payload)).with_leader(leader).responder(responder).await;
             taken.map_err(|fatal| self.fatal(&fatal))?;
-            // Without an answer consensus has ended; the next proposal is told why.
+            // A dropped responder means that consensus has stopped. The next proposal gets the reason.
             let written = written.await.map_err(|_| ProposeError::Unknown("consensus has ended".to_owned()))?;
             written.map_err(|error| self.propose_error(RaftError::APIError(error)))
         };
         accepted(tokio::time::timeout(self.patience(), written).await.map_err(|_| self.late())??)
     }
 
-    /// Room for a payload among those that are under way, if it can be taken now.
+    /// Checks that a proposal can be accepted now, and reserves memory for its payload.
     async fn room_for(&self, bytes: usize) -> Result<SemaphorePermit<'_>, ProposeError> {
         let max = PAYLOAD_BYTES_MAX;
         if bytes > max {
@@ -165,7 +171,7 @@ impl Consensus {
         }
     }
 
-    /// How long a proposal waits for room, and how long for its end.
+    /// Returns the timeout that applies separately to reserving memory for a proposal and to waiting for its outcome.
     fn patience(&self) -> Duration {
         Duration::from_millis(self.0.config.propose_timeout_ms)
     }
@@ -183,17 +189,18 @@ impl Consensus {
                 }
                 ForwardReason::LeaseExpired => ProposeError::Unavailable("no quorum answers this leader".to_owned()),
             },
-            // Discarded here, yet another leader may have committed it.
+            // The entry was discarded here, but another leader may have committed it.
             RaftError::APIError(error) => ProposeError::Unknown(error.to_string()),
             RaftError::Fatal(fatal) => self.fatal(&fatal).into(),
         }
     }
 
-    /// Waits until this node has applied everything that was committed before the call, and returns how far that is.
-    /// Works on the leader and, by asking the leader, on followers and learners.
+    /// Waits until this node has applied everything that was committed before the call, and returns that position.
+    /// Followers and learners get the position from the leader.
     ///
     /// # Errors
-    /// [`ReadError`]; the caller may retry.
+    /// Returns a [`ReadError`] if no leader confirms the position, the wait times out or consensus has stopped. The
+    /// caller may retry.
     pub async fn read_barrier(&self) -> Result<LogPosition, ReadError> {
         if planted::is("read-without-barrier")
             && let Some(applied) = self.status().applied
@@ -221,8 +228,8 @@ impl Consensus {
         }
     }
 
-    /// The position up to which a replica must have applied the log to have seen everything committed so far: the leader's,
-    /// once a quorum has confirmed that it still leads.
+    /// Returns the position that a replica must apply to see everything committed so far. The leader supplies it once a
+    /// quorum has confirmed its leadership.
     async fn read_position(&self) -> Result<LogPosition, ReadError> {
         let forward = match self.0.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
             Ok(read) => return Ok(position_from_raft(*read.read_log_id().log_id())),
@@ -241,7 +248,7 @@ impl Consensus {
         }
     }
 
-    /// This replica's view, now.
+    /// Returns this replica's current status.
     #[must_use]
     pub fn status(&self) -> Status {
         let metrics = self.0.raft.metrics();
@@ -249,7 +256,7 @@ impl Consensus {
         status_of(&metrics, &self.0.local)
     }
 
-    /// The leader's id alone: a whole [`status`](Self::status) is too much to ask for with each record.
+    /// Returns the leader's id. This is cheap enough to call for every record, unlike [`status`](Self::status).
     #[must_use]
     pub fn leader_id(&self) -> Option<NodeId> {
         let metrics = self.0.raft.metrics();
@@ -257,48 +264,50 @@ impl Consensus {
         metrics.current_leader.filter(|_| !self.0.local.is_deposed(&metrics)).map(NodeId)
     }
 
-    /// Whether [`status`](Self::status) says `disk_low` or `disk_full`.
+    /// Returns whether [`status`](Self::status) would report `disk_low` or `disk_full`.
     #[must_use]
     pub fn lacks_room(&self) -> bool {
         let room = self.0.local.room();
         room.low || room.full
     }
 
-    /// Tells consensus whether the caller could no longer store what is committed, for example because another file
-    /// system is full. While it is held, this replica behaves as with a full disk of its own
-    /// ([`Status::disk_full`]). Idempotent and cheap.
+    /// Sets whether the caller is unable to store committed entries, for example because another file system is full.
+    ///
+    /// While `hold` is true, this replica behaves as if its own disk were full ([`Status::disk_full`]). Idempotent and
+    /// cheap.
     pub fn hold_entries(&self, hold: bool) {
         self.0.held.send_if_modified(|held| std::mem::replace(held, hold) != hold);
     }
 
-    /// This replica's view as it changes.
+    /// Subscribes to changes of this replica's status.
     #[must_use]
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.0.status.clone()
     }
 
-    /// Becomes `Some` when consensus on this node stopped for good because something failed: the process should exit.
-    /// Stays `None` after [`shutdown`](Self::shutdown).
+    /// Subscribes to fatal errors. The value becomes `Some` when a failure has permanently stopped consensus on this
+    /// node, and the process should then exit. It stays `None` after [`shutdown`](Self::shutdown).
     #[must_use]
     pub fn watch_fatal(&self) -> watch::Receiver<Option<Fatal>> {
         self.0.fatal.clone()
     }
 
-    /// Stops taking part. What was queued for the log is written first, an installation is broken off, and what is
-    /// being applied is applied. Idempotent. Afterwards neither this replica nor its application writes any more: its
-    /// folders may be opened again.
+    /// Stops this replica. Idempotent.
+    ///
+    /// Queued log writes and a running apply are completed; a snapshot installation is cancelled. After this returns,
+    /// neither the replica nor its application writes anything, so their folders may be reopened.
     pub async fn shutdown(&self) {
         self.0.signals.stop.send_replace(true);
-        // An application that is dropped at its next await is soon done.
+        // This wait is short: the installation is dropped at its next await point.
         let mut installing = self.0.local.installing.clone();
         let _ended = installing.wait_for(Option::is_none).await.is_ok();
         if let Err(error) = self.0.raft.shutdown().await {
             tracing::warn!(%error, "consensus did not stop cleanly");
         }
-        // openraft has ended, its state machine perhaps not.
+        // openraft has stopped, but its state machine may still be running.
         self.0.signals.over.send_replace(true);
         self.0.signals.writers.closed().await;
-        // Already closed, or failed and reported as such.
+        // An error means that the log was already closed, or that its failure was already reported.
         let _ = self.0.wal.close().await;
     }
 
@@ -324,7 +333,7 @@ impl Consensus {
         self.0.fatal.borrow().clone()
     }
 
-    /// The story behind openraft's end, when we know a better one.
+    /// Converts openraft's fatal error, preferring the underlying failure if one was recorded.
     fn fatal(&self, fatal: &openraft::errors::Fatal<TypeConfig>) -> Fatal {
         self.failure().unwrap_or_else(|| Fatal::new(fatal.to_string()))
     }

@@ -1,4 +1,4 @@
-//! Consensus of Tamga: an ordered, durable, replicated log of opaque payloads.
+//! Tamga's consensus layer: an ordered, durable, replicated log of opaque payloads.
 //!
 //! ```text
 //!   propose ─► Consensus ─► openraft ─► raft::LogStore ─► wal (one writer: write, fdatasync, then answer)
@@ -6,27 +6,28 @@
 //!                              └──────► raft::StateMachine ─► Application::apply (the caller's)
 //! ```
 //!
-//! | module | holds |
+//! | module | contents |
 //! |---|---|
-//! | [`bootstrap`] | a log that begins behind a decision made outside, when a majority is lost |
-//! | [`types`], [`error`], [`config`], [`application`] | the public words; what the caller brings |
-//! | [`consensus`] | [`Consensus`]: the handle |
-//! | `raft` | the glue to openraft: its types stay in there and in `network`; snapshots of metadata and their installation |
-//! | `network` | the peer protocol over gRPC, both sides; [`Dialer`] |
-//! | `wal` | the write-ahead log; knows nothing of openraft |
-//! | `codec` | bytes of a membership |
+//! | [`bootstrap`] | starts a new log from an external decision, after a majority is lost |
+//! | [`types`], [`error`], [`config`], [`application`] | public types, and the traits that the caller implements |
+//! | [`consensus`] | [`Consensus`], the handle of a replica |
+//! | `raft` | the adapter for openraft; metadata snapshots and their installation |
+//! | `network` | the client and server of the gRPC peer protocol; [`Dialer`] |
+//! | `wal` | the write-ahead log, which knows nothing about openraft |
+//! | `codec` | the encoding of a membership |
 //!
 //! Architecture invariants:
-//! - Knows nothing of elections: here *election*, *vote*, *candidate* and *term* have only their Raft meaning, and a
-//!   payload is bytes.
+//! - This crate knows nothing about political elections. *Election*, *vote*, *candidate* and *term* have only their
+//!   Raft meaning, and a payload is just bytes.
 //! - openraft's types do not appear in the public interface.
-//! - The log is purged only by [`Consensus::compact`], never beyond what the caller allows, and behind a snapshot.
-//! - Nothing is acknowledged before it is durable on this node's disk; any failure to write or sync stops consensus for
-//!   good (fail-stop), a failed sync is never retried.
-//! - No clock decides anything: timers use the async runtime, reads ask a quorum (ReadIndex), there are no leases. The
-//!   caller may refuse what a leader proposes ([`Observer::check`]), but not what the leader calls committed.
-//! - Everything read from disk or from a peer is bounded before it is allocated, and never panics.
-//! - Membership here has no legal meaning; the caller reconciles it with its own records.
+//! - Only [`Consensus::compact`] purges the log. It never purges more than the caller allows or a snapshot covers.
+//! - Nothing is acknowledged before it is durable on this node's disk. Any failed write or sync stops consensus
+//!   permanently (fail-stop), and a failed sync is never retried.
+//! - Correctness does not depend on clocks. Timers use the async runtime, and reads ask a quorum (ReadIndex) instead of
+//!   relying on a lease.
+//! - The caller may refuse what a leader proposes ([`Observer::check`]), but not what the leader reports as committed.
+//! - Input from disk or from a peer is size-checked before memory is allocated, and never causes a panic.
+//! - Raft membership has no legal meaning. The caller reconciles it with its own records.
 
 pub mod application;
 pub mod bootstrap;

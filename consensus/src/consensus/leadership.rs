@@ -1,10 +1,12 @@
-//! Leadership: standing for it, handing it on, and keeping away from it while this replica should not lead.
+//! Starting elections, transferring leadership, and avoiding leadership while this replica is unfit for it.
 //!
 //! A replica should not lead while its disk is full, or while its caller says so ([`Consensus::keep_from_leading`]). It
-//! does not stand by itself, and hands on; with a full disk only if the others are a quorum without it (it refuses
-//! their entries). It still is a last resort. It may be the only one left with the latest entry, which the others get
-//! only from a leader that has it. So it stands after twice the longest silence, which leaves the others the first try;
-//! the rehearsal of the vote keeps it from disturbing a leader.
+//! then turns off openraft's election timer and transfers leadership if it has it. With a full disk it refuses entries,
+//! so it only transfers leadership if the others form a quorum without it.
+//!
+//! Such a replica is still the leader of last resort. It may be the only one left with the latest entry, which the
+//! others can only get from a leader that has it. So it campaigns after twice the maximum election timeout, which lets
+//! the others try first. Pre-vote keeps it from disturbing a working leader.
 
 use std::time::Duration;
 
@@ -14,52 +16,56 @@ use super::Consensus;
 use crate::error::{Fatal, HandOverError};
 use crate::types::{Member, NodeId, Role, Status};
 
-/// How often a leader without room looks for a successor that has some,
+/// How often a leader that is low on disk space looks for a successor.
 const LOOK_FOR_ROOM: Duration = Duration::from_secs(5);
-/// and one that should not lead for another reason: it may not propose anything meanwhile.
+/// How often a leader that is marked unfit looks for a successor. This is shorter because it may be unable to propose
+/// anything in the meantime.
 const LOOK_FOR_FIT: Duration = Duration::from_secs(1);
-/// How many entries a successor may lack: it gets them before it takes over.
+/// How many entries a successor may lag behind. It receives them before it takes over.
 const SUCCESSOR_LAG_MAX: u64 = 1_000;
 
 impl Consensus {
-    /// Stands for election now, after asking the others whether that could succeed.
+    /// Starts an election now, with a pre-vote to check that it could succeed.
     ///
     /// # Errors
-    /// [`Fatal`] when consensus has stopped.
+    /// Returns [`Fatal`] if consensus has stopped.
     pub async fn trigger_election(&self) -> Result<(), Fatal> {
         self.0.raft.trigger().elect(true).await.map_err(|fatal| self.fatal(&fatal))
     }
 
-    /// Whether this replica should not lead, for a reason that the caller knows: it then hands leadership on, and
-    /// stands for it only when no other replica does. Idempotent and cheap.
+    /// Marks this replica as unfit to lead, or as fit again. Idempotent and cheap.
     ///
-    /// This also works while this replica's disk hangs. Its status then shows a follower without a known leader until
-    /// the disk recovers.
+    /// An unfit replica transfers leadership, and only campaigns when no other replica does. This also works while its
+    /// disk hangs. Its status then shows a follower without a known leader until the disk recovers.
     pub fn keep_from_leading(&self, unfit: bool) {
         self.0.unfit.send_if_modified(|before| std::mem::replace(before, unfit) != unfit);
     }
 
-    /// Takes no entries, heartbeats and ballots of `leader` for so long: as if it could not be reached. If a majority
-    /// does, it loses its quorum and another replica is elected; if only this one does, nothing changes but that it
-    /// falls behind.
+    /// Refuses entries, heartbeats and vote requests from `leader` for `period`, as if it were unreachable.
+    ///
+    /// If a majority does this, the leader loses its quorum and another replica is elected. If only this replica does,
+    /// it merely falls behind.
     pub fn shun(&self, leader: NodeId, period: Duration) {
         self.0.shunned.set(leader, tokio::time::Instant::now() + period);
     }
 
-    /// Asks this leader to hand leadership to `successor`; returns at once. Without effect on a node that does not
-    /// lead.
+    /// Starts transferring leadership to `successor` and returns without waiting. Has no effect unless this node is the
+    /// leader.
     ///
     /// # Errors
-    /// [`Fatal`] when consensus has stopped.
+    /// Returns [`Fatal`] if consensus has stopped.
     pub async fn transfer_leadership(&self, successor: NodeId) -> Result<(), Fatal> {
         self.0.raft.trigger().transfer_leader(successor.0).await.map_err(|fatal| self.fatal(&fatal))
     }
 
-    /// Hands leadership to `successor`, or to the voter that is best placed, and waits until another replica leads:
-    /// what a leader does before it stops. Returns who leads then; `None` at once if this replica does not lead.
+    /// Transfers leadership to `successor`, or to the most up-to-date voter, and waits until another replica leads. A
+    /// leader calls this before it stops.
+    ///
+    /// Returns the new leader, or `None` immediately if this replica is not the leader.
     ///
     /// # Errors
-    /// [`HandOverError`]; this replica may still lead.
+    /// Returns a [`HandOverError`] if there is no suitable successor, the transfer times out or consensus stops. This
+    /// replica may then still be the leader.
     pub async fn hand_over(&self, successor: Option<NodeId>) -> Result<Option<Member>, HandOverError> {
         let status = self.status();
         if status.role != Role::Leader {
@@ -85,12 +91,12 @@ impl Consensus {
         }
     }
 
-    /// A voter that could lead next: `wanted`, or the one with the longest log.
+    /// Picks a voter that could lead next: `wanted` if given, otherwise the one with the longest log.
     pub(super) async fn successor(&self, status: &Status, wanted: Option<NodeId>) -> Option<Member> {
         self.able(status, wanted).await.into_iter().next()
     }
 
-    /// Other voters that answer, have room, and have nearly the whole log; the longest log first.
+    /// Returns the other voters that respond, have disk space and have nearly the whole log, longest log first.
     async fn able(&self, status: &Status, wanted: Option<NodeId>) -> Vec<Member> {
         let next = |index: Option<u64>| index.map_or(0, |index| index.saturating_add(1));
         let last = next(status.last_log_index);
@@ -108,7 +114,8 @@ impl Consensus {
         answers.into_iter().filter(|(able, _)| *able).map(|(_, member)| member.clone()).collect()
     }
 
-    /// Whom a leader without room hands on to. A full one refuses entries afterwards: the others must do without it.
+    /// Picks the successor of a leader that should step down. A replica with a full disk refuses entries afterwards, so
+    /// in that case the others must form a quorum without it.
     async fn relief(&self, status: &Status) -> Option<Member> {
         let voters = status.members.iter().filter(|known| known.voter).count();
         let able = self.able(status, None).await;
@@ -116,10 +123,10 @@ impl Consensus {
         able.first().filter(|_| able.len() >= enough).cloned()
     }
 
-    /// Starts the task that keeps this replica from leading while there is no room.
+    /// Starts the task that keeps this replica from leading while it is unfit or short of disk space.
     pub(super) fn tend(&self) {
         let (consensus, status) = (self.clone(), self.watch_status());
-        // Ends with openraft: the status says so.
+        // The task ends when the status shows that openraft has stopped.
         tokio::spawn(consensus.keep_away(status));
     }
 
@@ -140,7 +147,7 @@ impl Consensus {
                     return;
                 }
             }
-            // A replica that lost a vote stays a candidate until it hears of another one.
+            // A replica that lost an election stays a candidate until it hears of another one.
             let last_resort = avoids && matches!(now.role, Role::Follower | Role::Candidate);
             let patience = match (hands_on, last_resort) {
                 (true, _) => Some(if is_unfit { LOOK_FOR_FIT } else { LOOK_FOR_ROOM }),
@@ -178,7 +185,7 @@ mod tests {
     use super::*;
     use crate::network::wires::{Wires, cluster, leader, propose};
 
-    /// It alone has the latest entry, so no other replica can be elected.
+    /// The replica with the full disk is the only reachable one with the latest entry, so no other can be elected.
     #[tokio::test(start_paused = true)]
     async fn a_candidate_whose_disk_is_full_stands_again_as_the_last_resort() {
         let wires = Arc::new(Wires::default());
@@ -190,7 +197,7 @@ mod tests {
         propose(&running[lost], b"seen by two").await;
         wires.silence(running[lost].status().id);
 
-        // It stands while no other replica can be reached.
+        // Make it a candidate while no other replica is reachable.
         full.0.raft.trigger().elect(false).await.unwrap();
         let mut status = full.watch_status();
         status.wait_for(|status| status.role == Role::Candidate).await.unwrap();

@@ -22,11 +22,11 @@ use tokio::time::Instant;
 use super::Consensus;
 use crate::types::{Role, Status};
 
-/// Before a leader is asked again that could not be reached at once.
+/// The delay before retrying a failed health check of the leader.
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl Consensus {
-    /// Starts the task that replaces leaders from whom nothing comes any more.
+    /// Starts the task that replaces a leader that has gone silent.
     pub(super) fn listen(&self) {
         tokio::spawn(self.clone().replace_silent_leaders());
     }
@@ -39,7 +39,8 @@ impl Consensus {
         let follows = |status: &Status| {
             status.role == Role::Stopped || (status.role == Role::Follower && status.leader.is_some())
         };
-        // Since when health checks have failed; and the leader and term for which an election was tried.
+        // `unanswered` is when health checks began to fail. `tried` is the leader and term that this replica has
+        // already tried to replace.
         let (mut unanswered, mut tried) = (None, None);
         loop {
             let Ok(now) = status.wait_for(follows).await.map(|status| status.clone()) else { return };
@@ -51,7 +52,7 @@ impl Consensus {
                 continue;
             }
             if tried == Some((leader.id, now.term)) {
-                // Without a majority nothing more can be done than openraft does by itself.
+                // That attempt found no majority. Leave further attempts to openraft's own election timer.
                 tokio::time::sleep(suspicious).await;
                 continue;
             }
@@ -62,7 +63,7 @@ impl Consensus {
                 unanswered = None;
                 tokio::time::sleep(suspicious).await;
             } else if asked.elapsed() > patience * 2 {
-                // This replica stood still itself, and an answer may lie here unread.
+                // This replica was stalled itself, so a reply may have arrived without being read.
                 unanswered = None;
             } else if since.elapsed() < patience || self.0.last_heard.silence(leader.id) < silence_max {
                 tokio::time::sleep(PAUSE).await;
@@ -84,7 +85,7 @@ mod tests {
     use super::*;
     use crate::network::wires::{Wires, cluster, leader, propose};
 
-    /// How long it takes until `asked` follows or is another leader.
+    /// Measures how long it takes until `asked` reports a leader other than the replica at index `lost`.
     async fn replaced(asked: &Consensus, lost: usize) -> Duration {
         let since = Instant::now();
         let mut status = asked.watch_status();
@@ -93,7 +94,8 @@ mod tests {
         since.elapsed()
     }
 
-    /// Its lease lasts for three seconds, and the shortest wait after it for one and a half.
+    /// Without the health check, failover would take the three-second lease plus at least 1.5 seconds of election
+    /// timeout.
     #[tokio::test(start_paused = true)]
     async fn a_leader_without_power_is_replaced_before_its_lease_has_ended() {
         let wires = Arc::new(Wires::default());
@@ -119,8 +121,8 @@ mod tests {
         let took = replaced(&running[followers[0]], slow).await;
         assert!(took > Duration::from_millis(3_000), "{took:?}");
     }
-    /// openraft renews a lease that was ended only with the next vote. Without one of our own, the second false alarm would
-    /// find a majority without a lease.
+    /// Once a lease has been ended, openraft only renews it with the next vote. Without our own lease, the second false
+    /// alarm would find a majority with no lease at all.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_lives_survives_one_false_alarm_after_the_other() {
         let wires = Arc::new(Wires::default());

@@ -1,4 +1,4 @@
-//! Starting a replica: the order in which its parts come up, and who notices that one of them failed.
+//! Starts the components of a replica in order and watches them for failures.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -17,11 +17,12 @@ use crate::raft::{Files, Installer, Local, LogStore, Raft, StateMachine, TypeCon
 use crate::wal::{Outside, Settings, View, Wal};
 
 impl Consensus {
-    /// Opens the log, re-applies what the application lacks, and starts to take part. Peers reach this replica only
+    /// Opens the log, reapplies the entries that the application lacks, and starts the replica. Peers can only reach it
     /// once [`raft_service`](Self::raft_service) is mounted.
     ///
     /// # Errors
-    /// [`StartError`]; nothing runs then.
+    /// Returns a [`StartError`] if the configuration is invalid, or the log cannot be opened or reapplied. Nothing is
+    /// left running.
     pub async fn start(config: Config, seams: Seams, application: impl Application) -> Result<Self, StartError> {
         Self::start_boxed(config, seams, Box::new(application)).await
     }
@@ -41,7 +42,7 @@ impl Consensus {
         config.check()?;
         let settings = config.openraft()?;
         let wal = open_wal(&config, &seams).await?;
-        // Before openraft records anything.
+        // This must be read before openraft writes anything.
         let log_was_new = wal.with_view(View::is_untouched);
         let files = Files::new(seams.disk, seams.blocking, config.folder.clone());
         let machine = StateMachine::open(application, &wal, files).await?;
@@ -51,7 +52,7 @@ impl Consensus {
         let timeout = Duration::from_millis(config.rpc_timeout_ms);
         let peers = Peers::new(config.cluster, config.node, timeout, seams.dialer);
         let store = LogStore::new(wal.clone(), config.observer.clone());
-        // Committed entries behind the application's position are applied in here, before any request is served.
+        // This applies the committed entries after the application's position, before any request is served.
         let started = Raft::new(config.node.0, settings, peers.clone(), store, machine).await;
         let raft = match started {
             Ok(raft) => raft,
@@ -126,8 +127,8 @@ async fn open_wal(config: &Config, seams: &Seams) -> Result<Wal, StartError> {
     Ok(Wal::open(outside, settings).await?)
 }
 
-/// Waits for the first failure of the log, of the application, or of openraft itself, makes it known, and stops
-/// openraft: a log that failed must not go on leading or voting until openraft happens to write.
+/// Spawns a task that waits for the first failure of the log, the application or openraft, publishes it and stops
+/// openraft. Otherwise a replica with a failed log would keep leading or voting until openraft's next write.
 fn guard(raft: &Raft, failures: [watch::Receiver<Option<Fatal>>; 2]) -> watch::Receiver<Option<Fatal>> {
     let (tell, fatal) = watch::channel(None);
     let raft = raft.clone();
@@ -139,19 +140,19 @@ fn guard(raft: &Raft, failures: [watch::Receiver<Option<Fatal>>; 2]) -> watch::R
             Some(fatal) = failure(&mut machine) => Some(fatal),
             stopped = stopped(&raft) => stopped,
         };
-        // The component's own story is better than what openraft made of it.
+        // Prefer the component's own error to openraft's version of it.
         let story = log.borrow().clone().or_else(|| machine.borrow().clone()).or(first);
         let failed = story.is_some();
         tell.send_replace(story);
         if failed {
-            // Its result says no more than the story does.
+            // The result adds nothing to the error that was just published.
             let _ = raft.shutdown().await;
         }
     });
     fatal
 }
 
-/// Waits until openraft has ended; `None` if it was asked to.
+/// Waits until openraft has stopped, and returns the cause, or `None` after a requested shutdown.
 async fn stopped(raft: &Raft) -> Option<Fatal> {
     let mut metrics = raft.metrics();
     loop {

@@ -1,8 +1,8 @@
-//! The peer protocol over gRPC: `proto/raft.proto`, both sides of it.
+//! The client and server of the gRPC peer protocol, which is defined in `proto/raft.proto`.
 //!
-//! Message bodies are protobuf throughout; the bytes of a membership are `codec`'s. TLS is not in here: a [`Dialer`]
-//! brings connections, the node's listener brings requests, each with the [`PeerIdentity`](crate::PeerIdentity) that
-//! the certificate proves.
+//! Messages are protobuf, except that memberships are encoded by `codec`. TLS is handled elsewhere: a [`Dialer`]
+//! provides outgoing connections, and the node's listener delivers each request with the
+//! [`PeerIdentity`](crate::PeerIdentity) that the peer's certificate proves.
 
 mod contact;
 mod dialer;

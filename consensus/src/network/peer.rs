@@ -1,7 +1,7 @@
-//! The calling side of the peer protocol. Every call has a deadline; a stream that makes no progress is given up.
+//! The client side of the peer protocol. Every call has a deadline, and a stream that makes no progress is abandoned.
 //!
-//! openraft calls again at once after a failure. Its pause (the `backoff` of [`Config`](crate::Config)) is inside the
-//! stream of requests that it hands over, so [`Peer::stream_append`] takes the first request before it calls.
+//! openraft retries immediately after a failure. Its delay (the `backoff` of [`Config`](crate::Config)) happens inside
+//! the request stream that it passes in, so [`Peer::stream_append`] takes the first request before it makes the call.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -31,7 +31,7 @@ use crate::error::Malformed;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId};
 
-/// All peers, as this replica reaches them: one HTTP/2 connection each, opened when needed and again when it broke.
+/// The connections to all peers: one HTTP/2 connection each, opened on demand and reopened after a failure.
 #[derive(Debug, Clone)]
 pub(crate) struct Peers(Arc<Shared>);
 
@@ -67,7 +67,7 @@ impl Peers {
 
     fn connect(&self, target: &Member) -> Channel {
         let timeout = self.0.timeout;
-        // The address is the dialer's business; HTTP only needs some name.
+        // The dialer handles the real address. HTTP only needs a placeholder host name.
         let endpoint = Endpoint::from_static("http://peer")
             .connect_timeout(timeout)
             .http2_keep_alive_interval(timeout)
@@ -81,12 +81,12 @@ impl Peers {
         }))
     }
 
-    /// Whether `member` answers and could lead.
+    /// Returns whether `member` responds and reports that it is able to lead.
     pub(crate) async fn could_lead(&self, member: &Member) -> bool {
         self.health(member).await.is_some_and(|health| health.roomy && !health.installing)
     }
 
-    /// Whether `member` answers at all. Its disk has no part in the answer.
+    /// Returns whether `member` responds at all, whatever the state of its disk.
     pub(crate) async fn answers(&self, member: &Member) -> bool {
         self.health(member).await.is_some()
     }
@@ -98,13 +98,14 @@ impl Peers {
         reply.ok()?.ok().map(tonic::Response::into_inner)
     }
 
-    /// Whether `member` refuses connections: nothing listens there, so its process has ended. Silence is no refusal.
+    /// Returns whether `member` refuses connections, which means that its process has exited. A timeout does not count
+    /// as a refusal.
     pub(crate) async fn refuses(&self, member: &Member) -> bool {
         let dialed = tokio::time::timeout(self.0.timeout, self.0.dialer.dial(member.id, &member.address)).await;
         matches!(dialed, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
-    /// Asks `leader` for a position that a linearizable read must have applied.
+    /// Asks `leader` for the position that must be applied before a linearizable read.
     pub(crate) async fn read_index(&self, leader: &Member) -> Result<ReadIndex, String> {
         let mut peer = self.peer(leader);
         let request = proto::ReadIndexRequest { envelope: Some(peer.envelope()) };
@@ -122,12 +123,12 @@ impl Peers {
     }
 }
 
-/// A leader's answer.
+/// The leader's reply to a ReadIndex request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReadIndex {
-    /// What must be applied.
+    /// The position that must be applied before the read.
     At(LogPosition),
-    /// It no longer leads.
+    /// The node is no longer the leader.
     NotLeader,
 }
 
@@ -143,7 +144,7 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
     }
 }
 
-/// One peer, as openraft calls it.
+/// The client through which openraft calls one peer.
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {
     peers: Peers,
@@ -160,8 +161,8 @@ impl Peer {
         RPCError::Timeout(Timeout { action, id: self.peers.0.node.0, target: self.target.0, timeout })
     }
 
-    /// openraft gives heartbeats and appends the heartbeat interval; a message of several MiB through a stalled disk
-    /// needs more, and giving up early only sends it twice.
+    /// Returns the timeout for a call. openraft allows heartbeats and appends only one heartbeat interval. A message of
+    /// several MiB to a stalled disk needs longer, and timing out early would only send it twice.
     fn patience(&self, option: &RPCOption) -> Duration {
         option.soft_ttl().max(self.peers.0.timeout)
     }
@@ -191,7 +192,7 @@ impl Peer {
     }
 }
 
-/// Every refusal makes openraft wait before it tries again: none of them goes away by asking faster.
+/// Reports a refusal as "unreachable", which makes openraft back off. No refusal is resolved by retrying faster.
 fn unreachable(status: &Status) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(format!("{:?}: {}", status.code(), status.message())))
 }

@@ -1,4 +1,4 @@
-//! The serving side of the peer protocol: checks who speaks, then hands the message to openraft.
+//! The server side of the peer protocol. It checks the sender of each message, then passes the message to openraft.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,7 +24,7 @@ use crate::error::Malformed;
 use crate::raft::{EntryPayload, Installer, Local, Offered, Raft, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, NodeId, PeerIdentity};
 
-/// The serving side of the peer protocol; from [`Consensus::raft_service`](crate::Consensus::raft_service).
+/// The server side of the peer protocol, created by [`Consensus::raft_service`](crate::Consensus::raft_service).
 #[derive(Clone)]
 pub struct Service {
     raft: Raft,
@@ -50,28 +50,29 @@ impl Service {
     }
 }
 
-/// Whom this replica listens to.
+/// Decides which incoming messages reach openraft.
 #[derive(Debug, Clone)]
 pub(crate) struct Gate {
     pub(crate) cluster: ClusterId,
     pub(crate) node: NodeId,
     pub(crate) require_peer_identity: bool,
     pub(crate) local: Local,
-    /// This replica takes no part yet.
+    /// Set while this replica does not participate yet.
     pub(crate) apart: Arc<AtomicBool>,
     pub(crate) shunned: Shunned,
-    /// Is asked about what a leader proposes.
+    /// Checks the payloads that a leader proposes.
     pub(crate) observer: Option<Arc<dyn Observer>>,
     /// How many streams of entries are open.
     pub(crate) streams: watch::Sender<usize>,
     pub(crate) last_heard: LastHeard,
     /// Feeds [`Local::newest_leader`].
     pub(crate) newest_leader: watch::Sender<Option<(u64, NodeId)>>,
-    /// How long a leader is shunned whose proposal was refused: long enough for the others to elect another.
+    /// How long a leader is blocked after its proposal was refused. This is long enough for the others to elect a new
+    /// one.
     pub(crate) shun_for: Duration,
 }
 
-/// Whose entries and ballots are dropped, and until when.
+/// The nodes whose entries and vote requests are refused, each with the time at which the block expires.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shunned(Arc<Mutex<BTreeMap<NodeId, Instant>>>);
 
@@ -88,10 +89,11 @@ impl Shunned {
     }
 }
 
-/// When entries or heartbeats last came from each replica.
+/// Tracks when entries or heartbeats last arrived from each replica.
 ///
-/// openraft's lease protects a leader from elections that it does not need. Once it was ended here (`end_lease`), openraft
-/// renews it only with the next vote. So this replica refuses its vote by itself while it hears its leader.
+/// openraft's lease protects a leader from needless elections. Once `end_lease` has ended it, openraft only renews it
+/// with the next vote. So this replica uses these times to refuse vote requests itself while it still hears from its
+/// leader.
 #[derive(Debug, Clone)]
 pub(crate) struct LastHeard {
     silence_max: Duration,
@@ -101,7 +103,7 @@ pub(crate) struct LastHeard {
 #[derive(Debug, Clone, Copy)]
 struct Heard {
     at: Instant,
-    /// It was taken for lost afterwards.
+    /// Whether the replica has been marked as lost since then.
     lost: bool,
 }
 
@@ -119,24 +121,24 @@ impl LastHeard {
         self.of(node, |heard| *heard = Heard { at: Instant::now(), lost: false });
     }
 
-    /// How long nothing has come from `node`; counted from this call if nothing ever has.
+    /// Returns the time since the last message from `node`. If there has been none, counting starts at the first call.
     pub(crate) fn silence(&self, node: NodeId) -> Duration {
         self.of(node, |heard| heard.at.elapsed())
     }
 
-    /// Whether `node` is heard, and was not taken for lost since.
+    /// Returns whether `node` was heard from recently and has not been marked as lost since.
     pub(crate) fn hears(&self, node: NodeId) -> bool {
         self.of(node, |heard| !heard.lost && heard.at.elapsed() < self.silence_max)
     }
 
-    /// Takes `node` for lost until it is heard again.
+    /// Marks `node` as lost until its next append or heartbeat.
     pub(crate) fn lose(&self, node: NodeId) {
         self.of(node, |heard| heard.lost = true);
     }
 }
 
 impl Gate {
-    /// The sender that `request`'s connection proves, if it proves one.
+    /// Returns the authenticated identity of the request's connection, if it has one.
     fn identity<T>(&self, request: &Request<T>) -> Result<Option<NodeId>, Status> {
         match request.extensions().get::<PeerIdentity>() {
             Some(PeerIdentity(node)) => Ok(Some(*node)),
@@ -147,7 +149,7 @@ impl Gate {
         }
     }
 
-    /// The sender of a message, if it may speak here.
+    /// Checks a message's envelope against this node and the connection's identity, and returns the sender.
     fn admit(&self, identity: Option<NodeId>, envelope: Option<&proto::Envelope>) -> Result<NodeId, Status> {
         let envelope = envelope.ok_or_else(|| Status::invalid_argument("envelope is missing"))?;
         if envelope.cluster[..] != self.cluster.0 {
@@ -162,14 +164,14 @@ impl Gate {
             let what = format!("the connection is {proven}'s, the message names {sender}");
             return Err(Status::permission_denied(what));
         }
-        // As if it could not be reached: no vote, no acknowledgement leaves.
+        // Behave as if unreachable, so that no vote or acknowledgement is sent.
         if self.apart.load(Ordering::SeqCst) {
             return Err(Status::unavailable("this replica takes no part yet"));
         }
         Ok(sender)
     }
 
-    /// Refuses what comes from a node that is shunned here, as if it could not be reached.
+    /// Refuses a sender that is currently blocked, as if this replica were unreachable.
     fn heeds(&self, sender: NodeId) -> Result<(), Status> {
         if self.shunned.holds(sender) {
             return Err(Status::unavailable(format!("{sender} is shunned here for a while: see this node's log")));
@@ -209,14 +211,14 @@ impl Gate {
         Ok(())
     }
 
-    /// Refuses what would need room on a full disk, as if this replica could not be reached: its leader goes on
-    /// without it and tries again.
+    /// Refuses a request that needs disk space while the disk is full. The leader treats this replica as unreachable,
+    /// continues without it and retries later.
     fn room(&self) -> Result<(), Status> {
         if self.local.room().full { Err(Status::unavailable("the disk that holds the log is full")) } else { Ok(()) }
     }
 }
 
-/// A vote speaks for its node: no other node may send it.
+/// Checks that `vote` belongs to `sender`. No node may send another node's vote.
 fn own(sender: NodeId, vote: &Vote) -> Result<(), Status> {
     let owner = NodeId(vote.leader_id.node_id);
     if owner == sender {
@@ -233,7 +235,7 @@ fn stopped(error: impl fmt::Display) -> Status {
     Status::unavailable(format!("consensus on this node has stopped: {error}"))
 }
 
-/// Counts a stream of entries until it has ended, however it does.
+/// A guard that counts an append stream as open until it is dropped.
 struct Open(watch::Sender<usize>);
 
 impl Open {
@@ -268,12 +270,12 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<ReplyStream>, Status> {
         let identity = self.gate.identity(&request)?;
         let gate = self.gate.clone();
-        // What ended the input early, to be told after the replies to what came before.
+        // The error that ended the input early. It is sent after the replies to the earlier requests.
         let refusal = Arc::new(Mutex::new(None));
         let slot = Arc::clone(&refusal);
         let open = Open::new(gate.streams.clone());
         let input = request.into_inner().map(move |message| {
-            // It goes with the stream.
+            // Move the guard into the closure, so that it is dropped with the stream.
             let _ = &open;
             checked_append(&gate, identity, message?)
         });
@@ -360,7 +362,7 @@ impl raft_server::Raft for Service {
     async fn health(&self, request: Request<proto::HealthRequest>) -> Result<Response<proto::HealthReply>, Status> {
         let identity = self.gate.identity(&request)?;
         self.gate.admit(identity, request.get_ref().envelope.as_ref())?;
-        // A process whose consensus has failed listens for a while, and is no leader any more.
+        // After consensus has failed, the process keeps listening for a while but can no longer lead.
         self.raft.metrics().borrow_watched().running_state.clone().map_err(stopped)?;
         let local = &self.gate.local;
         let installing = local.installing.borrow().is_some();
@@ -368,7 +370,7 @@ impl raft_server::Raft for Service {
     }
 }
 
-/// A planted bug: every candidate's log looks longer than ours.
+/// A planted bug that makes every candidate's log look longer than ours.
 #[cfg(feature = "testing")]
 fn blind_to_logs(request: openraft::raft::VoteRequest<TypeConfig>) -> openraft::raft::VoteRequest<TypeConfig> {
     if !tamga_platform::planted::is("election-ignores-logs") {

@@ -1,4 +1,4 @@
-//! Who is listened to, and which messages are refused.
+//! Tests of which senders and messages the peer service refuses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,7 +61,7 @@ async fn service_on(disk: &Arc<MemDisk>, config: Config) -> (Consensus, Service)
     (consensus, service)
 }
 
-/// A vote request as `sender` would send it, over a connection that proves `identity`.
+/// Builds a pre-vote request for `candidate`, arriving on a connection authenticated as `identity`.
 fn vote(envelope: Option<proto::Envelope>, candidate: u64, identity: Option<NodeId>) -> Request<proto::VoteRequest> {
     let ballot = Some(proto::Ballot { term: 1, node: candidate, committed: false });
     let mut request = Request::new(proto::VoteRequest { envelope, ballot, pre_vote: true, ..Default::default() });
@@ -100,8 +100,8 @@ async fn every_call_checks_the_sender() {
     }
 }
 
-/// A replica that may have forgotten what it voted answers nobody; one that is told that it has not, takes part at
-/// once, and at its next start without being told.
+/// A replica with a new log may have forgotten its votes, so it answers no peer. Once told to participate, it does so
+/// immediately, and does not need to be told again after a restart.
 #[tokio::test]
 async fn a_replica_apart_answers_nobody_until_it_takes_part() {
     let disk = Arc::new(MemDisk::default());
@@ -140,7 +140,7 @@ async fn a_replica_apart_answers_nobody_until_it_takes_part() {
     consensus.initialize(members()).await.unwrap();
 }
 
-/// Dislikes one payload.
+/// An observer that refuses the payload `bad`.
 struct Dislikes;
 
 impl Observer for Dislikes {
@@ -151,7 +151,7 @@ impl Observer for Dislikes {
     fn appended(&self, _: LogPosition, _: &Bytes) {}
 }
 
-/// A leader of term 3 sends an entry of `term` at index 0, which it says is committed or not.
+/// Builds an append from the leader of term 3, with one entry of `term` at index 0 that is optionally committed.
 fn append(term: u64, payload: &'static [u8], committed: bool) -> Request<proto::AppendRequest> {
     let position = Some(proto::Position { term, leader: 2, index: 0 });
     Request::new(proto::AppendRequest {
@@ -191,7 +191,7 @@ async fn a_leader_whose_proposal_is_refused_is_shunned_and_what_may_be_committed
 /// A sender with this bug makes a follower apply an entry that the later leader has replaced (openraft #2245).
 #[tokio::test(start_paused = true)]
 async fn an_append_with_the_commit_of_a_later_leader_is_refused_and_commits_nothing() {
-    // Within one term, a higher node is a later leader too.
+    // Within one term, a higher node id also counts as a later leader.
     for (term, leader) in [(4, 2), (4, 1), (3, 3)] {
         let (consensus, service) = service(false).await;
         service.append(append(3, b"never committed", false)).await.unwrap();

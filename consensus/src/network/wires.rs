@@ -74,12 +74,12 @@ pub(crate) enum Flow {
     Replies { caller: NodeId, callee: NodeId },
 }
 
-/// Connects the replicas that listen; the others refuse, and that is counted.
+/// An in-memory network. Connections to a replica that is not listening are refused and counted.
 #[derive(Debug, Default)]
 pub(crate) struct Wires {
     listening: Mutex<BTreeMap<NodeId, mpsc::UnboundedSender<DuplexStream>>>,
     pub(crate) refused: watch::Sender<usize>,
-    /// Replicas without power: what is sent to them and by them gets lost, and nothing says so.
+    /// Replicas without power. Traffic to and from them is silently dropped.
     silent: watch::Sender<BTreeSet<NodeId>>,
     hung_disks: watch::Sender<BTreeSet<NodeId>>,
     delayed: watch::Sender<BTreeSet<Flow>>,
@@ -90,7 +90,7 @@ impl Wires {
         self.silent.send_if_modified(|silent| silent.insert(node));
     }
 
-    /// Connections that were open then stay dead.
+    /// Powers the replica on again. Connections that were open when it went silent stay dead.
     pub(crate) fn end_silence(&self, node: NodeId) {
         self.silent.send_if_modified(|silent| silent.remove(&node));
     }
@@ -133,7 +133,7 @@ impl Wires {
     }
 }
 
-/// How one replica reaches the others.
+/// The dialer of one replica.
 #[derive(Debug)]
 struct From(NodeId, Arc<Wires>);
 
@@ -199,7 +199,7 @@ async fn start(wires: &Arc<Wires>, id: u64) -> Consensus {
     consensus
 }
 
-/// The first `running` of three replicas, with one of them leading.
+/// Starts the first `running` replicas of a cluster of three, and waits for a leader.
 pub(crate) async fn cluster(wires: &Arc<Wires>, running: u64) -> Vec<Consensus> {
     let mut cluster = Vec::new();
     for id in 1..=running {
@@ -211,14 +211,14 @@ pub(crate) async fn cluster(wires: &Arc<Wires>, running: u64) -> Vec<Consensus> 
     cluster
 }
 
-/// The place in the cluster of the replica that `asked` takes for the leader.
+/// Waits until `asked` knows a leader, and returns that leader's index in the cluster.
 pub(crate) async fn leader(asked: &Consensus) -> usize {
     let mut status = asked.watch_status();
     let leader = status.wait_for(|status| status.leader.is_some()).await.unwrap().leader.clone().unwrap();
     usize::try_from(leader.id.0).unwrap() - 1
 }
 
-/// Proposes until a quorum has answered the new leader.
+/// Proposes a payload, retrying until a quorum responds to the new leader.
 pub(crate) async fn propose(leader: &Consensus, what: &'static [u8]) {
     for _ in 0..100 {
         match leader.propose(Bytes::from_static(what)).await {

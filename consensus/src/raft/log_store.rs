@@ -17,11 +17,11 @@ use crate::application::Observer;
 use crate::types::{EntryKind, MESSAGE_BYTES_MAX};
 use crate::wal::Wal;
 
-/// What one message of replication, or one read for applying, gathers: far from the limit of a message even when the
-/// last entry is the longest.
+/// The size limit of one read for replication or applying. It keeps a message well below the message size limit, even
+/// if the last entry is as large as possible.
 const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4;
 
-/// The log, as openraft writes and reads it. Cheap to clone: also its own reader.
+/// The log storage that openraft uses. It is cheap to clone, and a clone serves as the log reader.
 #[derive(Debug, Clone)]
 pub(crate) struct LogStore {
     wal: Wal,
@@ -61,14 +61,14 @@ impl RaftLogReader<TypeConfig> for LogStore {
         self.read(plain(&range), usize::MAX).await
     }
 
-    /// Nothing if `start` is purged: openraft would send later entries as if they followed the one before `start`
-    /// (`network/pipeline.rs` says when it asks).
+    /// Returns no entries if `start` has been purged. openraft would otherwise send later entries as if they followed
+    /// the one before `start`. `network/pipeline.rs` explains when this happens.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, READ_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })
     }
 
-    /// Reads on only as the state machine consumes, so that a long catch-up does not fill the memory.
+    /// Reads lazily, as the state machine consumes entries, so that a long catch-up does not exhaust memory.
     async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = io::Result<Entry>> + OptionalSend
     where
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,

@@ -1,4 +1,4 @@
-//! openraft's metrics as a [`Status`].
+//! Converts openraft's metrics to a [`Status`].
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{Instant, RaftMetrics, ServerState};
@@ -8,21 +8,21 @@ use super::{Raft, TypeConfig, position_from_raft};
 use crate::types::{LogPosition, Member, MemberStatus, NodeId, Role, Status};
 use crate::wal::DiskSpace;
 
-/// What this replica knows beside openraft.
+/// The parts of this replica's state that openraft does not track.
 #[derive(Debug, Clone)]
 pub(crate) struct Local {
     pub(crate) space: watch::Receiver<DiskSpace>,
-    /// The caller cannot store what would be accepted.
+    /// Whether the caller is unable to store further entries.
     pub(crate) held: watch::Receiver<bool>,
     pub(crate) installing: watch::Receiver<Option<LogPosition>>,
-    /// The caller says that this replica should not lead.
+    /// Whether the caller has marked this replica as unfit to lead.
     pub(crate) unfit: watch::Receiver<bool>,
     /// The term and id of the newest leader whose requests were passed to openraft.
     pub(crate) newest_leader: watch::Receiver<Option<(u64, NodeId)>>,
 }
 
 impl Local {
-    /// How much room there is, for the log and for the caller.
+    /// Returns the log's disk space status, or "full" if the caller cannot store entries.
     pub(crate) fn room(&self) -> DiskSpace {
         let (space, held) = (*self.space.borrow(), *self.held.borrow());
         DiskSpace { low: space.low || held, full: space.full || held }
@@ -49,14 +49,14 @@ impl Local {
     }
 }
 
-/// The leader that `metrics` name, if its address is known.
+/// Returns the current leader, if its address is known.
 pub(crate) fn leader_of(metrics: &RaftMetrics<TypeConfig>) -> Option<Member> {
     let id = metrics.current_leader?;
     let node = metrics.membership_config.get_node(&id)?;
     Some(Member { id: NodeId(id), address: node.addr.clone() })
 }
 
-/// The status that `metrics` describe.
+/// Builds the status from openraft's metrics and the local state.
 pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Status {
     let room = local.room();
     let is_deposed = local.is_deposed(metrics);
@@ -97,8 +97,8 @@ pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Sta
     }
 }
 
-/// Publishes the status as it changes, until openraft stops. Metrics are cloned at once: a reference held across an
-/// await would block openraft.
+/// Publishes each change of status until openraft stops. The metrics are cloned immediately, because holding a
+/// reference across an await would block openraft.
 pub(crate) async fn follow(raft: Raft, mut local: Local, status: watch::Sender<Status>) {
     let mut metrics = raft.metrics();
     drop(raft);

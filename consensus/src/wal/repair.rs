@@ -1,44 +1,46 @@
-//! Repair of a damaged log: what may be made good safely, and what must not.
+//! Repairs a damaged log where that is safe, and refuses where it is not.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `scan` | reads the whole log in spite of damage |
-//! | `salvage` | what is left of one bad frame |
-//! | `rewrite` | frames put right in place; a log that begins behind what is lost |
+//! | `scan` | reads the whole log despite damage |
+//! | `salvage` | recovers what it can from one bad frame |
+//! | `rewrite` | fixes frames in place, or writes a log that starts after the lost entries |
 //!
-//! A damaged log does not open, so its node neither votes nor campaigns nor acknowledges anything meanwhile. A repair must
-//! bring back every promise that this node has made to the others: its newest vote, and every entry that it has
-//! acknowledged. What cannot be brought back with certainty is never guessed: the node has to return under a new id.
+//! A damaged log does not open, so until it is repaired its node does not vote, campaign or acknowledge anything. A
+//! repair must restore every commitment that this node has made to the others: its newest vote, and every entry that it
+//! has acknowledged. The repair never guesses. If one of them cannot be restored with certainty, the node has to rejoin
+//! under a new id.
 //!
-//! # What is certain
-//! 1. **A frame whose every record still passes its own checksum** (only the frame's own header, checksum or padding is
-//!    damaged) is put right in place, byte for byte. A record header with one flipped bit counts as read if the record's
-//!    checksum holds with that bit put right.
-//! 2. **A lost entry whose place is known.** Where the damaged record begins and where it ends are both confirmed by
-//!    sound neighbours, and it is longer than any other kind of record, or says itself that it is the entry that is
-//!    due. Then no vote, truncation or mark is lost with it. (For that to be wrong, damage would have to forge a length of
-//!    32 bits that ends exactly at a sound record.)
-//! 3. **Anything else** (a frame whose records cannot be told apart, a missing segment) may have held anything. So every
-//!    entry that was written before it is doubtful, since it may have been truncated there; the vote is doubtful unless a
-//!    later record restates one, since votes only grow; and the end of the log is doubtful unless an entry follows.
+//! # Kinds of damage
+//! 1. **A frame in which every record still passes its own checksum.** Only the frame's header, checksum or padding is
+//!    damaged, so it is restored in place, byte for byte. A record header with one flipped bit counts as readable if
+//!    the record's checksum matches once that bit is corrected.
+//! 2. **A lost entry whose position is known.** Intact neighbours confirm both the start and the end of the damaged
+//!    record, and it is either longer than any other kind of record or identifies itself as the next expected entry. So
+//!    no vote, truncation or mark was lost with it. For this to be wrong, the damage would have to forge a 32-bit
+//!    length that ends exactly at an intact record.
+//! 3. **Anything else**, such as a missing segment or a frame whose records cannot be separated. The damaged part may
+//!    have held anything. Every earlier entry is in doubt, because the log may have been truncated there. The vote is
+//!    in doubt unless a later record contains one (votes only increase). The end of the log is in doubt unless an entry
+//!    follows.
 //!
-//! # What is done
-//! Lost and doubtful entries are *not* replaced: an entry that the application has applied durably was committed, and its
-//! effect stands in the application, which has proven its own files before. So the log begins anew behind it: a purge
-//! up to an index P, as after a snapshot, with P at least the last lost or doubtful entry and at most the applied
-//! position. Entries behind P, the vote and the commit mark are taken over.
+//! # How entries are repaired
+//! Lost and doubtful entries are *not* replaced. An entry that the application has durably applied was committed, and
+//! its effect is kept by the application, which has already verified its own files. So the log restarts after it: it is
+//! purged up to an index P, as after a snapshot. P is at least the last lost or doubtful entry and at most the applied
+//! position. The entries after P, the vote and the commit mark are carried over.
 //!
-//! # What is refused ([`NewIdentity`])
-//! - the newest vote is doubtful: the node could vote twice in one term;
-//! - the end of the log is doubtful, or a lost or doubtful entry is not applied: the node may have acknowledged it, and a
-//!   quorum may rest on that. (Committed entries could be fetched, uncommitted ones could not be told from them by anybody
-//!   but a leader; a new id costs a copy and no argument.)
+//! # When repair is refused ([`NewIdentity`])
+//! - The newest vote is in doubt. The node could vote twice in one term.
+//! - The end of the log is in doubt, or a lost or doubtful entry has not been applied. The node may have acknowledged
+//!   it, and a quorum may depend on that. Committed entries could be fetched again, but only a leader can tell them
+//!   from uncommitted ones. A new id only costs a copy of the data, and needs no further safety argument.
 //!
 //! # Crashes
-//! The new log is one segment numbered behind all others. Its first frame states vote, commit mark and purge, then
-//! truncates everything behind P, so it gives the same log whatever precedes it. It gets its name first, and only then the
-//! old segments are moved aside, oldest first. Until the damaged ones are gone the log still refuses to open; from then on
-//! it opens as repaired. Each step may be repeated.
+//! The new log is a single segment with a higher number than all others. Its first frame records the vote, commit mark
+//! and purge, then truncates everything after P, so it yields the same log whatever precedes it. The segment gets its
+//! final name first. Only then are the old segments moved away, oldest first. The log refuses to open until the damaged
+//! segments are gone, and from then on it opens as repaired. Every step is safe to repeat.
 
 pub(super) mod rewrite;
 mod salvage;
@@ -55,14 +57,14 @@ use crate::types::{ClusterId, LogPosition, NodeId};
 
 use self::scan::Reading;
 
-/// Whose log, and where.
+/// The location and owner of a log.
 #[derive(Debug, Clone)]
 pub struct LogPlace {
-    /// The folder that [`Config::folder`](crate::Config::folder) names.
+    /// The same folder as [`Config::folder`](crate::Config::folder).
     pub folder: PathBuf,
-    /// The cluster.
+    /// The cluster that the log belongs to.
     pub cluster: ClusterId,
-    /// This node.
+    /// The node that the log belongs to.
     pub node: NodeId,
 }
 
@@ -72,14 +74,14 @@ impl LogPlace {
     }
 }
 
-/// One damaged stretch of the log.
+/// A damaged region of the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogDamage {
-    /// The segment.
+    /// The path of the segment file.
     pub path: PathBuf,
-    /// Where in it the damaged frame begins.
+    /// The byte offset of the damaged frame in the segment.
     pub offset: u64,
-    /// What is wrong and what is lost by it, in words.
+    /// A description of the damage and of what was lost.
     pub what: String,
 }
 
@@ -89,51 +91,51 @@ impl fmt::Display for LogDamage {
     }
 }
 
-/// The node must not come back under its id.
+/// The error for a log that cannot be repaired safely. The node must rejoin under a new id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the log cannot be repaired safely: {why}. Nothing was changed. This node must not come back under its id: set it up \
      anew under a new node id, so that it copies everything from the others"
 )]
 pub struct NewIdentity {
-    /// What this node may have promised and can no longer know.
+    /// Describes the vote or acknowledgement that this node may have given and can no longer recover.
     pub why: String,
 }
 
-/// What a repair would do.
+/// The action that repairs a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LogRemedy {
-    /// The log is sound.
+    /// The log is undamaged.
     Nothing,
-    /// So many frames and headers can be put right in place.
+    /// This many frames and headers can be fixed in place.
     InPlace(usize),
-    /// The log begins anew behind this position; so many entries behind it are kept.
+    /// The log is rewritten to start after `purge`.
     BeginBehind {
-        /// Everything up to here is applied and leaves the log.
+        /// The last position to remove from the log. Everything up to it has been applied.
         purge: LogPosition,
-        /// Entries that stay.
+        /// The number of entries kept after `purge`.
         kept: u64,
     },
 }
 
-/// What the log holds, and what of it is damaged.
+/// The contents of a log and the damage found in it.
 #[derive(Debug)]
 pub struct LogReport(Reading);
 
 impl LogReport {
-    /// Each damaged stretch.
+    /// Returns the damaged regions.
     #[must_use]
     pub fn damages(&self) -> &[LogDamage] {
         &self.0.damages
     }
 
-    /// Index of the last entry.
+    /// Returns the index of the last entry.
     #[must_use]
     pub fn last_index(&self) -> Option<u64> {
         self.0.slots.last_key_value().map(|(index, _)| *index)
     }
 
-    /// Whether the log has no files at all.
+    /// Returns whether the log has no files at all.
     #[must_use]
     pub fn is_missing(&self) -> bool {
         self.0.segments.is_empty() && self.0.damages.is_empty()
@@ -145,36 +147,39 @@ impl LogReport {
         self.0.purged
     }
 
-    /// Whether every entry behind a position (`None`: every entry there ever was) is here, sound, and follows it.
+    /// Checks that the log continues from `position` and that every later entry is present and intact. With `None`, the
+    /// log must be complete from its very first entry.
     ///
     /// # Errors
-    /// What is missing, in words.
+    /// Returns a description of what is missing.
     pub fn holds_behind(&self, position: Option<LogPosition>) -> Result<(), String> {
         self.0.holds_behind(position)
     }
 
-    /// What can be done about the damage, when everything up to `applied` is durable in the application.
+    /// Decides how to repair the log, given that the application has durably applied everything up to `applied`.
     ///
     /// # Errors
-    /// [`NewIdentity`].
+    /// Returns [`NewIdentity`] if no repair is safe.
     pub fn remedy(&self, applied: Option<LogPosition>) -> Result<LogRemedy, NewIdentity> {
         self.0.remedy(applied)
     }
 }
 
-/// Reads the whole log and says what is damaged. Writes nothing. The node must not be running.
+/// Reads the whole log and reports any damage, without writing anything. The node must not be running.
 ///
 /// # Errors
-/// [`WalError::Io`] when something cannot be read at all, [`WalError::Foreign`] when it is another node's log.
+/// Returns [`WalError::Io`] if a file cannot be read at all, and [`WalError::Foreign`] if the log belongs to another
+/// node.
 pub fn examine_log(disk: &dyn Disk, place: &LogPlace) -> Result<LogReport, WalError> {
     scan::read_log(disk, place).map(LogReport)
 }
 
-/// The application's payloads in a log behind a position, whether they were ever committed or not: for a node that gives
-/// the log up and must lose nothing that was in it. What is damaged is passed over.
+/// Returns the application payloads after `applied`, whether or not they were committed. Damaged entries are skipped.
+///
+/// This lets a node abandon its log without losing the payloads in it.
 ///
 /// # Errors
-/// As [`examine_log`].
+/// The same as [`examine_log`].
 pub fn payloads_behind(
     disk: &dyn Disk,
     place: &LogPlace,
@@ -190,31 +195,32 @@ pub fn payloads_behind(
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogRepairError {
-    /// The disk, or another node's log.
+    /// Disk access failed, or the log belongs to another node.
     #[error(transparent)]
     Log(#[from] WalError),
-    /// It must not be.
+    /// No repair is safe.
     #[error(transparent)]
     NewIdentity(#[from] NewIdentity),
 }
 
-/// What a repair needs besides the disk.
+/// The parameters of a repair.
 #[derive(Debug, Clone, Copy)]
 pub struct LogRepair<'a> {
-    /// Up to where the application has applied the log, durably.
+    /// The position up to which the application has durably applied the log.
     pub applied: Option<LogPosition>,
-    /// An own folder on the same file system for the damaged originals.
+    /// A dedicated folder, on the same file system, that receives the damaged originals.
     pub quarantine: &'a Path,
-    /// Salts for the new segment.
+    /// The source of random salts for the new segment.
     pub entropy: &'a dyn Entropy,
-    /// For people who look at the file.
+    /// The current time in milliseconds. It is only recorded for people who inspect the file.
     pub now_ms: u64,
 }
 
-/// Repairs the log. The node must not be running.
+/// Repairs the log and returns what was done. The node must not be running.
 ///
 /// # Errors
-/// [`LogRepairError`]; nothing was changed when it is [`NewIdentity`].
+/// Returns a [`LogRepairError`] if disk access fails, the log belongs to another node or no repair is safe. In the last
+/// case ([`NewIdentity`]) nothing has been changed.
 pub fn repair_log(disk: &dyn Disk, place: &LogPlace, repair: &LogRepair<'_>) -> Result<LogRemedy, LogRepairError> {
     let reading = scan::read_log(disk, place)?;
     let remedy = reading.remedy(repair.applied)?;
