@@ -1,8 +1,9 @@
-//! Judging: `state × sequenced time × authentic record → verdict and new state`. Deterministic to the bit.
+//! Judges records: `state × sequenced time × authentic record → verdict and new state`. The result is deterministic,
+//! bit for bit.
 //!
-//! The path of a record: [`State::integrate`] answers duplicates, asks [`crate::rules`] for the verdict, builds the entry, lets
-//! the effect change the state and appends the entry to both trees. Deciding changes nothing, so a node may ask for a verdict
-//! beforehand ([`State::review`]).
+//! [`State::integrate`] detects duplicates, asks [`crate::rules`] for the verdict, builds the entry, applies the effect
+//! to the state and appends the entry to both trees. Deciding a verdict changes nothing, so a node can preview one with
+//! [`State::review`].
 
 use crate::entry::{Entry, Payload, Stub};
 use crate::ids::RecordId;
@@ -21,52 +22,52 @@ pub use crate::rules::policies::{EpochObjection, check_epoch};
 pub use crate::rules::protocols::{Disclosure, broken_relations};
 pub use tamga_proof::genesis::{GenesisError, NodeRegistration, RULES_VERSION, check_genesis};
 
-/// The point between two leaves at which all nodes make the same checkpoint.
+/// A pending checkpoint: a point in the log at which all nodes create the same checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CandidateHead {
-    /// Size and roots there.
+    /// The tree size and roots at that point.
     pub head: TreeHead,
-    /// Sequenced time of the last leaf before it, ms.
+    /// The sequenced time of the last leaf that it covers, in ms.
     pub time_ms: u64,
 }
 
 #[doc(hidden)]
 pub use self::CandidateHead as Cut;
 
-/// What became of a record.
+/// The outcome of integrating a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Integrated {
-    /// It is a new leaf.
+    /// The record was appended as a new leaf.
     Leaf(Box<NewLeaf>),
-    /// The ledger has it already; nothing was added.
+    /// The record is already in the ledger, so nothing was added.
     Duplicate {
-        /// Its leaf.
+        /// The index of the existing leaf.
         leaf: LeafIndex,
     },
     /// The log is full (2³² − 1 leaves); nothing was added.
     Full,
 }
 
-/// A leaf just made.
+/// A newly appended leaf.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewLeaf {
-    /// Where.
+    /// The leaf's index.
     pub index: LeafIndex,
-    /// Id of the record.
+    /// The record's id.
     pub id: RecordId,
-    /// Its kind.
+    /// The record's kind.
     pub kind: Kind,
-    /// What the rules said.
+    /// The verdict of the rules.
     pub verdict: Verdict,
     /// The leaf's bytes.
     pub entry: Vec<u8>,
-    /// The confidential body to keep beside it; empty for none.
+    /// The confidential body to store alongside the entry, or empty if there is none.
     pub confidential: Vec<u8>,
 }
 
 impl State {
-    /// A candidate for a checkpoint, if a multiple of the checkpoint interval lies between the last leaf and a batch of this
-    /// time. Called before the first record of a batch.
+    /// Returns a pending checkpoint if a multiple of the checkpoint interval lies between the last leaf and `time_ms`.
+    /// Call this with the batch's time before the first record of each batch.
     pub fn advance_time(&mut self, time_ms: u64) -> Option<CandidateHead> {
         if self.crosses_interval(time_ms) { self.checkpoint_candidate() } else { None }
     }
@@ -76,10 +77,10 @@ impl State {
         self.sequenced_ms(time_ms) / interval_ms > self.time_ms / interval_ms
     }
 
-    /// Remembers the head in front of a leaf whose time crosses the interval: what a seal may name.
+    /// Remembers the tree head before a leaf whose time crosses a checkpoint interval. A seal may refer to these heads.
     ///
-    /// A function of leaf times alone. A replay from entries knows nothing of candidates made while idle, nor of batches that gave no leaf,
-    /// and has to judge seals alike.
+    /// This depends only on leaf times. A replay from entries must judge seals identically, and it cannot see
+    /// checkpoints made while idle or batches that produced no leaf.
     fn remember_head(&mut self, time_ms: u64) {
         if !self.crosses_interval(time_ms) {
             return;
@@ -90,7 +91,7 @@ impl State {
         }
     }
 
-    /// The head here, unless nothing was added since the last candidate.
+    /// Returns a pending checkpoint at the current size, or `None` if nothing was added since the last one.
     pub fn checkpoint_candidate(&mut self) -> Option<CandidateHead> {
         let size = self.size().get();
         if size == self.last_cut_size {
@@ -100,13 +101,13 @@ impl State {
         Some(CandidateHead { head: self.head(), time_ms: self.time_ms })
     }
 
-    /// Its old name.
+    /// The former name of `checkpoint_candidate`.
     #[doc(hidden)]
     pub fn cut(&mut self) -> Option<CandidateHead> {
         self.checkpoint_candidate()
     }
 
-    /// What the rules would say now, without changing anything. `None` for a duplicate.
+    /// Returns the verdict that the record would get now, or `None` for a duplicate. Does not change the state.
     #[must_use]
     pub fn review(&self, time_ms: u64, authentic: &Authentic) -> Option<Verdict> {
         if self.leaf_of(authentic.id()).is_some() {
@@ -114,23 +115,23 @@ impl State {
         }
         let time_ms = self.sequenced_ms(time_ms);
         Some(self.decide(time_ms, authentic).map_or_else(Verdict::Refused, |(mut flags, _)| {
-            // In the order of entries.
+            // Entries store their flags in ascending order.
             flags.sort_unstable();
             Verdict::Accepted(flags)
         }))
     }
 
-    /// What the rules would say now of a record that is not signed yet, as if each of its signers had signed. Changes
-    /// nothing. `None` for a record that the ledger has.
+    /// Returns the verdict that an unsigned record would get now if all its signers signed it, or `None` for a
+    /// duplicate. Does not change the state.
     ///
     /// # Errors
-    /// [`Rejection`]: such bytes never become a leaf. Records with a confidential body are drafted where they are
-    /// signed, and are rejected here.
+    /// Returns a [`Rejection`] if these bytes could never become a leaf. Records with a confidential body are also
+    /// rejected, because they are drafted where they are signed.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
         Ok(self.review(time_ms, &unsigned(record, &self.election_id(), self)?))
     }
 
-    /// Judges a record and makes it a leaf.
+    /// Judges a record and appends it as a leaf.
     pub fn integrate(&mut self, time_ms: u64, authentic: Authentic) -> Integrated {
         if let Some(leaf) = self.leaf_of(authentic.id()) {
             // Leaf indexes in `ids` are below the size and so always valid.
@@ -142,17 +143,17 @@ impl State {
         self.append(time_ms, authentic, None, None).map_or(Integrated::Full, |leaf| Integrated::Leaf(Box::new(leaf)))
     }
 
-    /// Judges the record of an existing entry again and puts the entry's own bytes into the trees. The caller compares the
-    /// leaf returned, which is what the rules give, with the entry. `None` if the log is full.
+    /// Judges the record of an existing entry again, and appends the entry's original bytes to the trees.
     ///
-    /// What cannot be found again because confidential bodies are withheld is taken over from the verdict that the
-    /// entry states.
+    /// Returns the leaf that the rules produce, for the caller to compare with the entry, or `None` if the log is full.
+    /// Anything that cannot be recomputed because confidential bodies are withheld is taken from the entry's stated
+    /// verdict.
     pub fn replay(&mut self, entry: &Entry, bytes: &[u8], authentic: Authentic) -> Option<NewLeaf> {
         self.advance_time(entry.time_ms);
         self.append(entry.time_ms, authentic, Some(&entry.verdict), Some(bytes))
     }
 
-    /// Appends an entry whose record is not at hand (a stub) or cannot be read: the trees still need its bytes.
+    /// Appends an entry whose record is hidden (a stub) or unreadable. The trees still need its bytes.
     pub fn replay_unread(&mut self, entry: Option<&Entry>, bytes: &[u8]) {
         if let Some(entry) = entry {
             self.advance_time(entry.time_ms);
@@ -177,8 +178,8 @@ impl State {
         }
     }
 
-    /// Judges a record, makes it an entry and appends it. `stated` and `given` are verdict and bytes of an entry that is there
-    /// already.
+    /// Judges a record and appends its entry. When replaying, `stated` and `given` are the verdict and bytes of the
+    /// existing entry.
     fn append(
         &mut self,
         time_ms: u64,
@@ -209,7 +210,7 @@ impl State {
         Some(NewLeaf { index, id, kind, verdict, entry, confidential })
     }
 
-    /// Verdict and effect. `stated` is the verdict of an entry that is there already.
+    /// Returns a record's verdict and effect. When replaying, `stated` is the verdict of the existing entry.
     fn judged(&self, time_ms: u64, authentic: &Authentic, stated: Option<&Verdict>) -> (Verdict, Option<Effect>) {
         if let Some(stated) = stated
             && matches!(authentic.content(), Content::Identification(_, Secret::Withheld))
@@ -231,15 +232,15 @@ impl State {
         }
     }
 
-    /// Whether a refusal says who was admitted, which an auditor without confidential bodies cannot know. To derive
-    /// "accepted" there would accuse an honest ledger.
+    /// Returns whether the stated refusal depends on who was admitted, which an auditor without the confidential bodies
+    /// cannot know. Computing "accepted" in that case would accuse an honest ledger.
     fn is_about_unseen(&self, content: &Content, stated: &Verdict, decision: &Decision) -> bool {
         let possible = match (content, stated) {
             (Content::Seal(seal), Verdict::Refused(Refusal::SealRootMismatch)) => {
                 seal.stage == Stage::Voting as u8 && decision.is_ok()
             }
             (Content::VotingSeal(_), Verdict::Refused(Refusal::SealRootMismatch)) => decision.is_ok(),
-            // Leaves are looked at one by one: after the admitted one, there may have been others that are refused.
+            // Roll leaves are checked in order, so one after the admitted voter's may cause a different refusal.
             (Content::RollAmendment(amendment), Verdict::Refused(Refusal::AlreadyAdmitted)) => {
                 let later = |refusal| matches!(refusal, Refusal::RollLeafMisplaced | Refusal::ContentInvalid);
                 !amendment.removed.is_empty() && decision.as_ref().err().copied().is_none_or(later)
@@ -249,7 +250,7 @@ impl State {
         possible && self.admitted_unseen > 0
     }
 
-    /// The verdict on `authentic` at `time_ms`, and what it would change.
+    /// Decides the verdict and effect of `authentic` at `time_ms`, without applying the effect.
     fn decide(&self, time_ms: u64, authentic: &Authentic) -> Decision {
         if !matches!(authentic.content(), Content::Election(_)) {
             self.check_authority(time_ms, authentic)?;
@@ -258,12 +259,12 @@ impl State {
         rules::decide(self, authentic.content(), &context)
     }
 
-    /// Bookkeeping that every leaf does, whatever its verdict.
+    /// Updates the counters and sequence numbers, which every leaf does whatever its verdict.
     fn count(&mut self, authentic: &Authentic, verdict: &Verdict) {
         let record = authentic.record();
         let counted = self.counts.by_kind.entry(authentic.content().kind()).or_default();
         counted[usize::from(verdict.number())] += 1;
-        // A number refused because it was used before belongs to the record that used it.
+        // A sequence number that was refused as already used still belongs to the earlier record.
         let uses_sequence = !matches!(verdict, Verdict::Refused(Refusal::SequenceUsed | Refusal::SequenceTooOld));
         if uses_sequence
             && let Some(author) = record.author_key()

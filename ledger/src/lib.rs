@@ -1,27 +1,29 @@
-//! The Tamga ledger: what a verifier, an auditor and a node must agree on to the last bit.
+//! The Tamga ledger: everything on which verifiers, auditors and nodes must agree bit for bit.
 //!
-//! What a public verifier needs lives in the crate [`tamga_proof`]. Its modules are named here too, so that programs that
-//! judge, store or audit need one crate:
+//! The code that a public verifier needs is in the crate [`tamga_proof`]. Its modules are re-exported here, so that
+//! programs that judge, store or audit need only one dependency:
 //!
-//! | from `tamga-proof` | what they decide |
+//! | from `tamga-proof` | contents |
 //! |---|---|
-//! | [`codec`], [`ids`], [`sign`], [`record`], [`entry`], [`verdict`] | canonical CBOR, signed records, what a leaf is |
-//! | [`tree`], [`note`], [`policy`] | two hash trees, checkpoints, who must cosign |
-//! | [`nodes`], [`trust`], [`receipt`], [`history`], [`promise`] | which nodes there are, what readers verify, who must cosign when |
+//! | [`codec`], [`ids`], [`sign`], [`record`], [`entry`], [`verdict`] | canonical CBOR, signed records, leaves |
+//! | [`tree`], [`note`], [`policy`] | the two hash trees, checkpoints, cosigning policies |
+//! | [`nodes`], [`trust`], [`receipt`], [`history`], [`promise`] | the node registry and the proofs that readers verify |
 //!
-//! What is only here, in the order in which to read it. A module uses those above it:
+//! This crate's own modules are listed in reading order. Each layer uses those above it:
 //!
-//! | layer | modules | what they decide |
+//! | layer | modules | contents |
 //! |---|---|---|
-//! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, relations of forms, which bytes are authentic |
-//! | rules | [`rules`] with [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | the kinds of records, the verdict on every record, the results |
-//! | messages | [`batch`], [`inquiry`], [`reservation`] | what nodes send each other, and what devices ask them |
-//! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | files on disk, the judging state in files, re-deriving everything |
-//! | files for a court | [`court`], [`evidence`] | what a unit's records prove; who signed what must not have been signed |
+//! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, form relations, authentication |
+//! | rules | [`rules`], [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | kinds, verdicts, results |
+//! | messages | [`batch`], [`inquiry`], [`reservation`] | messages between nodes, and requests from devices |
+//! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | ledger files, the saved judging state, audits |
+//! | files for a court | [`court`], [`evidence`] | proofs of a unit's records, and of a signer's misbehaviour |
 //!
-//! Architecture invariants: no async, no sockets, no clock, no randomness; the only I/O is [`store`] and [`shelf`], through
-//! [`tamga_platform::disk::Disk`]. Everything that decides is a total, deterministic function of its arguments: no floats,
-//! no iteration over hash maps, no time zones, no Unicode tables.
+//! Architecture invariants:
+//! - There is no async code, and no use of sockets, clocks or randomness.
+//! - The only I/O is in [`store`] and [`shelf`], through [`tamga_platform::disk::Disk`].
+//! - Every decision is a total, deterministic function of its arguments. None uses floats, hash map iteration, time
+//!   zones or Unicode tables.
 
 pub mod audit;
 pub mod balance;

@@ -1,16 +1,17 @@
-//! Results as a pure function of the state: per unit, per constituency, for the nation. Nothing is typed where it can be
-//! derived, nothing is shown where inputs do not support it.
+//! Computes the results for units, constituencies and the nation as a pure function of the state.
 //!
-//! | file | what |
+//! Figures that can be derived are never entered by hand, and none is shown unless its inputs support it.
+//!
+//! | file | contents |
 //! |---|---|
-//! | `seats` | [`seats`]: who is elected, with the sex rule and lots |
-//! | `majority` | [`MajorityContest`]: who is elected by more than half, or goes on to a second round |
-//! | `standing` | what the acts in force make of a constituency's result |
-//! | `difference` | machine against hand, ranked |
-//! | `places` | per station and unit |
+//! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
+//! | `majority` | [`MajorityContest`]: who wins an absolute majority or advances to a second round |
+//! | `standing` | the effect of the acts in force on a constituency's result |
+//! | `difference` | ranked differences between the machine and hand counts |
+//! | `places` | results by station and unit |
 //! | `share` | [`share`], [`shares`]: percentages, rounded half up |
 //! | `succession` | [`successor`]: who takes a vacant seat |
-//! | `margin` | [`Contest`]: by how much, and what would change it |
+//! | `margin` | [`Contest`]: winning margins, and what would change the outcome |
 
 mod difference;
 mod majority;
@@ -41,39 +42,39 @@ use serde::{Deserialize, Serialize};
 /// How many of the places that should report have reported.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
-    /// Reported.
+    /// The number that have reported.
     pub n: u32,
-    /// Should report.
+    /// The number that should report.
     pub of: u32,
 }
 
 impl Coverage {
-    /// Nothing is missing.
+    /// Returns whether every place has reported.
     #[must_use]
     pub const fn is_complete(self) -> bool {
         self.n == self.of
     }
 }
 
-/// Votes of one constituency on one basis.
+/// A constituency's votes according to either the machine count or the hand count.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BasisResult {
-    /// Units of the constituency whose own counts are in, of those that are not annulled.
+    /// How many of the constituency's units have reported their local counts, excluding annulled units.
     pub coverage: Coverage,
-    /// Whether the nationwide total of papers cast elsewhere is in.
+    /// Whether the nationwide total of remote ballots is available.
     pub remote_opened: bool,
-    /// Counts by ballot position; then against all, then invalid. What is in so far.
+    /// The counts so far by ballot position, followed by "against all" and invalid ballots.
     pub counts: Vec<u64>,
-    /// The part of `counts` that was cast elsewhere.
+    /// The part of `counts` that comes from remote ballots.
     pub remote_counts: Vec<u64>,
-    /// Papers that `remote_counts` has too much or lacks: of units annulled or reinstated after the total was opened, where taking
-    /// them out would open what must stay closed.
+    /// The number of ballots that `remote_counts` wrongly includes or omits. They belong to units that were annulled or
+    /// reinstated after the total was opened, where correcting the total would reveal counts that must stay secret.
     #[serde(default)]
     pub remote_uncertain: u64,
 }
 
 impl BasisResult {
-    /// All that can be in, is in.
+    /// Returns whether all units have reported and the remote total is available.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         self.coverage.is_complete() && self.remote_opened
@@ -83,28 +84,28 @@ impl BasisResult {
 /// One constituency's result.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConstituencyResult {
-    /// Its number.
+    /// The constituency's number.
     pub constituency: u32,
-    /// By machine: preliminary.
+    /// The machine count, which is preliminary.
     pub machine: BasisResult,
-    /// By hand: the legal result.
+    /// The hand count, which is the legal result.
     pub hand: BasisResult,
-    /// Seats by the hand count, under the acts in force.
+    /// The seats according to the hand count and the acts in force.
     pub seats: Seats,
-    /// What the acts in force say.
+    /// The effect of the acts in force on this result.
     #[serde(default)]
     pub standing: Standing,
 }
 
 impl ConstituencyResult {
-    /// The hand counts with nothing for candidates who are struck out: what percentages are shares of. The last count is of invalid
-    /// papers and not among them.
+    /// Returns the valid votes of the hand count, on which percentages are based. Candidates who were struck off get
+    /// zero, and the final count (invalid ballots) is omitted.
     #[must_use]
     pub fn valid(&self) -> Vec<u64> {
         self.valid_of(&self.hand)
     }
 
-    /// As [`Self::valid`], for the counts on one basis of this result.
+    /// Like [`Self::valid`], for either of this result's two counts.
     #[must_use]
     pub fn valid_of(&self, basis: &BasisResult) -> Vec<u64> {
         let mut counts = without(&basis.counts, &self.standing.struck);
@@ -112,7 +113,7 @@ impl ConstituencyResult {
         counts
     }
 
-    /// All papers counted by hand, invalid ones among them: the voters who took part.
+    /// Returns the number of voters who took part: all ballots in the hand count, including invalid ones.
     #[must_use]
     pub fn took_part(&self) -> u64 {
         self.hand.counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
@@ -125,13 +126,15 @@ impl ConstituencyResult {
         shares_of(&self.valid(), self.took_part())
     }
 
-    /// Ballot positions of the elected, ascending; none unless all seats are given, so none while candidates go on to a second round.
+    /// Returns the ballot positions of the elected candidates, in ascending order. Returns `None` unless all seats are
+    /// filled, and so also while a second round is pending.
     #[must_use]
     pub fn elected(&self) -> Option<Vec<u32>> {
         self.seats.positions().filter(|_| self.standing.second_round.is_none())
     }
 
-    /// Units whose papers are being counted again: until then no seat is sure. Where the vote is void, that decides nothing.
+    /// Returns the units awaiting a recount, during which no seat is certain. Units whose vote is annulled are omitted,
+    /// because their recount cannot affect the outcome.
     #[must_use]
     pub fn recounts(&self) -> Vec<UnitId> {
         let Standing { awaiting_recount, annulled_units, annulled_by, .. } = &self.standing;
@@ -139,14 +142,14 @@ impl ConstituencyResult {
         awaiting_recount.iter().filter(decides).copied().collect()
     }
 
-    /// The hand counts with nothing for candidates who can have no seat: what seats are given by.
+    /// Returns the counts by which seats are allocated: the hand count, with zero for ineligible candidates.
     #[must_use]
     pub fn ranked(&self) -> Vec<u64> {
         without(&self.hand.counts, &self.standing.without_seat)
     }
 }
 
-/// Counts with nothing at these ballot positions.
+/// Returns `counts` with zero at the given ballot positions.
 fn without(counts: &[u64], positions: &[u32]) -> Vec<u64> {
     let keep = |(count, position): (&u64, u32)| if positions.contains(&position) { 0 } else { *count };
     counts.iter().zip(1..).map(keep).collect()
@@ -155,34 +158,34 @@ fn without(counts: &[u64], positions: &[u32]) -> Vec<u64> {
 /// All results at one tree size.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// By constituency, ascending.
+    /// The result of each constituency, in ascending order of number.
     pub constituencies: Vec<ConstituencyResult>,
-    /// Units whose machine protocol is in.
+    /// How many units have submitted a machine protocol.
     pub machine_protocols: Coverage,
-    /// Units whose hand protocol is in and not blocked.
+    /// How many units have submitted a hand protocol that is not blocked.
     pub hand_protocols: Coverage,
     /// Units whose hand protocol is blocked by a broken hard relation.
     pub blocked: Vec<UnitId>,
-    /// Units whose vote is void by an act in force: in no sum and not in coverage.
+    /// Units annulled by an act in force. They are excluded from all sums and from coverage.
     #[serde(default)]
     pub annulled: Vec<UnitId>,
-    /// Units whose papers are to be counted again, and no hand protocol has come since.
+    /// Units with an ordered recount and no hand protocol since that order.
     #[serde(default)]
     pub awaiting_recount: Vec<UnitId>,
     /// Leaves of the acts in force.
     #[serde(default)]
     pub acts_in_force: Vec<u64>,
-    /// Some act in force can still be appealed against.
+    /// Whether any act in force can still be appealed.
     #[serde(default)]
     pub appealable: bool,
-    /// Cases without a decision.
+    /// The number of undecided cases.
     #[serde(default)]
     pub open_cases: u64,
 }
 
 impl Tally {
-    /// BLAKE3 (context `tamga 2025 tally v1`) over constituency, machine counts and hand counts of each constituency: what
-    /// the Results seal carries.
+    /// Returns the digest that the Results seal carries: BLAKE3 (context `tamga 2025 tally v1`) over each
+    /// constituency's number, machine counts and hand counts.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let rows: Vec<(u32, &Vec<u64>, &Vec<u64>)> =
@@ -198,7 +201,7 @@ pub fn tally(state: &State) -> Tally {
     tally_at(state, state.time_ms())
 }
 
-/// As [`tally`], under the acts in force at another time: an act recorded today may take effect tomorrow.
+/// Like [`tally`], under the acts in force at `time_ms`. An act recorded today may only take effect tomorrow.
 #[must_use]
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     let (definition, legal) = (state.definition(), state.legal_at(time_ms));
@@ -229,7 +232,7 @@ pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     tally
 }
 
-/// One constituency's result under these acts.
+/// Computes one constituency's result under the acts in `legal`.
 #[must_use]
 pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
     let number = constituency.number;
@@ -250,7 +253,7 @@ pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> C
     result
 }
 
-/// Who gets the seats of a constituency whose counts are all in, or goes on to a second round.
+/// Determines who is elected, or advances to a second round, in a constituency whose counts are complete.
 fn seats_of(
     definition: &Definition,
     constituency: &Constituency,
@@ -290,7 +293,7 @@ fn basis_result(state: &State, constituency: &Constituency, basis: Basis, legal:
     result
 }
 
-/// Units of a constituency whose own counts its results still wait for, ascending.
+/// Returns the constituency's units whose local counts are still outstanding, in ascending order.
 #[must_use]
 pub fn units_missing(state: &State, constituency: u32, basis: Basis, legal: &Legal) -> Vec<UnitId> {
     let due = units_of(state, constituency).filter(|id| !legal.is_annulled(*id) && state.is_due(*id, basis));
@@ -299,13 +302,14 @@ pub fn units_missing(state: &State, constituency: u32, basis: Basis, legal: &Leg
     due.filter(|id| !counted(id)).collect()
 }
 
-/// Units of the stations of a constituency, ascending.
+/// Returns the units of a constituency's stations, in ascending order.
 fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
     let stations = state.definition().stations().values().filter(move |station| station.constituency == constituency);
     stations.flat_map(|station| station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit }))
 }
 
-/// A unit's own counts, or an empty slice if its cell is too small and part of the nationwide total; `None` if not in.
+/// Returns a unit's local counts, or `None` if they are outstanding. The slice is empty if the cell is too small to
+/// publish and goes into the nationwide total instead.
 fn own_counts<'a>(state: &State, unit: &'a UnitState, constituency: u32, basis: Basis) -> Option<&'a [u64]> {
     match basis {
         Basis::Hand => unit.protocol(basis).filter(|protocol| !protocol.blocked).map(|protocol| &protocol.counts[..]),

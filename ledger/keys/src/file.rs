@@ -1,15 +1,15 @@
-//! Key files. One key and one purpose each.
+//! Key files. Each holds one key for one purpose.
 //!
 //! ```text
-//! tamga-key/v2 <purpose> <public key, 64 hexadecimal digits>      the public half is known without a passphrase
-//! -----BEGIN ENCRYPTED PRIVATE KEY-----                           PKCS #8 under a passphrase (pbes2.rs), or
-//! pkcs11:token=…;object=…?module-path=…                           a key that a device holds, and optionally its
-//! -----BEGIN ENCRYPTED PRIVATE KEY-----                           PIN under the passphrase (pin.rs)
+//! tamga-key/v2 <purpose> <public key, 64 hexadecimal digits>      the public key is readable without a passphrase
+//! -----BEGIN ENCRYPTED PRIVATE KEY-----                           passphrase-encrypted PKCS #8 (pbes2.rs), or
+//! pkcs11:token=…;object=…?module-path=…                           a key held by a device, and optionally its
+//! -----BEGIN ENCRYPTED PRIVATE KEY-----                           passphrase-encrypted PIN (pin.rs)
 //! ```
-//! For tests and rehearsals there is a third form, in the clear: `tamga-key/v1 <purpose> <64 hexadecimal digits>`.
+//! Tests and rehearsals can use a third, unencrypted form: `tamga-key/v1 <purpose> <64 hexadecimal digits>`.
 //!
-//! The purpose stands in the file so that a key copied to the wrong name is refused instead of used for two things. New
-//! files have mode 0600.
+//! The file states its purpose, so that a key copied to the wrong file name is rejected instead of being used for two
+//! things. New files have mode 0600.
 
 use std::fmt;
 use std::io;
@@ -29,14 +29,14 @@ use crate::pbes2;
 use crate::purpose::Purpose;
 use crate::uri::TokenUri;
 
-/// First word of a file in the clear.
+/// The first word of an unencrypted key file.
 const CLEAR: &str = "tamga-key/v1";
-/// First word of any other.
+/// The first word of a file whose key is encrypted or held by a device.
 pub(crate) const SEALED: &str = "tamga-key/v2";
-/// Longest key or certificate file.
+/// The maximum size of a key or certificate file.
 pub const KEY_FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// A key file that was read. Nothing is unlocked.
+/// A key file that has been parsed but not unlocked.
 pub struct KeyFile {
     pub(crate) path: PathBuf,
     public: PublicKey,
@@ -55,12 +55,12 @@ impl fmt::Debug for KeyFile {
     }
 }
 
-/// A key that can sign.
+/// An unlocked key, ready to sign.
 #[derive(Clone)]
 pub enum Key {
-    /// In memory, wiped when dropped.
+    /// A key in memory, which is zeroed on drop.
     Memory(Box<SigningKey>),
-    /// In a device.
+    /// A key held by a device.
     Device(Arc<dyn Signer>),
 }
 
@@ -71,7 +71,7 @@ impl fmt::Debug for Key {
 }
 
 impl Key {
-    /// What signs.
+    /// Borrows the key as a signer.
     #[must_use]
     pub fn signer(&self) -> &dyn Signer {
         match self {
@@ -80,7 +80,7 @@ impl Key {
         }
     }
 
-    /// What signs, to be shared.
+    /// Converts the key into a shareable signer.
     #[must_use]
     pub fn into_signer(self) -> Arc<dyn Signer> {
         match self {
@@ -91,18 +91,18 @@ impl Key {
 }
 
 impl KeyFile {
-    /// Reads the file of a purpose in a folder.
+    /// Reads the key file for `purpose` from `folder`.
     ///
     /// # Errors
-    /// [`KeyFileError`], naming the file.
+    /// Returns a [`KeyFileError`] with the path if the file is unreadable, malformed or meant for another purpose.
     pub fn read(disk: &dyn Disk, folder: &Path, purpose: Purpose) -> Result<Self, KeyFileError> {
         Self::read_path(disk, &folder.join(purpose.file()), purpose)
     }
 
-    /// Reads a file under any name.
+    /// Reads a key file from an arbitrary path.
     ///
     /// # Errors
-    /// [`KeyFileError`], naming the file.
+    /// Returns a [`KeyFileError`] with the path if the file is unreadable, malformed or meant for another purpose.
     pub fn read_path(disk: &dyn Disk, path: &Path, purpose: Purpose) -> Result<Self, KeyFileError> {
         let text = read_text(disk, path)?;
         let content = || KeyFileError::Content { path: path.to_owned(), purpose };
@@ -142,22 +142,24 @@ impl KeyFile {
         Ok(Self { path, public, form })
     }
 
-    /// The public half. Of an encrypted file or a device it is what the file says until it is unlocked.
+    /// Returns the public key. For an encrypted or device key, this is only the file's claim until unlocking verifies
+    /// it.
     #[must_use]
     pub const fn public_key(&self) -> PublicKey {
         self.public
     }
 
-    /// Whether the file has the key in the clear.
+    /// Returns whether the key is stored unencrypted.
     #[must_use]
     pub const fn is_clear(&self) -> bool {
         matches!(self.form, Form::Clear(_))
     }
 
-    /// The key itself.
+    /// Decrypts the key, or opens the device that holds it.
     ///
     /// # Errors
-    /// [`KeyFileError`], naming the file.
+    /// Returns a [`KeyFileError`] with the path if the passphrase is unavailable or wrong, the device fails, or the key
+    /// does not match the public key in the file.
     pub fn unlock(&self, passphrases: &Passphrases) -> Result<Key, KeyFileError> {
         let path = || self.path.clone();
         let passphrase = || passphrases.get().map_err(|source| KeyFileError::Passphrase { path: path(), source });
@@ -200,10 +202,10 @@ pub(crate) fn device(_: &TokenUri, _: PublicKey, _: &Passphrase, path: &Path) ->
     Err(KeyFileError::Device { path: path.to_owned(), what })
 }
 
-/// Reads and unlocks the key of a purpose in a folder.
+/// Reads and unlocks the key for `purpose` from `folder`.
 ///
 /// # Errors
-/// [`KeyFileError`], naming the file.
+/// Returns a [`KeyFileError`] with the path if the file cannot be read or unlocked.
 pub fn read_key(
     disk: &dyn Disk,
     folder: &Path,
@@ -213,10 +215,10 @@ pub fn read_key(
     KeyFile::read(disk, folder, purpose)?.unlock(passphrases)
 }
 
-/// Writes one key file, durably; never replaces one. Without a passphrase it is in the clear.
+/// Durably writes a new key file, never replacing an existing one. Without `protection` the key is stored unencrypted.
 ///
 /// # Errors
-/// [`KeyFileError::Io`]; `AlreadyExists` when there is one already.
+/// Returns [`KeyFileError::Io`] if the write fails, with the kind `AlreadyExists` if the file exists.
 pub fn write_key(
     disk: &dyn Disk,
     folder: &Path,
@@ -229,10 +231,10 @@ pub fn write_key(
     write_new(disk, &path, text.as_bytes())
 }
 
-/// Replaces a key file by one with the same key under another passphrase, atomically.
+/// Atomically replaces a key file with one that holds `key` under a new passphrase.
 ///
 /// # Errors
-/// [`KeyFileError::Io`].
+/// Returns [`KeyFileError::Io`] if the file cannot be replaced.
 pub fn rewrite_key(
     disk: &dyn Disk,
     folder: &Path,
@@ -262,11 +264,12 @@ fn text_of(
     Ok(Zeroizing::new(format!("{SEALED} {name} {}\n{pem}", public_key(key))))
 }
 
-/// Writes a file that must not be there yet, durably, with mode 0600. The folder is synced too: a key whose public half
-/// was handed out must not be gone after a power cut.
+/// Durably creates a new file with mode 0600.
+///
+/// The folder is synced too, because a key whose public half has been handed out must survive a power cut.
 ///
 /// # Errors
-/// [`KeyFileError::Io`].
+/// Returns [`KeyFileError::Io`] if the file already exists, or if a write or sync fails.
 pub fn write_new(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), KeyFileError> {
     let file = disk.open(path, Open::CreateNew).map_err(io_error("create", path))?;
     file.write_all_at(bytes, 0).map_err(io_error("write", path))?;
@@ -278,12 +281,12 @@ pub fn write_new(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), KeyFi
     disk.sync_dir(folder).map_err(io_error("sync", folder))
 }
 
-/// Reads a text that may be a secret.
+/// Reads a text file that may contain a secret.
 ///
 /// # Errors
-/// [`KeyFileError::Io`].
+/// Returns [`KeyFileError::Io`] if the file is unreadable, too large or not text.
 pub fn read_text(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
-    // The bytes may be a key's: they are wiped, and no part of them is shown.
+    // The bytes may be a key, so they are zeroed on drop and never appear in an error.
     let bytes = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(io_error("read", path))?);
     crate::decode_text(&bytes)
         .ok_or_else(|| io_error("read", path)(io::Error::new(io::ErrorKind::InvalidData, "the file is not text")))

@@ -1,24 +1,25 @@
-//! Secret keys at rest, what unlocks them, and the cards that show their public half.
+//! Stores and unlocks secret keys, and creates the cards that present their public keys.
 //!
-//! | module | what |
+//! | module | contents |
 //! |---|---|
-//! | `purpose` | what a key is for; one key never has two purposes |
-//! | `card` | the public half, with a proof that its holder has the secret half |
-//! | `file` | key files: encrypted, in a device, or (tests, rehearsals) in the clear |
-//! | `pbes2` | PKCS #8 under a passphrase, as OpenSSL reads and writes it |
-//! | `passphrase` | where a passphrase comes from; never from an argument |
-//! | `mode` | files that others on the machine could read |
-//! | `text` | text files that Windows has saved |
-//! | `uri`, `pkcs11` | keys that a device holds (RFC 7512; feature `pkcs11`) |
+//! | `purpose` | what a key is used for; a key never has two purposes |
+//! | `card` | a public key, with proof that its holder has the secret key |
+//! | `file` | key files: encrypted, backed by a device, or unencrypted for tests and rehearsals |
+//! | `pbes2` | passphrase-encrypted PKCS #8, compatible with OpenSSL |
+//! | `passphrase` | passphrase sources, which never include a command-line argument |
+//! | `mode` | detects files that other users of the machine could read |
+//! | `text` | decodes text files saved on Windows |
+//! | `uri`, `pkcs11` | keys held by a device (RFC 7512; feature `pkcs11`) |
 //!
 //! ```text
 //! file ─► KeyFile (public key known, nothing unlocked) ─► unlock(passphrase) ─► Key ─► Signer
 //! ```
 //!
 //! Architecture invariants:
-//! - a secret is wiped from memory when it is dropped, and is never printed;
-//! - what is read is bounded before memory or time is spent, the cost of a passphrase's derivation included;
-//! - a file that states a public key gives no other: a wrong passphrase, or an altered file, is an error.
+//! - A secret is zeroed when it is dropped, and is never printed.
+//! - Input is checked against limits before it can consume memory or time. This includes the cost of key derivation.
+//! - A key file only ever yields the key whose public half it states. A wrong passphrase or an altered file is an
+//!   error.
 
 mod card;
 mod error;

@@ -1,8 +1,9 @@
-//! Where a passphrase comes from: a file, a file descriptor, the environment, or a person. Never an argument, which every
-//! user of the machine could read.
+//! Reads a passphrase from a file, a file descriptor, the environment or the terminal. It is never taken from a
+//! command-line argument, which every user of the machine could read.
 //!
-//! The first line counts, without its line end. A passphrase is asked for once, when the first file needs it, and used for all
-//! files of the run. For programs' `main`: this asks the operating system directly.
+//! The passphrase is the first line of the input, without its line ending. It is read once, when the first key file
+//! needs it, and reused for the rest of the run. This module calls the operating system directly, so it is meant for a
+//! program's `main`.
 
 use std::fmt;
 use std::fs::File;
@@ -14,53 +15,53 @@ use zeroize::Zeroizing;
 
 use crate::mode::check_mode;
 
-/// The environment variable that may hold a passphrase. A file or a descriptor is better: a process's environment can be
-/// read by its user and is inherited by what it starts.
+/// The environment variable that may hold a passphrase. Prefer a file or a descriptor: a process's environment can be
+/// read by its user and is inherited by child processes.
 pub const PASSPHRASE_VARIABLE: &str = "TAMGA_PASSPHRASE";
-/// Shortest passphrase for new files, in characters.
+/// The minimum length of a passphrase for new files, in characters.
 pub const PASSPHRASE_CHARACTERS_MIN: usize = 12;
-/// Longest passphrase, bytes.
+/// The maximum size of a passphrase file, in bytes.
 const PASSPHRASE_BYTES_MAX: usize = 1_024;
 
-/// Why there is no passphrase.
+/// Why a passphrase could not be obtained.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PassphraseError {
-    /// No source at all.
+    /// No source of passphrases is available.
     #[error(
         "it is encrypted: give its passphrase with --passphrase-file, --passphrase-fd, {PASSPHRASE_VARIABLE}, or at a terminal"
     )]
     None,
-    /// A source that cannot be read.
+    /// The source could not be read.
     #[error("cannot read the passphrase from {from}: {what}")]
     Unreadable {
         /// The file, descriptor or terminal.
         from: String,
-        /// What is wrong.
+        /// A description of the failure.
         what: String,
     },
-    /// Too short to be worth anything.
+    /// The new passphrase is too short to be secure.
     #[error(
         "the new passphrase is too short: {PASSPHRASE_CHARACTERS_MIN} characters at least; six random words are good"
     )]
     Short,
-    /// Two different ones at the terminal.
+    /// The two passphrases typed at the terminal do not match.
     #[error("the two passphrases differ")]
     Different,
 }
 
-/// A passphrase; wiped when dropped, never printed.
+/// A passphrase. It is zeroed on drop and never printed.
 #[derive(Clone)]
 pub struct Passphrase(Zeroizing<String>);
 
 impl Passphrase {
-    /// The first line of a text.
+    /// Creates a passphrase from the first line of `text`.
     #[must_use]
     pub fn new(text: &str) -> Self {
         Self(Zeroizing::new(text.lines().next().unwrap_or_default().to_owned()))
     }
 
-    /// For those who derive keys from it, or show it to a device.
+    /// Returns the secret text, for deriving a key or logging in to a device.
     #[must_use]
     pub fn as_str(&self) -> &str {
         self.0.trim_start_matches('\u{feff}')
@@ -89,7 +90,7 @@ enum Source {
     Terminal,
 }
 
-/// Where the passphrase comes from, and the passphrase once it was asked for. Clones are the same.
+/// A passphrase source that caches the passphrase after the first read. Clones share the cache.
 #[derive(Debug, Clone)]
 pub struct Passphrases {
     source: Source,
@@ -107,19 +108,19 @@ impl Passphrases {
         Self { source, known: Arc::default() }
     }
 
-    /// There is none: only keys in the clear can be read.
+    /// Creates a source with no passphrase, with which only unencrypted keys can be read.
     #[must_use]
     pub fn nowhere() -> Self {
         Self::of(Source::Nowhere)
     }
 
-    /// This one.
+    /// Creates a source that always returns the first line of `text`.
     #[must_use]
     pub fn fixed(text: &str) -> Self {
         Self::of(Source::Fixed(Passphrase::new(text)))
     }
 
-    /// A file or a descriptor if one is named, or else the environment, or else the terminal.
+    /// Chooses the first available source out of `file`, `descriptor`, the environment and the terminal.
     #[must_use]
     pub fn choose(file: Option<&Path>, descriptor: Option<u32>) -> Self {
         let variable = || std::env::var(PASSPHRASE_VARIABLE).ok().map(Zeroizing::new);
@@ -134,7 +135,8 @@ impl Passphrases {
         }
     }
 
-    /// For a passphrase that replaces another one: the environment may hold the old one, so a person is asked first.
+    /// Chooses the source of a replacement passphrase. The terminal takes priority over the environment, which may
+    /// still hold the old passphrase.
     #[must_use]
     pub fn choose_new(file: Option<&Path>) -> Self {
         if file.is_none() && std::io::stdin().is_terminal() {
@@ -144,16 +146,16 @@ impl Passphrases {
         }
     }
 
-    /// Whether there is a source at all.
+    /// Returns whether a source is available.
     #[must_use]
     pub const fn are_somewhere(&self) -> bool {
         !matches!(self.source, Source::Nowhere)
     }
 
-    /// The passphrase of files that are there.
+    /// Returns the passphrase for existing files.
     ///
     /// # Errors
-    /// [`PassphraseError`].
+    /// Returns a [`PassphraseError`] if there is no source or it cannot be read.
     pub fn get(&self) -> Result<Passphrase, PassphraseError> {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = &*known {
@@ -164,10 +166,10 @@ impl Passphrases {
         Ok(found)
     }
 
-    /// The passphrase for files that are made: long enough, and typed twice if it is typed.
+    /// Returns the passphrase for new files. At a terminal it has to be typed twice.
     ///
     /// # Errors
-    /// [`PassphraseError`].
+    /// Returns a [`PassphraseError`] if the passphrase cannot be read, is too short or was not repeated correctly.
     pub fn get_new(&self) -> Result<Passphrase, PassphraseError> {
         let found = if matches!(self.source, Source::Terminal) {
             let (first, again) = (self.ask("New passphrase: ")?, self.ask("Once more: ")?);
@@ -195,7 +197,7 @@ impl Passphrases {
                     .map_err(|error| PassphraseError::Unreadable { from: from.clone(), what: error.to_string() })?;
                 read(path, from)
             }
-            // Every descriptor of this process is there by name; so nothing unsafe is needed to read one.
+            // `/proc/self/fd` gives every descriptor a path, so reading one needs no unsafe code.
             Source::Descriptor(number) => {
                 read(Path::new(&format!("/proc/self/fd/{number}")), format!("file descriptor {number}"))
             }
@@ -220,7 +222,7 @@ fn read(path: &Path, from: String) -> Result<Passphrase, PassphraseError> {
         return Err(unreadable(format!("it is longer than {PASSPHRASE_BYTES_MAX} bytes")));
     }
     let decoded = crate::decode_text(&bytes).ok_or_else(|| unreadable("it is not text".to_owned()))?;
-    // UTF-8 keeps its mark here: see `with_byte_order_mark`.
+    // UTF-8 input keeps its byte order mark here: see `with_byte_order_mark`.
     match Passphrase::new(std::str::from_utf8(&bytes).unwrap_or(&decoded)) {
         passphrase if passphrase.as_str().is_empty() => Err(unreadable("its first line is empty".to_owned())),
         passphrase => Ok(passphrase),

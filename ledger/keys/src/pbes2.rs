@@ -1,9 +1,11 @@
-//! PKCS #8 under a passphrase: EncryptedPrivateKeyInfo (RFC 5958) with PBES2 (RFC 8018), scrypt (RFC 7914) and AES-256-CBC, in
-//! PEM (RFC 7468). `openssl pkey` reads and writes the same.
+//! Passphrase-encrypted PKCS #8, compatible with `openssl pkey`.
 //!
-//! New files cost N = 2¹⁴, r = 8, p = 5: 16 MiB and five passes, one of the settings OWASP counts as equal to 128 MiB in one pass.
-//! A larger N would be beyond what OpenSSL allows itself (32 MiB). CBC does not authenticate; the reader compares the
-//! public key with the one that is known.
+//! The format is EncryptedPrivateKeyInfo (RFC 5958) with PBES2 (RFC 8018), scrypt (RFC 7914) and AES-256-CBC, encoded
+//! as PEM (RFC 7468).
+//!
+//! New files use N = 2¹⁴, r = 8, p = 5, which takes 16 MiB and five passes. OWASP lists this as equivalent to 128 MiB
+//! in one pass. A larger N would exceed OpenSSL's own limit of 32 MiB. CBC is not authenticated, so the reader compares
+//! the decrypted key with the known public key.
 
 use pkcs8::der::pem::PemLabel as _;
 use pkcs8::der::{Decode as _, Document, Encode as _};
@@ -20,44 +22,44 @@ use crate::passphrase::Passphrase;
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
 /// Plain data (`id-data`, RFC 5652): marks a stored PIN.
 const DATA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.7.1");
-/// A 32-byte string inside the private key's string (RFC 8410 §7).
+/// The DER header of the 32-byte octet string nested in the private key field (RFC 8410 §7).
 const SEED_HEAD: [u8; 2] = [0x04, 0x20];
 const COST: u64 = 1 << 14;
 const BLOCK_SIZE: u16 = 8;
 const PARALLELIZATION: u16 = 5;
-/// Most memory that a file may make its reader spend, bytes: 128 · N · r.
+/// The most memory that a file's scrypt parameters may require, in bytes (128 · N · r).
 const SCRYPT_BYTES_MAX: u64 = 256 << 20;
-/// Most passes over that memory.
+/// The maximum number of passes over that memory (scrypt's p).
 const SCRYPT_PASSES_MAX: u16 = 16;
-/// Most rounds of the older derivation, which OpenSSL may have used.
+/// The maximum iteration count for PBKDF2, the older derivation that OpenSSL may have used.
 const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
-/// Label of an unencrypted key.
+/// The PEM label of an unencrypted key.
 const CLEAR: &str = "PRIVATE KEY";
 
-/// Why a key cannot be encrypted, or decrypted.
+/// Why a key cannot be encrypted or decrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EncryptError {
-    /// Not what it should be.
+    /// The input is not a PKCS #8 key in PEM format.
     #[error("it is not a PKCS #8 key in PEM")]
     Malformed,
-    /// Another algorithm than those this software reads.
+    /// The key is encrypted with an unsupported algorithm.
     #[error(
         "it is encrypted in a way this software does not read; use PBES2 with scrypt or PBKDF2, and AES in CBC mode"
     )]
     Algorithm,
-    /// A derivation that would cost too much.
+    /// Key derivation would take too much memory or time.
     #[error("opening it would cost more memory or time than this software spends on one file")]
     Cost,
-    /// Most likely the passphrase.
+    /// Decryption failed, most likely because the passphrase is wrong.
     #[error("the passphrase does not open it")]
     Passphrase,
-    /// A key, and not of this kind.
+    /// The key is not an Ed25519 key.
     #[error("it does not hold an Ed25519 key")]
     OtherKind,
 }
 
-/// An Ed25519 seed as an encrypted PEM block.
+/// Encrypts an Ed25519 seed as a PEM block.
 pub(crate) fn seal_seed(
     seed: &[u8; 32],
     passphrase: &Passphrase,
@@ -99,7 +101,7 @@ fn encrypt_secret(
     seal(document.as_bytes(), passphrase.as_str(), entropy)
 }
 
-/// The seed in an encrypted PEM block.
+/// Decrypts the Ed25519 seed in a PEM block.
 pub(crate) fn open_seed(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<[u8; 32]>, EncryptError> {
     let document = open(pem, passphrase)?;
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
@@ -115,16 +117,16 @@ pub(crate) fn open_seed(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<
     Ok(seed)
 }
 
-/// Whether a PEM text holds an encrypted key.
+/// Returns whether the PEM text contains an encrypted key.
 #[must_use]
 pub fn is_encrypted(pem: &str) -> bool {
     pem.contains(&format!("-----BEGIN {}-----", EncryptedPrivateKeyInfoOwned::PEM_LABEL))
 }
 
-/// Encrypts an unencrypted PKCS #8 key of any kind (PEM).
+/// Encrypts a PEM-encoded PKCS #8 key of any algorithm.
 ///
 /// # Errors
-/// [`EncryptError::Malformed`].
+/// Returns [`EncryptError::Malformed`] if `pem` is not an unencrypted PKCS #8 key.
 pub fn protect_pem(pem: &str, passphrase: &Passphrase, entropy: &dyn Entropy) -> Result<String, EncryptError> {
     let (label, document) = SecretDocument::from_pem(pem).map_err(|_| EncryptError::Malformed)?;
     if label != CLEAR {
@@ -133,10 +135,11 @@ pub fn protect_pem(pem: &str, passphrase: &Passphrase, entropy: &dyn Entropy) ->
     seal(document.as_bytes(), passphrase.as_str(), entropy)
 }
 
-/// Decrypts a PKCS #8 key of any kind (PEM).
+/// Decrypts a PEM-encoded PKCS #8 key of any algorithm.
 ///
 /// # Errors
-/// [`EncryptError`].
+/// Returns an [`EncryptError`] if the input is malformed, its encryption is unsupported or too expensive, or the
+/// passphrase is wrong.
 pub fn unprotect_pem(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<String>, EncryptError> {
     let document = open(pem, passphrase)?;
     document.to_pem(CLEAR, LineEnding::LF).map_err(|_| EncryptError::Malformed)
@@ -166,7 +169,7 @@ fn open(pem: &str, passphrase: &Passphrase) -> Result<SecretDocument, EncryptErr
         return Err(EncryptError::Malformed);
     }
     let info = EncryptedPrivateKeyInfoOwned::from_der(document.as_bytes()).map_err(|_| EncryptError::Algorithm)?;
-    // Before anything is derived: the library would take any number that stands in the file.
+    // Check before deriving the key: the library would accept any cost parameters from the file.
     check_cost(&info.encryption_algorithm)?;
     let decrypt = |passphrase: &str| {
         let opened = info.encryption_algorithm.decrypt(passphrase, info.encrypted_data.as_bytes());

@@ -1,28 +1,29 @@
-//! Where a device holds a key: a PKCS #11 URI (RFC 7512) with the token's label, the object's label, and the path of the
-//! module that speaks to the device. It never holds a PIN.
+//! PKCS #11 URIs (RFC 7512), which locate a key on a device.
+//!
+//! A URI contains the token label, the object label and the path of the device's module. It never contains a PIN.
 
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-/// Longest URI.
+/// The maximum length of a URI.
 const URI_BYTES_MAX: usize = 1_024;
 
-/// Why a text is not a URI that this software uses.
+/// Why a string is not a supported PKCS #11 URI.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "not a PKCS #11 URI that can be used: {0}; expected pkcs11:token=LABEL;object=LABEL?module-path=/path/of/module.so"
 )]
 pub struct UriError(&'static str);
 
-/// A key in a device.
+/// The location of a key on a device.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenUri {
     /// Label of the token.
     pub token: String,
     /// Label of the key pair.
     pub object: String,
-    /// The device's PKCS #11 module.
+    /// The path of the device's PKCS #11 module.
     pub module: PathBuf,
 }
 

@@ -1,38 +1,38 @@
-//! What an auditor reports.
+//! The findings that an auditor reports, and the checks that produce them.
 
 use crate::record::Scope;
 use serde::{Deserialize, Serialize};
 
-/// What kind of promise is broken.
+/// The kind of guarantee that a finding violates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Class {
     /// Something published is missing.
     Completeness,
-    /// Something was not signed by whom it has to be.
+    /// Something lacks the signatures that it requires.
     Authenticity,
     /// Parts contradict each other or the rules.
     Consistency,
-    /// Bytes are damaged or not the ones hashed.
+    /// Bytes are damaged or do not match their hash.
     Integrity,
     /// One key signed two things that cannot both be true.
     Evidence,
 }
 
-/// The checks, by number. Numbers are never reused.
+/// The checks that an audit performs. Their numbers are never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u16)]
 pub enum Check {
-    /// 101: an entry is not canonical or of an unknown version.
+    /// 101: an entry is not canonically encoded or has an unknown version.
     EntryMalformed = 101,
     /// 102: a record's bytes or signatures are not authentic.
     RecordUnauthentic = 102,
-    /// 103: sequenced time goes back.
+    /// 103: an entry's sequenced time goes backwards.
     TimeReversed = 103,
-    /// 104: a record is there twice.
+    /// 104: a record appears twice.
     Duplicate = 104,
-    /// 105: the rules give another verdict, or other bytes, than the entry has.
+    /// 105: an entry's verdict or bytes differ from what the rules produce.
     VerdictDiffers = 105,
     /// 106: an entry is dated well before a checkpoint that was cosigned without it.
     Backdated = 106,
@@ -46,24 +46,24 @@ pub enum Check {
     NoCheckpoint = 204,
     /// 205: entries that a checkpoint covers are missing.
     EntriesMissing = 205,
-    /// 206: another election.
+    /// 206: the copy does not start with the genesis record of the expected election.
     OtherElection = 206,
-    /// 207: the trust policies that the checkpoints were verified by are not the ones that the ledger has put in force.
+    /// 207: the checkpoints were verified with trust policies other than those that the ledger put in force.
     PolicyDiffers = 207,
-    /// 208: a checkpoint that was published is not in the archive that the copy shows.
+    /// 208: a published checkpoint is missing from the copy's archive.
     CheckpointMissing = 208,
     /// 209: the copy has confidential bodies, but not all of them.
     BodyMissing = 209,
-    /// 301: a tile differs from what the entries give.
+    /// 301: a tile differs from the one computed from the entries.
     TileDiffers = 301,
-    /// 302: an entry does not hash to the leaf that the tiles have.
+    /// 302: an entry does not match its leaf hash in the tiles.
     LeafDiffers = 302,
-    /// 303: a file of entries or of bodies has more in it than its name says.
+    /// 303: a file of entries or bodies contains more than its name indicates.
     BundleLong = 303,
 }
 
 impl Check {
-    /// All of them, ascending by number.
+    /// All checks, in ascending order of number.
     pub const ALL: [Self; 18] = [
         Self::EntryMalformed,
         Self::RecordUnauthentic,
@@ -85,14 +85,14 @@ impl Check {
         Self::BundleLong,
     ];
 
-    /// The check's number.
+    /// Returns the check's number.
     #[must_use]
     pub const fn number(self) -> u16 {
         self as u16
     }
 
-    /// Whether a finding contradicts a signature. The others say that something is missing, or that something stands
-    /// there for which nobody has signed.
+    /// Returns whether a finding of this check contradicts a signature. The other checks report missing data, or extra
+    /// data that nobody has signed.
     #[must_use]
     pub const fn refutes(self) -> bool {
         !matches!(
@@ -101,14 +101,15 @@ impl Check {
         )
     }
 
-    /// Whether a finding is about the files that a copy shows, so that another copy of the same ledger need not have it.
+    /// Returns whether a finding of this check concerns only the files of one copy, so that another copy of the same
+    /// ledger may be free of it.
     #[must_use]
     pub const fn is_of_copy(self) -> bool {
         let of_files = matches!(self, Self::TileDiffers | Self::LeafDiffers | Self::RootDiffers | Self::OtherElection);
         of_files || matches!(self, Self::CheckpointInvalid) || !self.refutes()
     }
 
-    /// Which promise it belongs to.
+    /// Returns the guarantee that this check tests.
     #[must_use]
     pub const fn class(self) -> Class {
         match self {
@@ -127,33 +128,33 @@ impl Check {
     }
 }
 
-/// One thing that does not hold.
+/// A single failure of a check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// Which check.
+    /// The check that failed.
     pub check: Check,
-    /// Its number ([`Check::number`]).
+    /// The check's number ([`Check::number`]).
     pub number: u16,
-    /// Which promise.
+    /// The guarantee that is violated.
     pub class: Class,
-    /// At which leaf, where there is one.
+    /// The index of the affected leaf, if any.
     pub leaf: Option<u64>,
-    /// The station that the entry at this leaf says it is about.
+    /// The station named by the entry at that leaf.
     pub station: Option<u32>,
-    /// Its unit.
+    /// The unit named by that entry.
     pub unit: Option<u32>,
-    /// What exactly.
+    /// A description of the problem.
     pub text: String,
 }
 
 impl Finding {
-    /// A finding that names no station.
+    /// Creates a finding without a station or unit.
     #[must_use]
     pub const fn new(check: Check, leaf: Option<u64>, text: String) -> Self {
         Self { check, number: check.number(), class: check.class(), leaf, station: None, unit: None, text }
     }
 
-    /// The same, at the place that the entry names.
+    /// Sets the station and unit from an entry's scope.
     #[must_use]
     pub fn at(mut self, scope: Scope) -> Self {
         (self.station, self.unit) = match scope {
@@ -165,36 +166,36 @@ impl Finding {
     }
 }
 
-/// What an audit of the ledger cannot prove. Which of them apply is part of each report.
+/// A claim that an audit of the ledger cannot prove. Each report lists those that apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NotProven {
-    /// That the papers say what voters meant.
+    /// That the ballots reflect the voters' intent.
     Papers,
     /// That devices and the register told the truth.
     Devices,
-    /// That no cell that stays closed has a negative count.
+    /// That no unopened cell contains a negative count.
     ClosedCells,
     /// That no complete quorum of organisations colluded.
     Collusion,
-    /// That nothing that carries no weight was altered: needless signature lines, for example.
+    /// That insignificant data, such as surplus signature lines, was not altered.
     Weightless,
-    /// What withheld confidential bodies say.
+    /// The contents of withheld confidential bodies.
     Withheld,
-    /// That refused records whose content is hidden were rightly refused.
+    /// That refused records whose content is hidden were refused correctly.
     Stubs,
-    /// That every earlier checkpoint was properly published: the copy shows no archive.
+    /// That every earlier checkpoint was properly published. Applies when the copy has no checkpoint archive.
     Archive,
-    /// That the copy's early entries are still what they were: they were read in an earlier run.
+    /// That the copy's early entries are unchanged. Applies when they were only read by an earlier run.
     EarlierRun,
-    /// What stands behind the last published checkpoint.
+    /// Anything about the entries after the last published checkpoint.
     Unpublished,
     /// That the ledger's time went back only to correct a wrong clock.
     TimeSetBack,
 }
 
 impl NotProven {
-    /// The sentence in English.
+    /// Returns the English sentence that describes this limitation.
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {

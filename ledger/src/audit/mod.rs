@@ -1,15 +1,15 @@
-//! Audit: re-derives everything in a copy of a ledger and says what does not hold, with the leaf where it does not.
+//! Audits a copy of a ledger by recomputing everything in it, and reports each discrepancy with its leaf.
 //!
-//! The auditor starts from [`Trust`] (the pinned genesis digest), takes checkpoints and entries as anybody may have handed
-//! them over, and believes none of them: bytes, signatures, every verdict, both trees and every checkpoint are computed
-//! again. Memory is the judging state plus one chunk; entries stream through.
+//! The auditor starts from [`Trust`] (the pinned genesis digest). Checkpoints and entries may come from anyone, so none
+//! of them is trusted: encodings, signatures, verdicts, both trees and every checkpoint are checked again. Entries are
+//! streamed in chunks, so memory use is mostly the judging state.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `finding` | what an auditor reports: numbered checks, classes, plain words |
-//! | `report` | what it says in the end, and what a later run has to remember |
+//! | `finding` | findings: numbered checks, their classes and their descriptions |
+//! | `report` | the final report, and the progress that a later run resumes from |
 //! | `unseen` | checks on stubs and on identifications without their confidential body |
-//! | `mod` | the walk over entries |
+//! | `mod` | the pass over the entries |
 
 mod finding;
 mod report;
@@ -38,30 +38,33 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use tamga_platform::disk::DiskFile;
 
-/// Most findings kept, but for the first of each check, which is always there; more are counted.
+/// The maximum number of findings that are kept. Further ones are only counted, except that the first finding of each
+/// check is always kept.
 pub const FINDINGS_MAX: usize = 1_000;
-/// Entries whose signatures are checked together, on one core. More take less time each, and fewer cores.
+/// Bounds on the number of entries whose signatures are verified as one batch on one core. Larger batches are faster
+/// per entry but keep fewer cores busy.
 const GROUP_MIN: usize = 128;
 const GROUP_MAX: usize = 1_024;
 
-/// An audit under way.
+/// An audit in progress.
 #[derive(Debug, Clone)]
 pub struct Auditor {
     trust: Trust,
     state: State,
-    /// What was published, by size; those of an earlier run are not here.
+    /// The published tree heads by size, excluding those from earlier runs.
     checkpoints: BTreeMap<u64, TreeHead>,
     /// When each of these checkpoints was cosigned, ms UTC.
     cosigned_ms: BTreeMap<u64, u64>,
     confirmed_time: ConfirmedTime,
     bodies: BodyCount,
     progress: Progress,
-    /// What the archive gave, by the size it is about: told once the entries have come there, so that a run that goes on from
-    /// an earlier one looks at a checkpoint exactly once.
+    /// Findings about archived checkpoints, by checkpoint size. They are reported once the audit reaches that size, so
+    /// that each checkpoint is counted exactly once across resumed runs.
     pending: BTreeMap<u64, Vec<Finding>>,
     keep_at: Option<u64>,
     kept: Option<Box<State>>,
-    /// An entry was read that is not the published one. What the rules say of later ones is then no word about the ledger.
+    /// Set after reading an entry that differs from the published one. From then on, rule violations say nothing about
+    /// the real ledger.
     astray: bool,
 }
 
@@ -73,18 +76,18 @@ struct BodyCount {
     first_missing: Option<u64>,
 }
 
-/// Some entries in leaf order, with what stands beside them.
+/// A run of consecutive entries with their accompanying data.
 #[derive(Debug, Clone, Default)]
 pub struct Chunk {
-    /// Entries.
+    /// The encoded entries, in leaf order.
     pub entries: Vec<Vec<u8>>,
-    /// Their confidential bodies; empty where there is none or it is withheld. May be shorter.
+    /// The confidential body of each entry, empty if it has none or it is withheld. May be shorter than `entries`.
     pub confidential: Vec<Vec<u8>>,
-    /// The leaf hashes that the copy's own tiles have for them, where those are sound. May be shorter.
+    /// The leaf hashes from the copy's own tiles, as far as those are intact. May be shorter than `entries`.
     pub hashes: Vec<LeafHashes>,
 }
 
-/// A chunk with what checking its entries in parallel gave.
+/// A chunk and the results of checking its entries in parallel.
 struct CheckedChunk {
     chunk: Chunk,
     checked: Vec<Checked>,
@@ -97,7 +100,7 @@ impl CheckedChunk {
 }
 
 impl Chunk {
-    /// Everything about the entries that needs no state but the registered keys; `start` is the first one's leaf.
+    /// Runs the checks that need no state other than the registered keys. `start` is the first entry's leaf index.
     fn check(self, election: &ElectionId, keys: &KeyRing, start: u64) -> CheckedChunk {
         let read = |offset: usize| {
             let bytes = &self.entries[offset];
@@ -105,7 +108,7 @@ impl Chunk {
             let submission = match &entry {
                 Ok(Entry { payload: Payload::Full(signed), .. }) => {
                     let confidential = self.confidential.get(offset).cloned().unwrap_or_default();
-                    // The genesis record is of no election yet.
+                    // The genesis record precedes the election id, so it carries the zero id.
                     let election = if start + offset as u64 == 0 { ElectionId::ZERO } else { *election };
                     Some((Submission { signed: signed.clone(), confidential }, election))
                 }
@@ -114,7 +117,7 @@ impl Chunk {
             let differs = self.hashes.get(offset).is_some_and(|hashes| *hashes != LeafHashes::of(bytes));
             ((entry, differs), submission)
         };
-        // All cores have work.
+        // Size the groups so that every core gets work.
         let size = self.entries.len().div_ceil(rayon::current_num_threads()).clamp(GROUP_MIN, GROUP_MAX);
         let check_group = |first: usize| {
             let group = (first..self.entries.len().min(first + size)).map(read);
@@ -127,16 +130,16 @@ impl Chunk {
     }
 }
 
-/// What checking an entry by itself gave.
+/// The result of checking one entry in isolation.
 struct Checked {
     entry: Result<Entry, EntryError>,
     authentic: Option<Result<Authentic, Rejection>>,
-    /// The entry does not hash to what the copy's tiles have at its place.
+    /// Whether the entry's hash differs from the one in the copy's tiles.
     differs: bool,
 }
 
 impl Auditor {
-    /// An audit of the election that `trust` was pinned to.
+    /// Starts an audit of the election that `trust` is pinned to.
     #[must_use]
     pub fn new(trust: Trust) -> Self {
         Self {
@@ -154,8 +157,10 @@ impl Auditor {
         }
     }
 
-    /// Goes on where an earlier run of one's own stopped: with its state, and what it had found by then. Neither is checked
-    /// again, and neither may come from anybody else. Checkpoints of smaller sizes must not be added any more.
+    /// Resumes an earlier audit from its state and progress.
+    ///
+    /// Neither is verified again, so both must come from the caller's own earlier run. Do not add checkpoints that are
+    /// smaller than the state's size.
     #[must_use]
     pub fn resumed(trust: Trust, state: State, mut progress: Progress) -> Self {
         progress.resumed_from = state.size().get();
@@ -176,24 +181,24 @@ impl Auditor {
         self
     }
 
-    /// Keeps the ids of records in a file: [`State::keep_ids_aside`].
+    /// Moves record ids out of memory into `file`. See [`State::keep_ids_aside`].
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
         self.state.keep_ids_aside(file);
     }
 
-    /// What a later run has to remember beside [`state`](Self::state).
+    /// Returns the progress, which must be saved along with [`state`](Self::state) to resume later.
     #[must_use]
     pub const fn progress(&self) -> &Progress {
         &self.progress
     }
 
-    /// Keeps the state at this size beside the audit: what the ledger said before something happened.
+    /// Requests a copy of the state at `size`, to show what the ledger said before some event.
     pub fn keep_state_at(&mut self, size: TreeSize) {
         self.keep_at = Some(size.get());
         self.keep();
     }
 
-    /// The state at the size that was asked for, once the audit has come there.
+    /// Takes the requested copy of the state, once the audit has reached its size.
     pub fn take_kept(&mut self) -> Option<State> {
         self.kept.take().map(|state| *state)
     }
@@ -204,52 +209,55 @@ impl Auditor {
         }
     }
 
-    /// The state so far: what the ledger says by the rules, as far as entries were added.
+    /// Returns the state that the rules produce from the entries added so far.
     #[must_use]
     pub const fn state(&self) -> &State {
         &self.state
     }
 
-    /// What was found so far, in the order of discovery.
+    /// Returns the findings so far, in order of discovery.
     #[must_use]
     pub fn findings(&self) -> &[Finding] {
         &self.progress.findings
     }
 
-    /// What the audit starts from.
+    /// Returns the trust anchor of this audit.
     #[must_use]
     pub const fn trust(&self) -> &Trust {
         &self.trust
     }
 
-    /// Verifies checkpoints from now on by what the organisations have decided since, in the same election.
+    /// Replaces the trust anchor with one for the same election that includes the organisations' later decisions. It is
+    /// used for all checkpoints added from now on.
     pub fn renew_trust(&mut self, trust: Trust) {
         self.trust = trust;
     }
 
-    /// Results by the rules, as far as entries were added.
+    /// Computes the results from the entries added so far.
     #[must_use]
     pub fn tally(&self) -> Tally {
         tally(&self.state)
     }
 
-    /// Adds a checkpoint as handed over. Has to be called before the entries it covers are added; a later one is
-    /// compared only if it ends exactly at the entries added so far.
+    /// Verifies and adds an untrusted checkpoint.
     ///
-    /// A checkpoint that does not verify becomes a finding and is not used.
+    /// Call this before adding the entries that it covers. A checkpoint added later is only compared if its size equals
+    /// the number of entries added so far. One that fails verification becomes a finding and is not used.
     pub fn checkpoint(&mut self, note: &[u8]) -> Option<VerifiedCheckpoint> {
         self.verified(self.trust.verify_checkpoint(note))
     }
 
-    /// As [`checkpoint`](Self::checkpoint), for one out of a whole archive: `before` is the size of the one before it. The
-    /// first one that covers a policy epoch has to satisfy the policies on both sides of it.
+    /// Like [`checkpoint`](Self::checkpoint), for a checkpoint from a complete archive. `before` is the size of the
+    /// previous one. The first checkpoint that covers a policy epoch must satisfy both the old and the new policy.
     pub fn archived(&mut self, before: TreeSize, note: &[u8]) -> Option<VerifiedCheckpoint> {
         self.verified(self.trust.verify_due(before, note))
     }
 
-    /// The next checkpoints of an archive, ascending by size, verified on all cores. The first one that covers a policy epoch
-    /// has to satisfy the policies on both sides of it, as [`archived`](Self::archived) says; checkpoints that were added before
-    /// count as published too. Those that do not verify are findings that name the size.
+    /// Adds the next checkpoints of an archive, in ascending order of size, and verifies them in parallel.
+    ///
+    /// As in [`archived`](Self::archived), the first checkpoint that covers a policy epoch must satisfy both the old
+    /// and the new policy. Checkpoints added earlier also count as published. Each one that fails verification becomes
+    /// a finding that states its size.
     pub fn archive(&mut self, notes: &[(TreeSize, Vec<u8>)]) {
         let known = |size: TreeSize| self.checkpoints.range(..size.get()).next_back().map(|(known, _)| *known);
         let mut last = self.progress.confirmed;
@@ -287,13 +295,13 @@ impl Auditor {
         }
     }
 
-    /// Says that a published checkpoint of this size is not where it has to be.
+    /// Records that the published checkpoint of this size is missing.
     pub fn missing(&mut self, size: TreeSize, text: String) {
         let finding = Finding::new(Check::CheckpointMissing, size.get().checked_sub(1), text);
         self.pending.entry(size.get()).or_default().push(finding);
     }
 
-    /// Reports what the archive of checkpoints lacks up to a size.
+    /// Reports the pending findings about archived checkpoints up to `size`.
     fn report_missing_up_to(&mut self, size: u64) {
         while let Some(first) = self.pending.first_entry().filter(|first| *first.key() <= size) {
             self.progress.archived += 1;
@@ -330,7 +338,7 @@ impl Auditor {
         }
     }
 
-    /// Says what was found where this crate does not look: in tiles, or in an archive.
+    /// Adds a finding from a check made outside this crate, such as on tiles or an archive.
     pub fn report(&mut self, finding: Finding) {
         self.progress.add(finding);
     }
@@ -341,21 +349,24 @@ impl Auditor {
         self.add_with_hashes(entries, confidential, &[]);
     }
 
-    /// As [`add`](Self::add), with the leaf hashes that the copy's own tiles have for these entries (none: not compared).
+    /// Like [`add`](Self::add), but also compares the entries with the leaf hashes from the copy's own tiles. Entries
+    /// without a hash are not compared.
     ///
-    /// They locate a change that the rules cannot see, for example a time moved by a millisecond: tiles that hash to the
-    /// published root while the entry does not hash to its tile say that the entry is the false one.
+    /// This locates changes that the rules cannot detect, such as a time shifted by a millisecond. If the tiles hash to
+    /// the published root but an entry does not match its tile, then the entry was altered.
     pub fn add_with_hashes(&mut self, entries: &[Vec<u8>], confidential: &[Vec<u8>], hashes: &[LeafHashes]) {
         let chunk = Chunk { entries: entries.to_vec(), confidential: confidential.to_vec(), hashes: hashes.to_vec() };
         let mut chunks = Some(chunk).into_iter();
         let Ok(()) = self.add_chunks(|| Ok::<_, Infallible>(chunks.next()), |_| ());
     }
 
-    /// Adds chunk after chunk until `next` has no more. While one is judged, which goes entry by entry, the next one is
-    /// read and its signatures are verified on the other cores. `heard` is told the number of entries after each.
+    /// Adds chunks until `next` returns `None`, calling `heard` with the total number of entries after each one.
+    ///
+    /// Judging is sequential, so while one chunk is judged, the next is read and its signatures are verified on the
+    /// other cores.
     ///
     /// # Errors
-    /// What `next` gave; everything before it is added.
+    /// Returns the first error from `next`. All earlier chunks have then been added.
     pub fn add_chunks<E: Send>(
         &mut self,
         mut next: impl FnMut() -> Result<Option<Chunk>, E> + Send,
@@ -420,7 +431,7 @@ impl Auditor {
         let authentic = match checked.authentic {
             Some(Ok(authentic)) if !authentic.wants_key() => Ok(authentic),
             Some(Err(rejection)) if !rejection.wants_key() => Err(rejection),
-            // A key registered since the chunk was checked; ask again with the state as it is at this leaf.
+            // The key may have been registered after the chunk was checked, so retry with the state at this leaf.
             _ => {
                 let submission = Submission { signed: signed.clone(), confidential: body.to_vec() };
                 authenticate_submission(submission, &self.state.election_id(), &self.state, Confidential::MayBeWithheld)
@@ -444,7 +455,7 @@ impl Auditor {
             Err(rejection) => {
                 let text = format!("the record in entry {leaf} is not authentic: {rejection}");
                 self.find_at(Check::RecordUnauthentic, leaf, place(&entry), text);
-                // A file with a false body says nothing against the record, which is judged as if the body were withheld.
+                // A wrong body in the copy does not discredit the record. Judge it as if the body were withheld.
                 match without_body(&self.state) {
                     Ok(authentic) if rejection == Rejection::ConfidentialDigest => {
                         self.rejudge(leaf, &entry, bytes, authentic);
@@ -532,13 +543,13 @@ impl Auditor {
         }
     }
 
-    /// Compares roots where a checkpoint ends exactly here.
+    /// Compares the roots with the published checkpoint of the current size, if there is one.
     fn confirm(&mut self) {
         self.report_missing_up_to(self.state.size().get());
         let Some(published) = self.checkpoints.get(&self.state.size().get()).copied() else { return };
         let head = self.state.head();
         if published == head {
-            // The last one of an earlier run is not counted twice.
+            // Do not count the last checkpoint of an earlier run twice.
             let already = self.progress.confirmed;
             self.progress.confirmed = already.max(head.size.get());
             self.progress.checkpoints += u64::from(head.size.get() > already);
@@ -574,7 +585,7 @@ impl Auditor {
         });
     }
 
-    /// The policies that checkpoints were verified by are those that the entries put in force.
+    /// Checks that the policies used to verify checkpoints are those that the entries put in force.
     fn compare_policies(&mut self) {
         let covered = self.progress.confirmed;
         let of = |nodes: &crate::nodes::Nodes| {
@@ -590,7 +601,7 @@ impl Auditor {
         }
     }
 
-    /// Ends the audit: what was published has to be there.
+    /// Finishes the audit, checking that the copy contains everything that was published.
     #[must_use]
     pub fn finish(mut self) -> (Report, State) {
         let entries = self.state.size().get();
@@ -615,13 +626,15 @@ impl Auditor {
     }
 }
 
-/// Whether a checkpoint's file has lost its end, which says nothing against those who signed: a whole one has four lines of text, an empty
-/// one and a signature at the least. Where signatures alone are lost, nothing tells it from a checkpoint that was never signed with them.
+/// Returns whether a checkpoint file is truncated, which is not the signers' fault.
+///
+/// A complete file has at least four lines of text, an empty line and one signature. A file that has only lost some
+/// signatures is indistinguishable from a checkpoint that never had them.
 fn is_cut_off(note: &[u8]) -> bool {
     !note.ends_with(b"\n") || note.iter().filter(|byte| **byte == b'\n').count() < 6
 }
 
-/// Where an entry says that it belongs; nothing about a stub.
+/// Returns the scope of an entry's record, or `None` for a stub.
 fn place(entry: &Entry) -> Option<Scope> {
     record_of(entry).map(|record| record.scope)
 }

@@ -1,4 +1,4 @@
-//! What an audit says in the end, and what a later run of one's own has to remember of it.
+//! The final report of an audit, and the progress that a later run resumes from.
 
 use super::{Check, Class, FINDINGS_MAX, Finding, NotProven};
 use crate::state::State;
@@ -6,50 +6,50 @@ use crate::tree::TreeHead;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What an audit has found so far. Kept beside the state, so that a later audit goes on from it.
+/// The results of an audit so far. Save it with the state so that a later audit can resume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Progress {
-    /// The size at which this run began; 0 for the first entry.
+    /// The tree size at which this run started, or 0 if it started from the first entry.
     pub resumed_from: u64,
-    /// The largest size at which a published checkpoint fits.
+    /// The size of the largest published checkpoint that matched the entries.
     pub confirmed: u64,
-    /// Published checkpoints that fit.
+    /// The number of published checkpoints that matched.
     pub checkpoints: u64,
-    /// Checkpoints of the archive that were looked at.
+    /// The number of archived checkpoints that were examined.
     pub archived: u64,
-    /// Identifications whose verdict was taken over.
+    /// The number of identifications whose stated verdict was used because their body is withheld.
     pub withheld: u64,
-    /// Refused records of which only a stub is public.
+    /// The number of refused records of which only a stub is public.
     pub stubs: u64,
-    /// In the order of discovery: the first of each check, and others up to [`FINDINGS_MAX`].
+    /// The findings in order of discovery: the first of each check, and others up to [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,
-    /// How many there are of each check.
+    /// The number of findings for each check number.
     pub counts: BTreeMap<u16, u64>,
 }
 
 impl Progress {
     pub(super) fn add(&mut self, finding: Finding) {
-        // A later run meets the same tiles above the new entries again.
+        // A resumed run sees the same tiles again, because they also cover the new entries.
         if finding.check == Check::TileDiffers && self.findings.contains(&finding) {
             return;
         }
         let count = self.counts.entry(finding.number).or_default();
         *count += 1;
-        // What an audit concludes follows from which checks failed, however many findings of others came first.
+        // The conclusion depends on which checks failed, so always keep the first finding of each check.
         if *count == 1 || self.findings.len() < FINDINGS_MAX {
             self.findings.push(finding);
         }
     }
 
-    /// How many findings there are in all.
+    /// Returns the total number of findings, including those that were not kept.
     #[must_use]
     pub fn findings_total(&self) -> u64 {
         self.counts.values().sum()
     }
 
-    /// The same without what was wrong with the files of a copy: of the ledger that says nothing, and the next run may read another
-    /// copy.
+    /// Returns this progress without the findings about one copy's files. They say nothing about the ledger itself, and
+    /// the next run may read a different copy.
     #[must_use]
     pub fn of_ledger(&self) -> Self {
         let mut kept = self.clone();
@@ -64,50 +64,54 @@ impl Progress {
 /// One check and how often it failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct CheckCount {
-    /// Its number.
+    /// The check's number.
     pub number: u16,
-    /// Its name.
+    /// The check.
     pub check: Check,
-    /// Which promise.
+    /// The guarantee that it tests.
     pub class: Class,
-    /// Findings.
+    /// The number of findings.
     pub findings: u64,
 }
 
-/// What an audit found.
+/// The outcome of an audit.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Nothing was found, and everything given was covered by a checkpoint that satisfies the trust policy.
+    /// Whether the audit produced no findings. Entries that no checkpoint covers yet do not count as a finding.
     pub ok: bool,
-    /// Entries covered by the audit, those of earlier runs included.
+    /// The number of entries audited, including those from earlier runs.
     pub entries: u64,
-    /// Entries that an earlier run had read: they were not read again.
+    /// The number of entries that an earlier run read and this run did not read again.
     pub entries_before: u64,
-    /// Size and roots computed.
+    /// The size and roots computed from the entries.
     pub head: TreeHead,
-    /// Checkpoints that were given, verified and matched.
+    /// The number of checkpoints that were verified and matched the entries.
     pub checkpoints_confirmed: u64,
-    /// Checkpoints of the archive that were looked at, each under the policy in force at its size; 0 where none was shown.
+    /// The number of archived checkpoints examined, each under the policy in force at its size. It is 0 if the copy has
+    /// no archive.
     pub checkpoints_archived: u64,
-    /// Entries after the last confirmed checkpoint: read, but not published yet.
+    /// The number of entries after the last confirmed checkpoint. They were read but are not published yet.
     pub entries_unconfirmed: u64,
-    /// Identifications whose verdict was taken over because their confidential body is not public (yet, or any more).
+    /// The number of identifications whose stated verdict was used because their confidential body is not yet, or no
+    /// longer, public.
     pub verdicts_not_rederived: u64,
-    /// Refused records of which only a stub is public.
+    /// The number of refused records of which only a stub is public.
     pub stubs: u64,
-    /// Every check that was made, ascending by number.
+    /// Every check that was performed, in ascending order of number.
     pub checks: Vec<CheckCount>,
-    /// What does not hold, in leaf order: the first of each check, and others up to [`FINDINGS_MAX`].
+    /// The findings in leaf order: the first of each check, and others up to [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,
-    /// How many there are in all.
+    /// The total number of findings, including those not listed.
     pub findings_total: u64,
-    /// What this audit cannot prove.
+    /// The claims that this audit cannot prove.
     pub not_proven: Vec<NotProven>,
 }
 
 impl Report {
-    /// Whether something contradicts what was signed. From the leaf on at which entries are missing nothing is known: what seems to be
-    /// wrong behind it follows from that.
+    /// Returns whether any finding contradicts what was signed.
+    ///
+    /// Apart from a split view, findings at or after the first missing entry are ignored, because the gap itself may
+    /// have caused them.
     #[must_use]
     pub fn refutes(&self) -> bool {
         let missing = self.findings.iter().filter(|finding| finding.check == Check::EntriesMissing);

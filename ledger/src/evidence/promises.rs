@@ -1,9 +1,11 @@
-//! Promises that were not kept.
+//! Verifies evidence that a node broke a promise.
 //!
-//! "By the deadline the record is covered by a published checkpoint" is refuted by a published checkpoint without the record
-//! whose quorum cosigned *after* the deadline. One late cosignature would not be enough: a node that was away may honestly
-//! cosign an old size late. A quorum that cosigns a size shares an honest organisation with the quorum of any larger one
-//! published before, and an honest cosigner never goes back.
+//! A promise says that a published checkpoint will cover the record by a deadline. It is refuted by a published
+//! checkpoint that lacks the record and whose quorum cosigned *after* the deadline.
+//!
+//! One late cosignature is not enough, because a node that was offline may honestly cosign an old size late. A late
+//! quorum is enough: it shares an honest organisation with the quorum of any larger checkpoint published earlier, and
+//! an honest cosigner never signs a smaller size than before.
 
 use super::holder::{Holder, Holders};
 use super::verified::{Consequence, EvidenceKind, Signer, Statement, VerifiedEvidence, What};
@@ -63,7 +65,7 @@ fn published(checkpoint: &VerifiedCheckpoint, holders: &Holders) -> Statement {
     Statement { what, signers: checkpoint.cosignatures().iter().map(signer).collect() }
 }
 
-/// Whether a quorum, the promising organisation in it, cosigned after the deadline.
+/// Returns whether a quorum that includes the promising organisation cosigned after the deadline.
 fn is_due(trust: &Trust, promised: &Promised, checkpoint: &VerifiedCheckpoint) -> bool {
     let deadline_ms = promised.promise.deadline_ms;
     let late = checkpoint.cosignatures().iter().filter(|one| one.time_s.saturating_mul(1_000) > deadline_ms);
@@ -123,9 +125,9 @@ struct Scan<'a> {
 impl Scan<'_> {
     fn entry(&mut self, bytes: &[u8]) -> Result<(), EvidenceError> {
         let leaf = LeafIndex::new(self.frontier.size().get()).unwrap_or_default();
-        // What cannot be read as an entry is not the record; whether it is the published one, the roots tell.
-        // Half of the id decides, as it does for duplicates: the rules keep a record out of the ledger if its author
-        // has made another one with the same half, and the node that promised it could not know that.
+        // An unreadable entry is not the promised record. The roots will show whether it is the published entry. Only
+        // half of the id is compared, as for duplicates: the rules keep a record out of the ledger if its author has
+        // made another with the same half, which the promising node could not have known.
         if Entry::from_bytes(bytes).is_ok_and(|entry| entry.record_id().short() == self.promised.record.short()) {
             return Err(EvidenceError::Kept(leaf));
         }

@@ -1,7 +1,8 @@
-//! Identification: a voter is admitted once, everywhere, at once. And who was admitted and got no ballot.
+//! Identifications, which admit each voter only once across all stations, and the voiding of an identification whose
+//! voter received no ballot.
 //!
-//! Online an identification is a permission: every broken rule refuses it. Offline it is a fact: it is recorded, and flagged
-//! where a rule is broken.
+//! An online identification asks for permission, so breaking a rule refuses it. An offline identification reports
+//! something that has already happened, so it is recorded and flagged if it breaks a rule.
 
 use super::keys::unit_of;
 use super::keys::{HolderClass, KeyEntry};
@@ -18,32 +19,33 @@ use hashbrown::HashSet;
 use minicbor::{Decode, Encode};
 use std::collections::VecDeque;
 
-/// A voter was identified. Scope: the unit; signed by its device. Public part.
+/// The public part of a record that a voter was identified. Its scope is a unit, and that unit's device signs it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Identification {
-    /// 0 local (own station), 1 remote (another constituency's voter).
+    /// 0 for a local voter (at their own station), 1 for a remote voter (from another constituency).
     #[n(0)]
     pub mode: u8,
-    /// 1 online: permission is asked; 0 offline: a fact is reported.
+    /// 1 if online (the device asks for permission), 0 if offline (it reports after the fact).
     #[n(1)]
     pub online: u8,
-    /// The device's own counter of identifications, without gaps.
+    /// The device's running count of identifications, which should have no gaps.
     #[n(2)]
     pub device_counter: u64,
 }
 
 body!(Identification, Identification);
 
-/// A voter was admitted and got no ballot. Scope: the unit; signed by at least two of its members. The voter stays admitted:
-/// if an admission could be undone, a voter could vote twice.
+/// A record that an admitted voter received no ballot. Its scope is a unit, and at least two of its members sign it.
+///
+/// The voter stays admitted: if an admission could be undone, a voter could vote twice.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct IdentificationVoid {
-    /// Record of the identification.
+    /// The record id of the identification.
     #[n(0)]
     pub target: RecordId,
-    /// Number of a [`VoidedBallot`].
+    /// The number of a [`VoidedBallot`].
     #[n(1)]
     pub ballot: u8,
 }
@@ -51,73 +53,73 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// What became of the ballot of a void identification.
+    /// The fate of the ballot of a voided identification.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {
-        /// None was printed.
+        /// No ballot was printed.
         NotPrinted = 1,
-        /// It was printed and not given out; it is among the spoiled ones.
+        /// The ballot was printed but not handed out, and counts as spoiled.
         Spoiled = 2,
     }
 }
 
-/// Confidential part of an identification, class V.
+/// The confidential part of an identification (data class V).
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct IdentificationSecret {
-    /// Makes the digest unguessable.
+    /// A salt that makes the digest unguessable.
     #[n(0)]
     pub salt: Digest,
-    /// The voter.
+    /// The voter's tag.
     #[n(1)]
     pub tag: Tag,
-    /// The station on whose roll the voter is.
+    /// The station whose roll lists the voter.
     #[n(2)]
     pub home_station: u32,
-    /// 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
+    /// How the voter was identified: 1 fingerprint, 2 face, 3 Tunduk app, 4 identity document.
     #[n(3)]
     pub method: u8,
-    /// The registry's word that this voter stood at this unit. Empty offline.
+    /// The registry's attestation that this voter was present at this unit. Empty for an offline identification.
     #[n(4)]
     pub attestation: Vec<Attestation>,
 }
 
-/// The registry's word on one voter at one unit through one device, for one use.
+/// The registry's single-use statement that a voter was identified at one unit by one device.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Attestation {
-    /// Which registry key.
+    /// The registry key that signed it.
     #[n(0)]
     pub registry: KeyId,
-    /// When, ms UTC.
+    /// The time of issue, ms UTC.
     #[n(1)]
     pub at_ms: u64,
-    /// Single use.
+    /// A nonce that prevents reuse.
     #[n(2)]
     pub nonce: Nonce,
-    /// Over [`Attestation::message`].
+    /// The signature over [`Attestation::message`].
     #[n(3)]
     pub signature: Signature,
 }
 
-/// What an attestation speaks about.
+/// The facts that an attestation covers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AttestedVoter {
-    /// Where the voter stands.
+    /// The unit at which the voter is present.
     pub unit: UnitId,
-    /// The device that asked.
+    /// The device that requested the attestation.
     pub device: KeyId,
-    /// The voter.
+    /// The voter's tag.
     pub tag: Tag,
-    /// Whose roll the voter is on.
+    /// The station whose roll lists the voter.
     pub home_station: u32,
-    /// How the voter was recognised.
+    /// How the voter was identified.
     pub method: u8,
 }
 
 impl Attestation {
-    /// The bytes the registry signs.
+    /// Returns the bytes that the registry signs.
     #[must_use]
     pub fn message(election: &crate::ids::ElectionId, voter: &AttestedVoter, at_ms: u64, nonce: &Nonce) -> Vec<u8> {
         codec::encode(&(
@@ -132,16 +134,16 @@ impl Attestation {
     }
 }
 
-/// Attestations used within their validity, so that each is used once.
+/// The nonces of used attestations, kept until they expire so that none is used twice.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct UsedAttestations {
-    /// In the order in which they came, each with the time until which it is remembered.
+    /// The nonces in order of arrival, each with its expiry time.
     recent: VecDeque<(u64, Nonce)>,
-    /// Only ever asked about one nonce: its order, which differs from node to node, decides nothing.
+    /// Used only for lookups, so its iteration order, which differs between nodes, affects nothing.
     set: HashSet<Nonce>,
 }
 
-/// Without the set, so that equal states are printed alike.
+/// Omits the set, so that equal states print identically.
 impl std::fmt::Debug for UsedAttestations {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_list().entries(&self.recent).finish()
@@ -187,26 +189,26 @@ impl<'b, C> Decode<'b, C> for UsedAttestations {
 /// The confidential part of an identification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Secret {
-    /// Present, with what became of its attestation.
+    /// The body is available, along with the result of verifying its attestation.
     Known(Box<IdentificationSecret>, AttestationCheck),
-    /// Not at hand: an auditor before the Voting seal, or after erasure.
+    /// The body is unavailable, as it is to an auditor before the Voting seal or after erasure.
     Withheld,
 }
 
-/// What became of verifying an attestation's signature.
+/// The result of verifying an attestation's signature.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AttestationCheck {
-    /// There is none.
+    /// There is no attestation.
     Absent,
-    /// Verified, by this registry key.
+    /// The signature by this registry key is valid.
     Valid(KeyId),
-    /// Does not verify.
+    /// The attestation is invalid.
     Invalid,
     /// The registry key is not known.
     UnknownKey(KeyId),
 }
 
-/// The public part; what is confidential is read once the signatures are verified.
+/// Parses the public part. The confidential part is parsed after the signatures are verified.
 pub(super) fn read(record: &Record, _: u32) -> Result<Content, CodecError> {
     Identification::from_bytes(&record.body).map(|public| Content::Identification(public, Secret::Withheld))
 }
@@ -229,7 +231,7 @@ pub(crate) fn read_secret(
 }
 
 fn contains(haystack: &[u8], needle: &[u8]) -> bool {
-    // The first byte rules most places out without a call.
+    // Comparing the first byte rules out most positions without a function call.
     haystack.windows(needle.len()).any(|window| window.first() == needle.first() && window == needle)
 }
 
@@ -306,7 +308,7 @@ pub(crate) fn public_flags(
     Ok(flags)
 }
 
-/// Online: a permission. Every rule that is broken refuses.
+/// Decides an online identification. It asks for permission, so any broken rule refuses it.
 fn decide_online(
     state: &State,
     public: &Identification,
@@ -336,7 +338,7 @@ fn decide_online(
     accept(flags, move |state, leaf| identify.apply(state, leaf, time_ms))
 }
 
-/// Offline: a fact. It is recorded, and flagged where a rule is broken.
+/// Decides an offline identification. It has already happened, so most broken rules only flag it.
 fn decide_offline(
     state: &State,
     secret: &IdentificationSecret,
@@ -362,7 +364,7 @@ fn decide_offline(
     accept(flags, move |state, leaf| identify.apply(state, leaf, time_ms))
 }
 
-/// A fact about an admission of this unit; it undoes nothing.
+/// Decides the voiding of one of this unit's identifications. The admission itself is not undone.
 pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_two_members(record)?;
     let id = unit_of(record)?;
@@ -384,15 +386,15 @@ fn online_flags(state: &State, public: &Identification, unit: UnitId, device: &K
     if !state.within_hours(unit, time_ms) {
         flags.push(Flag::new(FlagCode::OutsideHours));
     }
-    // Records of one device travel through several nodes and may overtake each other: online only a step back is
-    // a gap. Offline records are sent in order.
+    // A device's online records travel through several nodes and may be reordered, so only a counter that fails to
+    // increase is flagged. Offline records are sent in order.
     if public.device_counter <= device.device_counter {
         flags.push(Flag::with(FlagCode::CounterGap, device.device_counter));
     }
     flags
 }
 
-/// The attestation's nonce and until when it must be remembered.
+/// Validates the attestation, and returns its nonce and the time until which that must be remembered.
 fn check_attestation(
     state: &State,
     secret: &IdentificationSecret,
@@ -421,14 +423,15 @@ fn check_attestation(
     Ok((attestation.nonce, until_ms))
 }
 
-/// The voter's place on the roll of their station, and the leaf that admitted them, if one did.
+/// Returns the voter's position on their station's roll, and the leaf that admitted them, if any.
 fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
     let (voters, leaf) = (&state.rolls.get(&secret.home_station)?.voters, secret.tag.roll_leaf());
     let position = voters.find(&leaf)?;
     Some((position, voters.admission(position, &leaf)))
 }
 
-/// Whether the voter of `home` is a remote voter at `unit`, or has to go home.
+/// Returns whether a voter from station `home` is a remote voter at `unit`. A voter from another station of the same
+/// constituency is refused and must go to their own station.
 fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
     if home == unit.station {
         return Ok(false);
@@ -438,8 +441,8 @@ fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
     if here != 0 && here == there { Err(Refusal::WrongStation) } else { Ok(true) }
 }
 
-/// What an accepted identification changes as far as its public part and its stated flags tell: for an auditor without
-/// the secret.
+/// Derives the effect of an accepted identification from its public part and stated flags alone, for an auditor who
+/// lacks the confidential body.
 pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]) -> Option<Effect> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let unit = unit_of(authentic.record()).ok()?;
@@ -447,7 +450,7 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     let detail = |code: FlagCode| stated.iter().find(|flag| flag.code == code as u16).map(|flag| flag.detail);
     let identify = Identify {
         unit,
-        // Online the judge holds the mode against the roll; offline nothing does, and the station numbers decide.
+        // Online, the rules check `mode` against the roll. Offline they do not, and the station numbers decide.
         remote: if online { public.mode == 1 } else { detail(FlagCode::OfflineForeignVoter).is_some() },
         online,
         mark: None,
@@ -457,8 +460,8 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     Some(Box::new(move |state, leaf| identify.apply(state, leaf, time_ms)))
 }
 
-/// What an identification leaves behind even if it is refused: it has used a number of the device's counter, without which
-/// the next record would show a gap, and refused attempts are counted.
+/// Applies the changes that an identification makes even if it is refused. It advances the device's counter, or the
+/// next record would show a gap, and counts refused attempts.
 pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: &Record, verdict: &Verdict) {
     if let Some(device) = record.author_key().and_then(|id| state.keys.get_mut(&id)) {
         device.device_counter = device.device_counter.max(public.device_counter);
@@ -476,17 +479,17 @@ pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: 
     }
 }
 
-/// An identification that counts, or one that collides.
+/// The effect of an accepted identification: either an admission or a collision with an earlier one.
 #[derive(Debug)]
 pub(crate) struct Identify {
     pub(crate) unit: UnitId,
     pub(crate) remote: bool,
     pub(crate) online: bool,
-    /// Which roll line to mark: home station and position. None for a collision, or when it is not known.
+    /// The roll entry to mark, as home station and position. `None` for a collision, or if the entry is unknown.
     pub(crate) mark: Option<(u32, usize)>,
-    /// Leaf of the first admission of a voter who was admitted before.
+    /// For a voter who was already admitted, the leaf of the first admission.
     pub(crate) collision: Option<u64>,
-    /// Attestation nonce and until when it must be remembered.
+    /// The attestation's nonce, and the time until which it must be remembered.
     pub(crate) attestation: Option<(Nonce, u64)>,
 }
 

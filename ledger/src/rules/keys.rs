@@ -1,5 +1,7 @@
-//! Keys: their registration and revocation, what each may sign, which record numbers each has used. And what is checked of
-//! every record after leaf 0: is the election defined, may these keys sign this, is the number new, is the stage still open.
+//! Key registration and revocation, each key's permissions, and the sequence numbers that it has used.
+//!
+//! This module also has the checks that apply to every record after leaf 0: the election is defined, the keys may sign
+//! the record, its sequence number is unused, and its stage is still open.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +19,7 @@ use crate::verdict::Refusal;
 
 use super::{Context, Decision, Level, Special, accept, kinds_of, row};
 
-/// Registers keys.
+/// A record that registers keys.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRegistration {
@@ -28,19 +30,20 @@ pub struct KeyRegistration {
 
 body!(KeyRegistration, Key);
 
-/// Most keys in one registration.
+/// The maximum number of keys in one registration.
 pub const GRANTS_MAX: usize = 64;
 
-/// Takes keys back: from this record's own leaf on they sign nothing any more. What they signed before stays valid.
+/// A record that revokes keys. They can sign nothing from this record's leaf onwards, but earlier signatures stay
+/// valid.
 ///
-/// Signed by the commission, which registered them, or by organisations that satisfy the trust policy's quorum.
+/// It is signed by the commission, which registered them, or by a quorum of organisations under the trust policy.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRevocation {
     /// 1 to 64 registered keys, ascending. Organisations' record keys are replaced by a Governance record instead.
     #[n(0)]
     pub keys: Vec<KeyId>,
-    /// Number of a [`crate::kinds::RotationReason`].
+    /// The number of a [`crate::kinds::RotationReason`].
     #[n(1)]
     pub reason: u8,
 }
@@ -48,7 +51,7 @@ pub struct KeyRevocation {
 body!(KeyRevocation, KeyRevocation);
 
 tamga_proof::numbered! {
-    /// Who holds a key.
+    /// The role of a key's holder.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum HolderClass: u8 {
@@ -58,33 +61,33 @@ tamga_proof::numbered! {
         Registry = 2,
         /// An identification device.
         Device = 3,
-        /// A reading box (АСУ).
+        /// A ballot scanner (АСУ).
         Scanner = 4,
         /// A member of a precinct commission.
         Member = 5,
         /// A node's promise key (genesis and Governance only).
         Node = 6,
-        /// An observer, of a candidate or an organisation.
+        /// An observer for a candidate or an organisation.
         Observer = 7,
-        /// A person who answers for equipment.
+        /// A person responsible for equipment.
         Custodian = 8,
     }
 }
 
-/// One key and what it may do.
+/// A key to register, with its permissions.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyGrant {
-    /// The key.
+    /// The public key.
     #[n(0)]
     pub key: PublicKey,
-    /// Number of a [`HolderClass`].
+    /// The number of a [`HolderClass`].
     #[n(1)]
     pub class: u8,
-    /// Where it may sign.
+    /// The scope within which the key may sign.
     #[n(2)]
     pub scope: Scope,
-    /// Numbers of kinds it may sign, ascending.
+    /// The numbers of the record kinds that it may sign, in ascending order.
     #[n(3)]
     pub kinds: Vec<u16>,
     /// First valid sequenced time, ms.
@@ -99,7 +102,8 @@ pub struct KeyGrant {
 }
 
 impl KeyGrant {
-    /// What the holder signs to show that they have the key: election, key, class and scope.
+    /// Returns the message that the holder signs to prove possession of the key. It covers the election, key, class and
+    /// scope.
     #[must_use]
     pub fn possession_message(election: &crate::ids::ElectionId, key: &PublicKey, class: u8, scope: Scope) -> Vec<u8> {
         codec::encode(&(election, key, class, scope))
@@ -110,16 +114,16 @@ impl KeyGrant {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyEntry {
-    /// The key.
+    /// The public key.
     #[n(0)]
     pub key: PublicKey,
-    /// Who holds it.
+    /// The role of its holder.
     #[n(1)]
     pub class: HolderClass,
-    /// Where it may sign.
+    /// The scope within which the key may sign.
     #[n(2)]
     pub scope: Scope,
-    /// What it may sign, ascending kind numbers.
+    /// The numbers of the record kinds that it may sign, in ascending order.
     #[n(3)]
     pub kinds: Vec<u16>,
     /// First valid sequenced time, ms.
@@ -128,10 +132,10 @@ pub struct KeyEntry {
     /// Last valid sequenced time, ms.
     #[n(5)]
     pub valid_until_ms: u64,
-    /// Leaf that registered it.
+    /// The leaf that registered the key.
     #[n(6)]
     pub leaf: u64,
-    /// Leaf from which on it signs nothing any more.
+    /// The leaf at which the key was revoked, if it was.
     #[n(7)]
     pub revoked: Option<u64>,
     #[n(8)]
@@ -140,9 +144,9 @@ pub struct KeyEntry {
     pub(crate) device_counter: u64,
 }
 
-/// Which sequence numbers an author has used: the highest, and the 256 below it.
+/// A sliding window that tracks which of an author's latest 256 sequence numbers have been used.
 ///
-/// A device may have up to 256 records on their way at once; older numbers are refused rather than remembered.
+/// A device may have up to 256 records in flight. Older numbers are refused rather than remembered.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct SequenceWindow {
@@ -152,7 +156,7 @@ pub(crate) struct SequenceWindow {
     used: [u64; 4],
 }
 
-/// What a sequence number is.
+/// Whether a sequence number is still available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SequenceUse {
     Free,
@@ -163,7 +167,7 @@ pub(crate) enum SequenceUse {
 impl SequenceWindow {
     const WIDTH: u64 = 256;
 
-    /// A number above all that were used.
+    /// Returns a number higher than all used ones.
     pub(crate) const fn next(&self) -> u64 {
         self.highest.saturating_add(1)
     }
@@ -236,7 +240,7 @@ pub(super) fn decide_revocation(
     RotationReason::from_number(*reason).ok_or(Refusal::ContentInvalid)?;
     for id in keys {
         let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
-        // Those change by decisions about organisations and nodes.
+        // These keys are changed by Governance records instead.
         if matches!(key.class, HolderClass::Organisation | HolderClass::Node) {
             return Err(Refusal::ContentInvalid);
         }
@@ -268,7 +272,7 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Refusal> {
             (observer || matches!(class, HolderClass::Device | HolderClass::Scanner | HolderClass::Member))
                 && (!state.is_defined() || state.definition.has_unit(unit))
         }
-        // A commission above the precinct signs tables and nothing else.
+        // A commission above the precinct level may only sign summary tables.
         Scope::Constituency(number) => {
             class == HolderClass::Member
                 && grant.kinds == table
@@ -301,7 +305,7 @@ impl State {
         self.keys.extend(keys.into_iter().map(|(id, entry)| (id, KeyEntry { leaf, ..entry })));
     }
 
-    /// The key signs nothing from this leaf on; one that was revoked before keeps its leaf.
+    /// Revokes a key from `leaf` onwards. A key that is already revoked keeps its earlier leaf.
     pub(super) fn revoke(&mut self, id: &KeyId, leaf: u64) {
         if let Some(key) = self.keys.get_mut(id) {
             key.revoked.get_or_insert(leaf);
@@ -369,7 +373,7 @@ impl State {
         }
     }
 
-    /// Whether there is such a place, on one of these levels.
+    /// Returns whether `scope` exists in the election and is at one of `levels`.
     fn exists(&self, scope: Scope, levels: &[Level]) -> bool {
         let (level, there) = match scope {
             Scope::Election => (Level::Election, true),
@@ -380,23 +384,24 @@ impl State {
         there && levels.contains(&level)
     }
 
-    /// All signers are of one class; returns it.
+    /// Checks that all signers have the same class, and returns it.
     pub(super) fn signer_class(&self, record: &Record) -> Result<HolderClass, Refusal> {
         let mut classes = record.signers.iter().filter_map(|id| self.keys.get(id)).map(|key| key.class);
         let first = classes.next().ok_or(Refusal::KeyNotAuthorised)?;
         if classes.all(|class| class == first) { Ok(first) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
-    /// Whether an author who has said `own` things leaves room for others, if there is room for `left` more (version 3
-    /// of the rules). A key for the whole election speaks for many people: it may use half of the room. One for a
-    /// station or a unit has room for `few`.
+    /// Returns whether an author who already has `own` items may add another, when `left` free slots remain.
+    ///
+    /// From version 3 of the rules, this keeps one author from crowding out the others. An election-wide key represents
+    /// many people, so it may use half of the capacity. A key for a station or a unit is limited to `few` items.
     pub(super) fn leaves_room(&self, author: &KeyId, own: usize, left: usize, few: usize) -> bool {
         let for_all = self.keys.get(author).is_some_and(|key| key.scope == Scope::Election);
         let most = if for_all { left } else { few };
         !self.has_rules_3() || own < most
     }
 
-    /// The record is signed by the quorum of the unit's registered members alone.
+    /// Checks that the record is signed by a quorum of the unit's registered members, and by nobody else.
     pub(super) fn check_member_quorum(&self, record: &Record) -> Result<(), Refusal> {
         if self.signer_class(record)? != HolderClass::Member {
             return Err(Refusal::KeyNotAuthorised);
@@ -405,7 +410,7 @@ impl State {
         if record.signers.len() < quorum { Err(Refusal::QuorumMissing) } else { Ok(()) }
     }
 
-    /// The record is signed by at least two members of the unit, who saw it, and by no others.
+    /// Checks that the record is signed by at least two members of the unit, as witnesses, and by nobody else.
     pub(super) fn check_two_members(&self, record: &Record) -> Result<(), Refusal> {
         if self.signer_class(record)? != HolderClass::Member {
             return Err(Refusal::KeyNotAuthorised);
@@ -413,27 +418,27 @@ impl State {
         if record.signers.len() < 2 { Err(Refusal::QuorumMissing) } else { Ok(()) }
     }
 
-    /// The record is signed by this node's promise key in force, alone.
+    /// Checks that the record's only signer is the current promise key of `node`.
     pub(super) fn check_node(&self, record: &Record, node: u32) -> Result<(), Refusal> {
         let own = self.nodes.member(node).ok_or(Refusal::NodeUnknown)?.keys.promise_key.id();
         if record.signers == [own] { Ok(()) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
-    /// The record is signed by the commission alone.
+    /// Checks that the record's only signer is the commission.
     pub(super) fn check_commission(&self, record: &Record) -> Result<(), Refusal> {
         let commission = self.election.as_ref().and_then(|election| election.organisations.first());
         let commission = self.record_key(&commission.ok_or(Refusal::NotReady)?.name).ok_or(Refusal::NotReady)?.id();
         if record.signers == [commission] { Ok(()) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
-    /// The record is signed by one key of this class alone.
+    /// Checks that the record has exactly one signer, of this class, and returns its key.
     pub(super) fn check_single(&self, record: &Record, class: HolderClass) -> Result<&KeyEntry, Refusal> {
         let [id] = record.signers.as_slice() else { return Err(Refusal::KeyNotAuthorised) };
         self.keys.get(id).filter(|key| key.class == class).ok_or(Refusal::KeyNotAuthorised)
     }
 }
 
-/// The unit a record speaks about; `check_scope` has made sure that there is one.
+/// Returns the unit in the record's scope. `check_authority` has already ensured that the scope is a unit.
 pub(super) fn unit_of(record: &Record) -> Result<UnitId, Refusal> {
     match record.scope {
         Scope::Unit(unit) => Ok(unit),

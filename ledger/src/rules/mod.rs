@@ -1,20 +1,20 @@
-//! The kinds of records and their rules: a file a kind, or a family of kinds that speak of one thing.
+//! The kinds of records and their rules, with one file for each kind or family of related kinds.
 //!
-//! Such a file has the shape of the body, what the judging state keeps of it, what the rules say (`decide`) and what an
-//! accepted record changes. The macro `kinds!` below has the one table of all kinds: who may sign what, about which place,
-//! until which seal. From it follow how bodies are read, the checks of every record (`keys`), which kinds a key may be
-//! granted, and what a court's bundle may contain.
+//! Each file defines the record's body, what the judging state keeps of it, its rules (`decide`) and the effect of an
+//! accepted record. The `kinds!` macro below holds the single table of all kinds: who may sign each, for which scopes,
+//! and until which seal. That table determines how bodies are parsed, the checks common to all records (`keys`), which
+//! kinds a key may be granted, and what a court bundle may contain.
 //!
-//! To add a kind: its number in `tamga_proof::record::Kind`, a file here, a row in the table, its names in [`crate::kinds`],
-//! and a field of [`State`] if it is to be remembered.
+//! To add a kind, add its number to `tamga_proof::record::Kind`, a file here, a row in the table, its names in
+//! [`crate::kinds`], and a field in [`State`] if it needs to be remembered.
 //!
-//! Every body is an array of fixed arity. A new field is a new version of the body, never an addition (FORMAT.md §5).
+//! Every body is an array of fixed length. Adding a field requires a new version of the body (FORMAT.md §5).
 //!
-//! The genesis record says which version of the rules judges a ledger, for ever. Where a later version differs, the code asks
-//! [`State::rules`] at that place; what an earlier version says never changes (docs/RULES.md §16, §17). "Version 2 of the
-//! rules" beside a rule names the version that brought it: later ones have it too.
+//! The genesis record permanently fixes the version of the rules for a ledger. Wherever a later version differs, the
+//! code checks [`State::rules`], and the behaviour of earlier versions never changes (docs/RULES.md §16, §17). A
+//! comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it too.
 
-/// The one body of a kind.
+/// Declares a type to be the body of a record kind.
 macro_rules! body {
     ($name:ident, $kind:ident) => {
         impl crate::record::Body for $name {
@@ -66,7 +66,7 @@ use summary::SummaryTable;
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 
-/// What a kind's rules are asked about, beside the body.
+/// The inputs to a kind's rules other than the state and the body.
 pub(crate) struct Context<'a> {
     pub(crate) record: &'a Record,
     pub(crate) id: RecordId,
@@ -74,19 +74,19 @@ pub(crate) struct Context<'a> {
     pub(crate) time_ms: u64,
 }
 
-/// What a kind's rules say: flags and what changes, or a refusal.
+/// The outcome of a kind's rules: flags and an effect, or a refusal.
 pub(crate) type Decision = Result<(Vec<Flag>, Effect), Refusal>;
 
-/// What an accepted record changes, once it has the leaf of this index. Deciding and changing are apart, so that a decision
-/// can be asked for without its effect.
+/// The change that an accepted record makes to the state, given its leaf index. It is separate from the decision so
+/// that a verdict can be previewed without changing anything.
 pub(crate) type Effect = Box<dyn FnOnce(&mut State, u64)>;
 
-/// The record is accepted with these flags, and changes this.
+/// Accepts a record with `flags`, and with `change` as its effect.
 pub(crate) fn accept(flags: Vec<Flag>, change: impl FnOnce(&mut State, u64) + 'static) -> Decision {
     Ok((flags, Box::new(change)))
 }
 
-/// Levels of places that a record can be about.
+/// The levels of scope that a record can have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Level {
     Election,
@@ -95,7 +95,7 @@ enum Level {
     Unit,
 }
 
-/// Who may ever sign records of a kind. Whether one signature is enough is for the kind's rules to say.
+/// A party that may sign records of a kind. The kind's own rules decide whether one signature is enough.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum By {
     /// The first organisation of the genesis record.
@@ -105,21 +105,21 @@ enum By {
     Holder(HolderClass),
 }
 
-/// What else is special about a kind.
+/// An additional property of a kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Special {
     /// May come before the definition is complete.
     Early,
     /// May correct an earlier record of its kind.
     Corrects,
-    /// Others rest on it: may stand in a court's bundle about something else.
+    /// Other records depend on it, so it may appear in a court bundle about another subject.
     Background,
-    /// What is about a constituency is also about each of its stations.
+    /// A record about a constituency also applies to each of its stations.
     ReachesStations,
 }
 use Special::{Background, Corrects, Early, ReachesStations};
 
-/// What holds for every record of a kind, whatever its body says.
+/// The properties shared by all records of a kind, regardless of their bodies.
 #[derive(Debug, Clone, Copy)]
 struct Row {
     about: &'static [Level],
@@ -149,15 +149,15 @@ const CUSTODIAN: By = By::Holder(HolderClass::Custodian);
 const ANY_HOLDER: [By; 8] = [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN];
 
 const ROLL: [Option<Stage>; 2] = [Some(Stage::Roll); 2];
-/// Under later versions, voters who were left out still come onto the sealed roll.
+/// After version 1 of the rules, omitted voters can still be added to the sealed roll.
 const ROLL_LATE: [Option<Stage>; 2] = [Some(Stage::Roll), Some(Stage::Voting)];
 const VOTING: [Option<Stage>; 2] = [Some(Stage::Voting); 2];
 const RESULTS: [Option<Stage>; 2] = [Some(Stage::Results); 2];
 const ARCHIVE: [Option<Stage>; 2] = [Some(Stage::Archive); 2];
-/// Under later versions nodes and keys change for as long as the ledger is kept.
+/// After version 1 of the rules, nodes and keys can change for as long as the ledger is kept.
 const NEVER: [Option<Stage>; 2] = [Some(Stage::Archive), None];
 
-/// Makes of the table: [`Content`], [`read`], [`decide`] and [`row`].
+/// Generates [`Content`], [`read`], [`decide`] and [`row`] from the table of kinds.
 macro_rules! kinds {
     ($($number:literal $kind:ident $version:literal: $variant:ident($($field:ident: $type:ty),+) $(read $read:path)? => $decide:path;
         $about:expr, $by:expr, $until:expr, $special:expr;)+) => {
@@ -169,7 +169,7 @@ macro_rules! kinds {
         }
 
         impl Content {
-            /// The kind.
+            /// Returns the record kind of this body.
             #[must_use]
             pub const fn kind(&self) -> Kind {
                 match self {
@@ -178,7 +178,7 @@ macro_rules! kinds {
             }
         }
 
-        /// Reads the public body of a record of this kind; `None` for a version of it that the table has not.
+        /// Parses a record's public body. Returns `None` if the table does not have that version of the kind.
         pub(crate) fn read(kind: Kind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
                 $((Kind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
@@ -186,7 +186,7 @@ macro_rules! kinds {
             }
         }
 
-        /// Asks the rules of the record's kind.
+        /// Dispatches to the rules of the record's kind.
         pub(crate) fn decide(state: &State, content: &Content, context: &Context<'_>) -> Decision {
             match content {
                 $(Content::$variant($($field),+) => $decide(state, $($field,)+ context),)+
@@ -200,14 +200,14 @@ macro_rules! kinds {
             }
         }
 
-        // The numbers are those of the format.
+        // Check that the numbers in the table match the wire format.
         const _: () = {
             $(assert!(Kind::$kind as u16 == $number);)+
         };
     };
 }
 
-/// Most bodies are read as they are; `read` in a row names a function that does more.
+/// Selects a row's body parser: plain decoding, or the function that the row names after `read`.
 macro_rules! reader {
     ($variant:ident) => {
         |record: &Record, _: u32| Body::from_bytes(&record.body).map(Content::$variant)
@@ -218,8 +218,8 @@ macro_rules! reader {
 }
 
 kinds! {
-    // Number and name of the kind, version of its body: the body => who judges it;
-    //     places that it is about, who may sign it, the seal that closes it, what is special about it.
+    // First line: kind number, kind name, body version: body => function that judges it;
+    // Second line: allowed scopes, allowed signers, the seal that closes the kind, special properties.
     1 Election 1: Election(body: Box<Election>) read genesis::read => genesis::decide;
         ELECTION, [], ARCHIVE, [Early];
     2 DefinitionPart 1: DefinitionPart(body: DefinitionPart) => definition::decide;
@@ -274,18 +274,18 @@ impl Row {
     }
 }
 
-/// Whether a court's bundle may have records of this kind beside its subject. Identifications, ballots and protocols of others
-/// may not be there: an order speaks of the subject.
+/// Returns whether a court bundle may include records of this kind in addition to its subject. Other parties'
+/// identifications, ballots and protocols are excluded, because the court order only covers the subject.
 pub(crate) fn is_background(kind: Kind) -> bool {
     row(kind).has(Background)
 }
 
-/// Whether what is about a constituency is also about each of its stations.
+/// Returns whether a record of this kind about a constituency also applies to each of its stations.
 pub(crate) fn reaches_stations(kind: Kind) -> bool {
     row(kind).has(ReachesStations)
 }
 
-/// What a class of holders may ever sign under this version of the rules: numbers of kinds, ascending.
+/// Returns the numbers of the kinds that `class` may sign under this version of the rules, in ascending order.
 fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
     let may = |by: &By| match by {
         By::Commission | By::Organisation => class == HolderClass::Organisation,
@@ -294,7 +294,7 @@ fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
     signed_by(may, rules)
 }
 
-/// What organisations other than the commission may sign.
+/// Returns the numbers of the kinds that organisations other than the commission may sign.
 fn kinds_of_organisations(rules: u32) -> Vec<u16> {
     signed_by(|by| *by == By::Organisation, rules)
 }

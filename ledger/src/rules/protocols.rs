@@ -1,7 +1,8 @@
-//! Protocols: the form's lines, its control relations, and how they compare with what the ledger holds.
+//! Protocols (a unit's results form): their lines, their control relations, and their comparison with the ledger.
 //!
-//! A protocol is a fact. It is recorded as it was signed; a broken hard relation keeps it out of every sum. The one thing
-//! refused is what must not become public: counts before the embargo's end, or of too few papers.
+//! A protocol is recorded as it was signed, even if its figures are inconsistent. A broken hard relation excludes it
+//! from every sum. Figures are refused if they must not become public: counts before the embargo ends, or counts of too
+//! few ballots.
 
 use super::acts::{ActEffect, Issuer, in_force};
 use super::ballots::{Basis, Cell};
@@ -19,7 +20,7 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// A unit's protocol. Scope: the unit; signed by the member quorum.
+/// A unit's protocol. Its scope is the unit, and a quorum of members signs it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Protocol {
@@ -29,35 +30,37 @@ pub struct Protocol {
     /// Version of the form.
     #[n(1)]
     pub form_version: u32,
-    /// Number of a [`ProtocolBasis`].
+    /// The number of a [`ProtocolBasis`].
     #[n(2)]
     pub basis: u8,
     /// All lines of the form, in its order.
     #[n(3)]
     pub lines: Vec<LineValue>,
-    /// Counts of the own constituency by position; empty where there is none or its cell is too small to show.
+    /// The counts for the unit's own constituency, by ballot position. Empty if the unit has no constituency or its
+    /// cell is too small to publish.
     #[n(4)]
     pub counts: Vec<u64>,
-    /// Hand protocols: one cell a constituency other than those in `counts`, as counted. Machine protocols: empty.
+    /// In a hand protocol, one cell as counted for each constituency that `counts` does not cover. Empty in a machine
+    /// protocol.
     #[n(5)]
     pub cells: Vec<Cell>,
-    /// Seal numbers on the packed papers.
+    /// The numbers of the physical seals on the packed ballots.
     #[n(6)]
     pub seals: Vec<String>,
     /// Members present.
     #[n(7)]
     pub present: Vec<KeyId>,
-    /// Members who hold another opinion.
+    /// Members with a dissenting opinion.
     #[n(8)]
     pub dissenting: Vec<KeyId>,
-    /// Why it is not the first, or not as it should be: 0 nothing said, 1 arithmetic, 2 a figure in a wrong line, 3 counted again,
-    /// 4 decided by a commission or a court, 5 the paper could not be read, 6 an opening was lost, 7 another reason.
+    /// The reason for a correction or irregularity: 0 none given, 1 arithmetic error, 2 figure on the wrong line, 3
+    /// recount, 4 decision of a commission or court, 5 illegible paper, 6 lost opening, 7 other.
     #[n(9)]
     pub explanation: u32,
-    /// BLAKE3 of the scanned paper, or nothing.
+    /// The BLAKE3 digest of the scanned paper protocol, if there is one.
     #[n(10)]
     pub scan: Maybe<Digest>,
-    /// Machine protocols: the salt of the digest that the closing record carried.
+    /// In a machine protocol, the salt of the digest in the unit's closing record.
     #[n(11)]
     pub closing_salt: Maybe<Nonce>,
 }
@@ -65,8 +68,10 @@ pub struct Protocol {
 body!(Protocol, Protocol);
 
 impl Protocol {
-    /// What the closing record carries of this protocol while the embargo lasts: BLAKE3 (context `tamga 2025 closing
-    /// digest v1`) of the body, whose own salt makes it unguessable.
+    /// Returns the digest with which the closing record commits to this protocol during the embargo.
+    ///
+    /// It is the BLAKE3 hash of the body (context `tamga 2025 closing digest v1`). The salt in the body makes it
+    /// unguessable.
     #[must_use]
     pub fn closing_digest(&self) -> Digest {
         Digest(
@@ -78,27 +83,28 @@ impl Protocol {
     }
 }
 
-/// Largest code of an explanation.
+/// The highest valid explanation code.
 pub const EXPLANATION_MAX: u32 = 7;
 
 tamga_proof::numbered! {
-    /// What a protocol rests on.
+    /// The source of a protocol's figures.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum ProtocolBasis: u8 {
-        /// The reading box: preliminary.
+        /// The ballot scanner's count, which is preliminary.
         Machine = 0,
-        /// The hand count: the legal result.
+        /// The hand count, which is the legal result.
         Hand = 1,
-        /// The papers, counted again.
+        /// A recount of the ballots.
         Recount = 2,
-        /// A paper protocol, typed in by a commission that was not there; its scan is named.
+        /// A paper protocol typed in by a commission that was not present. It must include the digest of its scan.
         Transcribed = 3,
     }
 }
 
 impl ProtocolBasis {
-    /// Which of the two counts of a unit it states: everything but the machine's is the legal one.
+    /// Returns which of the unit's two counts this protocol states. Every basis except the machine's is the legal
+    /// count.
     #[must_use]
     pub const fn side(self) -> Basis {
         match self {
@@ -108,71 +114,71 @@ impl ProtocolBasis {
     }
 }
 
-/// A line with its figure.
+/// A line of a form and its value.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct LineValue {
     /// Code of the line.
     #[n(0)]
     pub code: String,
-    /// Its figure.
+    /// The value entered on the line.
     #[n(1)]
     pub value: u64,
 }
 
-/// A protocol that counts unless something replaces it.
+/// A protocol that is in force until another replaces it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ProtocolInForce {
-    /// Its leaf.
+    /// The protocol's leaf index.
     #[n(0)]
     pub leaf: u64,
-    /// Its id.
+    /// The protocol's record id.
     #[n(1)]
     pub id: RecordId,
-    /// A hard relation is broken: shown, but kept out of every sum.
+    /// Whether a hard relation is broken. The protocol is then shown, but excluded from every sum.
     #[n(2)]
     pub blocked: bool,
-    /// What it rests on.
+    /// The source of its figures.
     #[n(3)]
     pub basis: ProtocolBasis,
-    /// What it takes to replace it: 1 any protocol, 2 a recount that was ordered, 3 a recount that a court ordered.
+    /// The rank needed to replace it: 1 any protocol, 2 an ordered recount, 3 a court-ordered recount.
     #[n(4)]
     pub rank: u8,
     /// Code of the reason given; 0 for none.
     #[n(5)]
     pub explanation: u32,
-    /// Who signed.
+    /// The keys that signed it.
     #[n(6)]
     pub signers: Vec<KeyId>,
-    /// Members present, as the protocol names them.
+    /// The members that the protocol lists as present.
     #[n(7)]
     pub present: Vec<KeyId>,
-    /// Members who hold another opinion.
+    /// Members with a dissenting opinion.
     #[n(8)]
     pub dissenting: Vec<KeyId>,
-    /// Members registered for the unit when it was recorded.
+    /// The number of members registered for the unit when the protocol was recorded.
     #[n(9)]
     pub members: u32,
-    /// Of them, those who neither signed nor are named as present.
+    /// The number of those members who neither signed nor are listed as present.
     #[n(10)]
     pub absent: u32,
-    /// Its lines.
+    /// The lines of the form.
     #[n(11)]
     pub lines: Vec<LineValue>,
-    /// Own counts by position; empty where not shown.
+    /// The counts for the unit's own constituency, by ballot position. Empty if they are not published.
     #[n(12)]
     pub counts: Vec<u64>,
-    /// Cells that are not shown, by constituency.
+    /// The hidden cells by constituency, each with its number of ballots and its commitment.
     #[n(13)]
     #[cbor(with = "packed::cells")]
     pub cells: BTreeMap<u32, (u32, Commitment)>,
 }
 
-/// Most text of seals and similar in one protocol.
+/// The maximum length of each of a protocol's lists of seals, present members and dissenting members.
 const SEALS_MAX: usize = 64;
 
-/// Ranks of protocols: none replaces one of a higher rank.
+/// The lowest protocol rank. A protocol cannot replace one of a higher rank.
 const RANK_PLAIN: u8 = 1;
 
 const RANK_RECOUNT: u8 = 2;
@@ -180,7 +186,8 @@ const RANK_RECOUNT: u8 = 2;
 const RANK_COURT: u8 = 3;
 
 impl State {
-    /// Lines fit; counts are absent, or one per position of the own constituency and of enough papers.
+    /// Checks that the line values are in range and that the counts may be published. Counts must either be absent, or
+    /// have one value for each ballot position of `home` and cover enough ballots.
     pub(super) fn check_shown(
         &self,
         lines: &[LineValue],
@@ -204,7 +211,7 @@ impl State {
 
 pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
     let stated = ProtocolBasis::from_number(body.basis).ok_or(Refusal::ContentInvalid)?;
-    // A paper protocol may come without its commission: the commission above it types it in.
+    // A paper protocol may arrive without its precinct commission, in which case the higher commission types it in.
     if stated != ProtocolBasis::Transcribed || state.check_commission(record).is_err() {
         state.check_member_quorum(record)?;
     }
@@ -288,19 +295,23 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     })
 }
 
-/// A unit that never opened was not waited for: papers of it may be missing in a total that is open already. To
-/// open that total again for one unit would show how this unit voted.
+/// Returns whether this protocol has ballots for a total that was already opened without them.
+///
+/// This can happen because totals do not wait for a unit that never opened. Reopening the total for one unit would
+/// reveal how that unit voted.
 fn comes_after_total(state: &State, unit: UnitId, body: &Protocol) -> bool {
     let opened = |constituency| !state.remote_openings(Basis::Hand, constituency).is_empty();
     !state.is_due(unit, Basis::Hand) && body.cells.iter().any(|cell| cell.papers > 0 && opened(cell.constituency))
 }
 
-/// Own papers count once: shown by the unit, or in the nationwide total. Once that is open, a protocol that shows what
-/// the total has would count it twice, and one that hides what the total lacks would not count it at all (version 3 of
-/// the rules).
+/// Returns whether this protocol would move the unit's local ballots into or out of an opened nationwide total.
 ///
-/// Only as many papers as may be shown are looked at. An honest recount may lead from fewer to more, or back: that is a
-/// fact, and recorded.
+/// Local ballots must count exactly once: either the unit publishes them or they are in that total. Once it is open,
+/// publishing ballots that it includes would count them twice, and hiding ballots that it lacks would lose them
+/// (version 3 of the rules).
+///
+/// This only applies if there are enough ballots to publish. An honest recount may cross that threshold in either
+/// direction, and is recorded.
 pub(super) fn moves_own_papers(state: &State, unit: UnitId, home: u32, body: &Protocol) -> bool {
     let total = state.remote_openings(Basis::Hand, home).last().filter(|_| state.has_rules_3());
     let Some(total) = total else { return false };
@@ -312,7 +323,8 @@ pub(super) fn moves_own_papers(state: &State, unit: UnitId, home: u32, body: &Pr
     counted == 0 && state.may_show(hidden)
 }
 
-/// What may replace what: a recount what was counted before, one that a court ordered also a recount.
+/// Returns a protocol's rank. An ordered recount outranks the original count, and a court-ordered recount outranks
+/// both.
 fn rank(state: &State, stated: ProtocolBasis, unit: UnitId, time_ms: u64) -> u8 {
     if stated != ProtocolBasis::Recount {
         return RANK_PLAIN;
@@ -326,7 +338,8 @@ fn rank(state: &State, stated: ProtocolBasis, unit: UnitId, time_ms: u64) -> u8 
     }
 }
 
-/// By hand: a cell for each constituency whose counts are not shown. By machine: none, the batches have them.
+/// Checks that a hand protocol has one cell for each constituency whose counts it does not publish. A machine protocol
+/// must have none, because its cells are in the ballot batches.
 fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Result<(), Refusal> {
     let own_shown = !body.counts.is_empty();
     let due = state.definition.constituencies().iter().map(|constituency| constituency.number);
@@ -334,7 +347,8 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
-/// A second protocol on one basis has to name the one it corrects, of no higher rank; returns that one's leaf.
+/// Checks that a second protocol on the same basis names the one it corrects and has at least its rank. Returns the
+/// leaf of the corrected protocol.
 fn check_supersedes(record: &Record, in_force: Option<&ProtocolInForce>, rank: u8) -> Result<Option<u64>, Refusal> {
     match (record.supersedes.0, in_force) {
         (None, None) => Ok(None),
@@ -343,7 +357,7 @@ fn check_supersedes(record: &Record, in_force: Option<&ProtocolInForce>, rank: u
     }
 }
 
-/// Whether figures say anything about how papers were filled in.
+/// Returns whether the figures reveal anything about how ballots were marked.
 pub(super) fn discloses(form: &Form, lines: &[LineValue], counts: &[u64]) -> bool {
     let disclosing = |code: &str| form.lines.iter().any(|line| line.code == code && line.discloses == 1);
     !counts.is_empty() || lines.iter().any(|line| line.value != 0 && disclosing(&line.code))
@@ -362,24 +376,24 @@ fn papers_of(body: &Protocol) -> u64 {
     body.counts.iter().sum::<u64>() + body.cells.iter().map(|cell| u64::from(cell.papers)).sum::<u64>()
 }
 
-/// What a protocol shows of its own cell.
+/// The totals that a protocol publishes for the unit's own cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Disclosure {
-    /// Votes for candidates and against all together, and invalid papers.
+    /// The counts are published.
     Shown {
-        /// Valid papers.
+        /// The number of valid ballots, for candidates or against all.
         valid: u64,
-        /// Those of them that are against all.
+        /// The number of valid ballots that are against all.
         against_all: u64,
-        /// Invalid papers.
+        /// The number of invalid ballots.
         invalid: u64,
     },
-    /// Nothing: relations that need it are not tested.
+    /// The counts are hidden, so relations that need them are not checked.
     Hidden,
 }
 
 impl Disclosure {
-    /// From counts by position, the last of which are against all and invalid papers.
+    /// Computes the totals from counts by ballot position. The last two counts are "against all" and invalid ballots.
     #[must_use]
     pub fn of(counts: &[u64]) -> Self {
         match counts.split_last() {
@@ -392,7 +406,7 @@ impl Disclosure {
         }
     }
 
-    /// The figure of an operand in a protocol with these lines; none if it is not shown.
+    /// Returns the value of `operand` in a protocol with these lines, or `None` if it is hidden.
     #[must_use]
     pub fn figure(&self, operand: Operand<'_>, lines: &[LineValue]) -> Option<u64> {
         if let Operand::Line(code) = operand {
@@ -409,8 +423,8 @@ impl Disclosure {
     }
 }
 
-/// The relations of `form` that do not hold, by number, with whether each is hard. A device calls this before signing, the
-/// ledger at judging, an auditor afterwards.
+/// Returns the number of each relation of `form` that is broken, and whether it is a hard relation. Devices call this
+/// before signing, the ledger when judging, and auditors afterwards.
 #[must_use]
 pub fn broken_relations(form: &Form, lines: &[LineValue], shown: &Disclosure) -> Vec<(u64, bool)> {
     let discloses =
@@ -420,7 +434,7 @@ pub fn broken_relations(form: &Form, lines: &[LineValue], shown: &Disclosure) ->
         if *shown == Disclosure::Hidden && relation.left.iter().chain(&relation.right).any(|one| discloses(&one.line)) {
             continue;
         }
-        // What the definition let in has operands that are known here.
+        // The definition only admits relations whose operands are known here.
         let sides = forms::sides(relation, |operand| shown.figure(operand, lines));
         if !sides.is_some_and(|sides| forms::holds(relation, sides)) {
             broken.push((number as u64, relation.hard == 1));

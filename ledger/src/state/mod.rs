@@ -1,13 +1,13 @@
-//! The state that judges: everything a verdict depends on, as one value at one tree size.
+//! The judging state: everything that a verdict depends on, as one value at one tree size.
 //!
-//! It is a pure function of the entries before it. Nothing in it is iterated in an order that hashing decides. What it keeps
-//! of each kind of record is defined beside the kind's rules ([`crate::rules`]); here are the whole, the units (`units`), the
-//! voters of a roll (`voters`) and which record is at which leaf (`records`).
+//! The state is a pure function of the entries so far, and nothing in it is iterated in hash order. The data kept for
+//! each kind of record is defined next to that kind's rules ([`crate::rules`]). This module has the state as a whole,
+//! the units (`units`), the voters on a roll (`voters`) and the index from record ids to leaves (`records`).
 //!
 //! Invariants:
-//! - `ids.len() = frontier.size()`, and every id in `ids` names a leaf below that size;
-//! - a roll leaf is admitted at most once (its mark is set once and never changed);
-//! - `time_ms` never decreases under version 1 of the rules; version 2 sets it back after a clock that was far ahead.
+//! - `ids.len() = frontier.size()`, and every id in `ids` refers to a leaf below that size.
+//! - A roll leaf is admitted at most once: its mark is set once and never changed.
+//! - `time_ms` never decreases under version 1 of the rules. Version 2 sets it back after a clock that was far ahead.
 
 use crate::definition::Definition;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey, RecordId, RollLeaf};
@@ -50,7 +50,8 @@ pub(crate) use records::RecordIndex;
 pub use units::{UnitState, UnitStatus};
 pub(crate) use voters::Voters;
 
-/// The judging state. [`crate::state_cache`] saves every field that has a number here; record ids are in its journal.
+/// The judging state. [`crate::state_cache`] saves every field that has a CBOR index, and keeps record ids in its
+/// journal.
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub struct State {
@@ -71,7 +72,8 @@ pub struct State {
     pub(crate) nodes: Arc<Nodes>,
     #[cbor(skip)]
     pub(crate) ids: RecordIndex,
-    /// Has the ids, marks and admissions of the first leaves instead of `ids`, `rolls` and `units`.
+    /// The on-disk index. For the oldest leaves, it holds the ids, marks and admissions in place of `ids`, `rolls` and
+    /// `units`.
     #[cbor(skip)]
     pub(crate) shelf: Option<Arc<Shelf>>,
     #[n(6)]
@@ -81,7 +83,7 @@ pub struct State {
     /// Openings by basis and constituency, in the order of recording; the last is in force.
     #[n(8)]
     pub(crate) remote_openings: BTreeMap<(Basis, u32), Vec<RemoteOpening>>,
-    /// In the order of recording.
+    /// Legal acts, in the order of recording.
     #[n(9)]
     pub(crate) acts: Vec<RecordedAct>,
     #[n(10)]
@@ -110,49 +112,52 @@ pub struct State {
     pub(crate) checkpoint_candidates: VecDeque<TreeHead>,
     #[n(20)]
     pub(crate) last_cut_size: u64,
-    /// Admissions whose roll line is not known, because an auditor was not given the confidential body; 0 in a node.
+    /// The number of admissions whose roll entry is unknown because an auditor lacked the confidential body. Always 0
+    /// on a node.
     #[n(21)]
     pub(crate) admitted_unseen: u64,
-    /// Voters on several rolls, with the stations, as the Roll seal found them: admitting one marks each roll.
+    /// The voters who were on several rolls at the Roll seal, with those stations. Admitting one marks every such roll.
     #[n(22)]
     pub(crate) on_several: BTreeMap<RollLeaf, Vec<u32>>,
     /// Units that the commission closed and that have not resumed.
     #[n(23)]
     pub(crate) closures: BTreeMap<UnitId, ClosedByCommission>,
-    /// In the order of recording.
+    /// Releases, in the order of recording.
     #[n(24)]
     pub(crate) releases: Vec<RecordedRelease>,
-    /// The newest of each key on each topic.
+    /// Each key's latest statement on each topic.
     #[n(25)]
     pub(crate) statements: BTreeMap<(KeyId, u8), RecordedStatement>,
-    /// In the order of recording.
+    /// Collisions between identifications, in the order of recording.
     #[n(26)]
     pub(crate) collisions: Vec<Collision>,
-    /// In leaf order. No verdict depends on it. It is optional so that states saved without it still load.
+    /// The steps back in time, in leaf order. No verdict depends on them. The field is optional so that states saved
+    /// without it still load.
     #[n(27)]
     pub(crate) steps_back: Option<Vec<StepBack>>,
 }
 
-/// A leaf's time may be later than the next batch's by so much: clocks of honest nodes differ, and time stands still
-/// meanwhile. Above it the earlier clock was wrong, and time is set back (version 2 of the rules).
+/// How far a batch's time may lag behind the last leaf's and still count as clock skew between honest nodes, during
+/// which the ledger's time stands still. A larger lag means that the earlier clock was wrong, and the time is set back
+/// (version 2 of the rules).
 const CLOCKS_DIFFER_MAX_MS: u64 = 600_000;
 
-/// How many checkpoint candidates a seal may look back.
+/// How many recent pending checkpoints a seal may refer to.
 pub(crate) const CUTS_KEPT: usize = 4_096;
 
-/// Identifications within one interval between official hours.
+/// The number of identifications in one interval between official reporting hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct HourCount {
-    /// Own constituency's voters.
+    /// Local voters.
     #[n(0)]
     pub local: u32,
-    /// Other constituencies' voters.
+    /// Voters from other constituencies.
     #[n(1)]
     pub remote: u32,
 }
 
-/// Counters over the whole ledger, for people who want to see at once what is in it.
+/// Counters that summarise the whole ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Counts {
@@ -162,70 +167,70 @@ pub struct Counts {
     /// Identifications refused because the voter was admitted before.
     #[n(1)]
     pub second_attempts: u64,
-    /// Identifications refused at a wrong station.
+    /// Identifications refused because the voter was at the wrong station.
     #[n(2)]
     pub wrong_station: u64,
-    /// Offline identifications that collide.
+    /// Offline identifications of voters who were already admitted.
     #[n(3)]
     pub conflicts: u64,
     /// Voters on the roll.
     #[n(4)]
     pub roll: u64,
-    /// Papers in ballot batches.
+    /// Ballots in ballot batches.
     #[n(5)]
     pub papers: u64,
 }
 
 impl State {
-    /// The state before leaf 0.
+    /// Returns the state before leaf 0.
     #[must_use]
     pub fn empty() -> Self {
         Self::default()
     }
 
-    /// The election's id; [`ElectionId::ZERO`] before leaf 0.
+    /// Returns the election's id, or [`ElectionId::ZERO`] before leaf 0.
     #[must_use]
     pub fn election_id(&self) -> ElectionId {
         self.election_id.unwrap_or(ElectionId::ZERO)
     }
 
-    /// The genesis body, once there.
+    /// Returns the body of the genesis record, or `None` before leaf 0.
     #[must_use]
     pub fn election(&self) -> Option<&Arc<Election>> {
         self.election.as_ref()
     }
 
-    /// The definition as far as its parts are in.
+    /// Returns the election's definition, built from the parts recorded so far.
     #[must_use]
     pub const fn definition(&self) -> &Arc<Definition> {
         &self.definition
     }
 
-    /// Whether all definition parts are in.
+    /// Returns whether all parts of the definition have been recorded.
     #[must_use]
     pub fn is_defined(&self) -> bool {
         self.election.as_ref().is_some_and(|election| self.parts == election.parts.len())
     }
 
-    /// Size now; cheaper than [`head`](Self::head), which computes the roots.
+    /// Returns the current tree size. This is cheaper than [`head`](Self::head), which computes the roots.
     #[must_use]
     pub fn size(&self) -> TreeSize {
         self.frontier.size()
     }
 
-    /// Size and roots now.
+    /// Returns the current tree size and roots.
     #[must_use]
     pub fn head(&self) -> TreeHead {
         self.frontier.head()
     }
 
-    /// The right edge of both trees now: from it, entries to come are proven before they are judged.
+    /// Returns the right edge of both trees, from which later entries can be verified before they are judged.
     #[must_use]
     pub const fn frontier(&self) -> &TwinFrontier {
         &self.frontier
     }
 
-    /// Size of the last cut; 0 before the first.
+    /// Returns the size of the last pending checkpoint, or 0 before the first.
     #[must_use]
     pub const fn last_cut_size(&self) -> u64 {
         self.last_cut_size
@@ -265,8 +270,8 @@ impl State {
         self.ids.leaf_of(id).or_else(|| self.shelf.as_ref()?.leaf_of(id))
     }
 
-    /// The first leaf at which `other` has another record, among the first `size` entries that both have. Leaves that
-    /// one of them has on a shelf are not compared.
+    /// Returns the first leaf below `size` at which the two states have different records. Leaves that either state
+    /// lacks, or has moved to its on-disk index, are not compared.
     #[must_use]
     pub fn first_other_record(&self, other: &Self, size: u64) -> Option<u64> {
         /// Leaves compared at a time.
@@ -280,28 +285,28 @@ impl State {
         })
     }
 
-    /// Keeps half of what the state needs for each entry, the ids of records, in `file` from now on: 10 bytes an entry stay in
-    /// memory instead of 26. The file is overwritten and must have no other user; it is useless afterwards.
+    /// Keeps record ids in `file` from now on, which reduces memory use from 26 to 10 bytes per entry.
     ///
-    /// A file that cannot be written costs memory only. One that cannot be read again is told by
-    /// [`ids_failure`](Self::ids_failure).
+    /// The file is overwritten, must not be used by anything else, and has no use afterwards. A failed write only costs
+    /// memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
         self.ids.spill_to(file);
     }
 
-    /// Why nothing judged since [`keep_ids_aside`](Self::keep_ids_aside) may be relied on.
+    /// Returns the error if reading the file of ids has failed. Nothing judged since
+    /// [`keep_ids_aside`](Self::keep_ids_aside) can then be relied on.
     #[must_use]
     pub fn ids_failure(&self) -> Option<&str> {
         self.ids.failure()
     }
 
-    /// A registered key.
+    /// Looks up a registered key.
     #[must_use]
     pub fn key(&self, id: &KeyId) -> Option<&KeyEntry> {
         self.keys.get(id)
     }
 
-    /// A record number that this author has not used; none for a key that is not registered.
+    /// Returns a sequence number that `author` has not used, or `None` if the key is not registered.
     #[must_use]
     pub fn next_number(&self, author: &KeyId) -> Option<u64> {
         self.keys.get(author).map(|key| key.sequences.next())
@@ -318,8 +323,8 @@ impl State {
         self.keys.len()
     }
 
-    /// The nodes there are and ever were, the organisations' keys, and the policy epochs. The `Arc` is another one only after
-    /// a Governance record changed them.
+    /// Returns the registry of current and former nodes, organisation keys and policy epochs. The `Arc` is only
+    /// replaced when a Governance record changes it.
     #[must_use]
     pub const fn nodes(&self) -> &Arc<Nodes> {
         &self.nodes
@@ -331,18 +336,18 @@ impl State {
         self.rolls.get(&station)
     }
 
-    /// What the ledger holds of a unit; nothing before its first record.
+    /// Returns a unit's recorded state, or `None` before its first record.
     #[must_use]
     pub fn unit(&self, unit: UnitId) -> Option<&UnitState> {
         self.units.get(&unit)
     }
 
-    /// The inventory, ascending by a digest of the serial numbers.
+    /// Returns the equipment inventory, in ascending order of serial number digest.
     pub fn pieces(&self) -> impl Iterator<Item = &Piece> {
         self.pieces.values()
     }
 
-    /// The piece whose serial number has this digest, as units name their equipment ([`UnitState::equipment`]).
+    /// Looks up a piece of equipment by the digest of its serial number, as used in [`UnitState::equipment`].
     #[must_use]
     pub fn piece(&self, serial: &Digest) -> Option<&Piece> {
         self.pieces.get(serial)
@@ -354,7 +359,7 @@ impl State {
         &self.tables
     }
 
-    /// Who is registered for a unit as a member of its commission and not revoked, by ascending key id.
+    /// Returns the unrevoked keys of the members of a unit's commission, in ascending order.
     #[must_use]
     pub fn members_of(&self, unit: UnitId) -> Vec<KeyId> {
         let member = |(id, key): (&KeyId, &KeyEntry)| {
@@ -364,7 +369,7 @@ impl State {
         self.keys.iter().filter_map(member).collect()
     }
 
-    /// Units with records.
+    /// Returns the units that have at least one record.
     #[must_use]
     pub const fn units(&self) -> &BTreeMap<UnitId, UnitState> {
         &self.units
@@ -382,20 +387,20 @@ impl State {
         &self.counts
     }
 
-    /// Identifications by constituency of the station (index 0: stations without one) and by official hour; the last
-    /// column is after the last hour.
+    /// Returns the identification counts, with one row per constituency of the station and one column per official
+    /// hour. Row 0 is for stations without a constituency, and the last column is for the time after the last hour.
     #[must_use]
     pub fn turnout(&self) -> &[Vec<HourCount>] {
         &self.turnout
     }
 
-    /// The counts of the opened nationwide total of papers cast elsewhere that is in force.
+    /// Returns the counts of the opening in force for a constituency's nationwide total of remote ballots.
     #[must_use]
     pub fn remote_opening(&self, basis: Basis, constituency: u32) -> Option<&Vec<u64>> {
         self.remote_openings(basis, constituency).last().map(|opening| &opening.counts)
     }
 
-    /// All openings of that total, in the order of recording.
+    /// Returns all openings of a constituency's total of remote ballots, in the order of recording.
     #[must_use]
     pub fn remote_openings(&self, basis: Basis, constituency: u32) -> &[RemoteOpening] {
         self.remote_openings.get(&(basis, constituency)).map_or(&[], Vec::as_slice)
@@ -411,20 +416,22 @@ impl State {
         admitted
     }
 
-    /// The same, one after the other. Rolls in memory are sorted a sixteenth at a time: all voters of a country at once take
-    /// 40 MB, and the Voting seal asks for them when a program has the most in memory.
+    /// Iterates over the admissions in ascending order of roll leaf.
+    ///
+    /// In-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once takes 40 MB, and
+    /// the Voting seal needs them just when memory use is at its peak.
     pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
         let rolls = || self.rolls.values().map(|roll| &roll.voters);
         let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_memory(part)).sorted_unstable();
         let recent = rolls().filter(|voters| voters.shelved().is_some()).flat_map(Voters::marked).sorted_unstable();
         let here =
             (0..16).flat_map(of_part).merge(recent).map(|(leaf, mark)| (leaf, u64::from(mark.saturating_sub(1))));
-        // Who stands on several rolls was admitted by one leaf.
+        // A voter on several rolls appears once for each, with the same leaf.
         here.merge(self.shelf.iter().flat_map(|shelf| shelf.admissions())).dedup()
     }
 
-    /// Root of the BLAKE3 tree over the roll leaves of admitted voters, ascending: with it anybody who knows a tag can be
-    /// shown that it was used, or that it was not.
+    /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. It allows proving to anyone
+    /// who knows a tag that the tag was, or was not, used.
     #[must_use]
     pub fn admitted_root(&self) -> Digest {
         let mut tree = Frontier::<Blake3Tree>::new();
@@ -437,7 +444,8 @@ impl State {
 }
 
 impl State {
-    /// The version of the rules that judges this ledger, for ever: the genesis record names it. 1 before leaf 0.
+    /// Returns the version of the rules for this ledger, which the genesis record fixes permanently. Returns 1 before
+    /// leaf 0.
     #[must_use]
     pub fn rules(&self) -> u32 {
         self.election.as_ref().map_or(1, |election| election.rules_version)
@@ -453,7 +461,8 @@ impl State {
         self.rules() >= 3
     }
 
-    /// The sequenced time that a leaf gets here from a batch of this time. Of a leaf's own time it is that time again.
+    /// Returns the sequenced time that the next leaf gets from a batch dated `batch_ms`. Passing the result back in
+    /// returns it unchanged.
     #[must_use]
     pub fn sequenced_ms(&self, batch_ms: u64) -> u64 {
         let behind_ms = self.time_ms.saturating_sub(batch_ms);

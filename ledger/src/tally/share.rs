@@ -1,17 +1,17 @@
 //! Percentages. A share is never above 100 %, and is withheld with a reason if its inputs do not support one.
 //!
 //! Programs, pages, tables and the API take all their percentages from here, so that a figure is the same everywhere.
-//! Each share is rounded half up by itself. Equal counts therefore have equal shares, and the shares of one table may
-//! add up to slightly more or less than 100.00 %.
+//! Each share is rounded half up independently. Equal counts therefore have equal shares, and the shares of one table
+//! may add up to slightly more or less than 100.00 %.
 //!
-//! People read it as `tamga_words::Language::share` writes it.
+//! `tamga_words::Language::share` formats a share for display.
 
 use serde::{Deserialize, Serialize};
 
 /// One hundred per cent, in hundredths of a per cent.
 pub const WHOLE: u32 = 10_000;
 
-/// Shares of one whole, in hundredths of a per cent, or why there are none.
+/// The shares of one total, in hundredths of a per cent, or the reason why they are withheld.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "shares")]
 pub enum Shares {
@@ -22,7 +22,7 @@ pub enum Shares {
     },
     /// No percentage is shown.
     Withheld {
-        /// Why.
+        /// Why the percentages are withheld.
         reason: Withheld,
     },
 }
@@ -31,26 +31,28 @@ pub enum Shares {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Withheld {
-    /// There is nothing to be a share of.
+    /// The total is zero.
     NothingCounted,
-    /// The part is larger than the whole: one of the two is wrong.
+    /// The part is larger than the whole, so one of the two is wrong.
     PartAboveWhole,
-    /// The sum cannot be represented: the inputs are no counts.
+    /// The sum overflows, so the inputs cannot be real counts.
     TooLarge,
 }
 
-/// `part` of `whole` in hundredths of a per cent, rounded half up; 100.00 only if the part is the whole.
+/// Returns `part` as a share of `whole`, in hundredths of a per cent, rounded half up. The result is only 100.00 % if
+/// `part` equals `whole`.
 ///
 /// # Errors
-/// [`Withheld`]; a share above 100 % is never returned.
+/// Returns [`Withheld`] if `whole` is zero or smaller than `part`.
 pub fn share(part: u64, whole: u64) -> Result<u32, Withheld> {
     in_parts(part, whole, WHOLE)
 }
 
-/// Likewise in tenths of a per cent. It is not [`share`] rounded once more: 36.946 % is 36.95, and 36.9.
+/// Like [`share`], in tenths of a per cent. It rounds the exact ratio to avoid double rounding: 36.946 % gives 36.9,
+/// although its share is 36.95.
 ///
 /// # Errors
-/// [`Withheld`]; a share above 100 % is never returned.
+/// Returns [`Withheld`] if `whole` is zero or smaller than `part`.
 pub fn permille(part: u64, whole: u64) -> Result<u32, Withheld> {
     in_parts(part, whole, WHOLE / 10)
 }
@@ -63,7 +65,7 @@ fn in_parts(part: u64, whole: u64, all: u32) -> Result<u32, Withheld> {
         _ => {
             let (part, whole) = (u128::from(part), u128::from(whole));
             let half_up = (2 * part * u128::from(all) + whole) / (2 * whole);
-            // At most `all`, which fits.
+            // `half_up` is at most `all`, so the cast cannot truncate.
             Ok((half_up as u32).min(all - 1))
         }
     }
