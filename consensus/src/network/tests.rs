@@ -100,8 +100,8 @@ async fn every_call_checks_the_sender() {
     }
 }
 
-/// A replica with a new log may have forgotten its votes, so it answers no peer. Once told to participate, it does so
-/// immediately, and does not need to be told again after a restart.
+/// A replica with a new log may have forgotten its votes, so it answers no peer. After `take_part` it answers
+/// immediately, and keeps doing so after a restart.
 #[tokio::test]
 async fn a_replica_apart_answers_nobody_until_it_takes_part() {
     let disk = Arc::new(MemDisk::default());

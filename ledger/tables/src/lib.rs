@@ -1,7 +1,7 @@
-//! Tables as people keep them, read and written in one place for all programs.
+//! Reads and writes spreadsheets and CSV files for all of Tamga's programs.
 //!
-//! `read` (a feature): rows and cells of CSV files, workbooks and web pages, however they were saved.
-//! `write` (a feature): tables that open by a double click, in which no cell can become a formula.
+//! - The `read` feature reads rows and cells from CSV files, workbooks and web pages, however they were saved.
+//! - The `write` feature writes tables that open with a double click, and in which no cell can become a formula.
 
 #[cfg(feature = "read")]
 pub mod read;

@@ -7,7 +7,7 @@ use quick_xml::events::{BytesStart, Event};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufReader, Read};
 
-/// Rows of a sheet in current spreadsheets.
+/// The row limit of a sheet in current spreadsheet programs.
 pub(super) const SHEET_ROWS_MAX: u64 = 1 << 20;
 
 /// Calls `visit` with each event of an XML document.
@@ -99,7 +99,7 @@ struct XlsxScan {
     cells: u64,
     in_formula_cell: bool,
     in_value: bool,
-    /// A formula that gives a text may give an empty one.
+    /// Whether the cell's type is text, in which case an empty formula result is valid.
     is_text: bool,
     value: Option<String>,
 }

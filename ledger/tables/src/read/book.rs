@@ -15,11 +15,12 @@ use std::fmt::Display;
 use std::io::{BufRead, BufReader, Cursor, Read};
 use zip::ZipArchive;
 
-/// Most bytes of a workbook's file.
+/// The maximum size of a workbook file.
 pub const BOOK_BYTES_MAX: u64 = 64 << 20;
-/// Most marks of texts and styles: each is a few bytes in the file and some thirty in memory.
+/// The maximum number of XML tags in a part such as the shared strings or styles. Each takes a few bytes in the file
+/// but about thirty in memory.
 const MARKS_MAX: u64 = 16_000_000;
-/// Sheets that are searched for the one with cells.
+/// The maximum number of sheets to search for the one that has cells.
 const SHEETS_MAX: usize = 64;
 
 pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
@@ -36,7 +37,7 @@ pub(super) fn read_whole(head: Head<impl Read>) -> Result<Vec<u8>, TableError> {
 }
 
 pub(super) fn broken(why: impl Display) -> TableError {
-    // One line, and not the whole of a damaged file.
+    // Keep the message to one short line: it may quote much of a damaged file.
     let why = why.to_string().chars().take(120).map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
     TableError::Book { why }
 }
@@ -144,7 +145,7 @@ fn grid_from_range(cells: &Range<Data>, appearance: Appearance) -> Result<Grid, 
     Ok(grid)
 }
 
-/// The sheet that was named, also a hidden one, or all that people see. Sheets of charts have no cells.
+/// Returns the named sheet, even if it is hidden, or else all visible sheets. Chart sheets are skipped.
 fn asked(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<String>, TableError> {
     let tables = || sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names = |visible: bool| {
@@ -204,7 +205,7 @@ fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
 
 /// Unpacks all parts without keeping them, and rejects an archive that is too large, encrypted or a text document.
 fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
-    // What the archive says of itself, which costs nothing; it may say less than there is.
+    // Check the declared size first because that is free. It may understate the real size, which is measured below.
     if parts.decompressed_size().is_some_and(|size| size > u128::from(UNPACKED_BYTES_MAX)) {
         return Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked));
     }

@@ -1,8 +1,8 @@
-//! Rows of a text table (RFC 4180, any usual separator) with the line at which each begins.
+//! Splits a text table (RFC 4180, with any common separator) into rows, each with its starting line.
 //!
-//! `csv-core` cuts; this file finds out how the table was saved, feeds the parser, counts lines and bounds memory: one
-//! buffer of input, one of the longest row. A row that is longer, as a quotation mark that is never closed makes one,
-//! is skipped to its end and told.
+//! `csv-core` does the parsing. This module detects the dialect, feeds the parser, counts lines, and limits memory to
+//! one input buffer and one row buffer. A row that is too long, typically because of an unclosed quotation mark, is
+//! skipped to its end and reported.
 
 use super::encoding::{Encoding, Input, utf16};
 use super::error::{Defect, TableError};
@@ -10,65 +10,66 @@ use super::table::{Format, Row};
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
 use std::io::{self, Read};
 
-/// Most bytes of one row.
+/// The maximum size of one row.
 pub const ROW_BYTES_MAX: usize = 256 * 1024;
-/// Most columns of a table.
+/// The maximum number of columns in a table.
 pub const COLUMNS_MAX: usize = 4_096;
 const INPUT_BYTES: usize = 64 * 1024;
 const UTF8_MARK: &[u8] = &[0xef, 0xbb, 0xbf];
-/// What stands between cells, the likeliest first where nothing else decides.
+/// The supported separators, in order of preference when several fit equally well.
 const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
 
-/// The rows of a text, one at a time.
+/// A streaming reader of the rows of a text table.
 pub(super) struct Cut<R> {
     input: Input<R>,
     parser: Reader,
-    /// What was said or found of the file.
+    /// The separator, as specified or detected.
     pub(super) separator: u8,
-    /// What fits better than the separator that was said.
+    /// A separator that fits the file better than the specified one, if there is one.
     pub(super) better: Option<BetterSeparator>,
     buffer: Vec<u8>,
     filled: usize,
     used: usize,
-    /// Line of the next byte, from 1.
+    /// The line number of the next byte, from 1.
     line: u64,
     after_return: bool,
     quote: Option<u8>,
-    /// What the next byte belongs to.
+    /// The quoting state at the next byte.
     at: At,
     /// The line of the last opening quotation mark.
     opened: u64,
-    /// One that was never closed has taken rows into its cell: what closed it opens another cell.
+    /// Set if an unclosed quotation mark has swallowed rows: the mark that seemed to close it really opens another
+    /// cell.
     unclosed: bool,
     started: bool,
-    /// Cells of the previous row.
+    /// The number of cells in the previous row.
     last_width: usize,
     output: Vec<u8>,
     ends: Vec<usize>,
 }
 
-/// Where a byte stands.
+/// The quoting state within a cell.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum At {
     Start,
     Bare,
     Quoted,
-    /// Behind a quotation mark that closes, unless another one follows.
+    /// Just after a quotation mark, which closes the cell unless another one follows.
     Closed,
 }
 
-/// Another separator than the one that was said, under which the first rows have more cells.
+/// A separator that splits the first rows into more cells than the specified one does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BetterSeparator {
-    /// What stands between cells.
+    /// The suggested separator.
     pub separator: u8,
-    /// How many cells the rows have with it.
+    /// The number of cells per row with the suggested separator.
     pub cells: usize,
-    /// How many they have with the one that was said.
+    /// The number of cells per row with the specified separator.
     pub said_cells: usize,
 }
 
-/// The first bytes of a file: enough to tell what it is.
+/// The first bytes of a file, which are enough to detect its format, and the reader for the rest.
 pub(super) struct Head<R> {
     pub(super) reader: R,
     pub(super) bytes: Vec<u8>,
@@ -83,7 +84,7 @@ impl<R: Read> Head<R> {
 }
 
 impl<R: Read> Cut<R> {
-    /// Starts reading; the encoding is none as long as only ASCII has been seen.
+    /// Starts reading, and returns the encoding if `format` or the start of the file already determines it.
     pub(super) fn new(head: Head<R>, format: &Format) -> Result<(Self, Option<Encoding>), TableError> {
         let Head { reader, bytes } = head;
         let (mut input, mut encoding) = (Input::new(reader), format.encoding);
@@ -148,7 +149,7 @@ impl<R: Read> Cut<R> {
         Ok((cut, encoding))
     }
 
-    /// Bytes taken from the reader.
+    /// Returns the number of bytes taken from the reader.
     pub(super) const fn read_bytes(&self) -> u64 {
         self.input.read_bytes
     }
@@ -157,7 +158,7 @@ impl<R: Read> Cut<R> {
         self.input.is_utf16()
     }
 
-    /// More input if all is used; false at the end of the file.
+    /// Refills the buffer if it is exhausted. Returns false at the end of the file.
     fn fill(&mut self) -> io::Result<bool> {
         if self.used == self.filled {
             self.used = 0;
@@ -166,7 +167,7 @@ impl<R: Read> Cut<R> {
         Ok(self.used < self.filled)
     }
 
-    /// Counts the line ends among used bytes: CR LF, LF and CR are one each.
+    /// Consumes `bytes` bytes, tracking quotes and line numbers. CR LF, LF and CR each count as one line ending.
     fn count(&mut self, bytes: usize) {
         for byte in &self.buffer[self.used..self.used + bytes] {
             let ends = *byte == b'\r' || (*byte == b'\n' && !self.after_return);
@@ -191,7 +192,7 @@ impl<R: Read> Cut<R> {
         self.used += bytes;
     }
 
-    /// Leaves out empty lines, so that a row's line is where its first byte stands.
+    /// Skips empty lines, so that a row's line number is that of its first byte.
     fn skip_line_ends(&mut self) -> io::Result<()> {
         while self.fill()? {
             let rest = &self.buffer[self.used..self.filled];
@@ -205,7 +206,7 @@ impl<R: Read> Cut<R> {
         Ok(())
     }
 
-    /// The next row; none at the end of the file. Its cells are decoded by whoever knows the encoding.
+    /// Returns the next row, or `None` at the end of the file. Its cells are not decoded yet.
     pub(super) fn next(&mut self, encoding: Encoding) -> io::Result<Option<Row<'_>>> {
         self.skip_line_ends()?;
         let first_line = self.line;
@@ -234,7 +235,7 @@ impl<R: Read> Cut<R> {
             }
         }
         too_long |= self.unclosed || (self.at == At::Quoted && self.line > self.opened);
-        // The line end itself belongs to the row's last line; the LF of CR LF may still be to come.
+        // The line ending belongs to the row's last line. The LF of a CR LF may not have been read yet.
         let lines = (self.line - first_line).max(1);
         let is_multiline = lines > 1 || !matches!(self.buffer[..self.used].last(), Some(b'\r' | b'\n'));
         let joined = if !too_long && is_multiline { self.joined_lines(&self.ends[..cells]) } else { None };
@@ -243,7 +244,7 @@ impl<R: Read> Cut<R> {
         if !too_long {
             self.last_width = cells;
         }
-        // Ends count from the start of the row, except in one that was skipped.
+        // `ends` is relative to the start of the row. That no longer holds for a skipped row, so it gets no cells.
         let (bytes, ends) = if too_long { (&[][..], &[][..]) } else { (&self.output[..written], &self.ends[..cells]) };
         Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding, defect }))
     }
@@ -276,7 +277,7 @@ fn parser(separator: u8, quote: Option<u8>) -> Reader {
     builder.build()
 }
 
-/// `sep=;`, which spreadsheets write and read as the first line: the separator, and the line's bytes.
+/// Parses the `sep=;` line that spreadsheets put first. Returns the separator and the line's length in bytes.
 fn separator_line(head: &[u8]) -> Option<(u8, usize)> {
     let end = head.iter().position(|byte| matches!(byte, b'\r' | b'\n'))?;
     let line = head[..end].trim_ascii_start();
@@ -290,7 +291,7 @@ fn separator_line(head: &[u8]) -> Option<(u8, usize)> {
     (known && padded).then_some((*separator, end + ending))
 }
 
-/// Cells in `'` are rare: only where no other quotation mark stands at the start of a cell.
+/// Detects the quote character. `'` is rare, so it is only chosen if no cell starts with `"`.
 fn quote_of(head: &[u8]) -> u8 {
     let begins = |quote: u8| {
         let pairs = head.windows(2).filter(|pair| pair[1] == quote);
@@ -301,21 +302,21 @@ fn quote_of(head: &[u8]) -> u8 {
         let pairs = head.windows(2).filter(|pair| pair[0] == quote);
         pairs.filter(|pair| matches!(pair[1], b'\r' | b'\n') || SEPARATORS.contains(&pair[1])).count()
     };
-    // `'123` alone is how a spreadsheet is told that a number is a text, and names have apostrophes: each row has a pair.
+    // A lone `'` marks a number as text (`'123`) or is part of a name, so require at least one pair per row.
     let rows = head.iter().filter(|byte| **byte == b'\n').count().max(1);
     let pairs = begins(b'\'');
     if begins(b'"') == 0 && pairs >= rows && ends(b'\'') == pairs { b'\'' } else { b'"' }
 }
 
-/// The separator with which the first rows are most alike, and widest.
+/// Detects the separator that gives the first rows the most consistent width, and then the greatest.
 fn separator_of(head: &[u8], quote: Option<u8>) -> u8 {
     let scored = SEPARATORS.into_iter().rev().map(|separator| (likeness(head, separator, quote), separator));
-    // Of equals the last one is taken: the likeliest.
+    // `max_by_key` returns the last of equal items, which is the preferred one because the list is reversed.
     let best = scored.filter(|(likeness, _)| likeness.1 > 1).max_by_key(|(likeness, _)| *likeness);
     best.map_or(b',', |(_, separator)| separator)
 }
 
-/// How many of a hundred rows have the commonest width above one, and that width.
+/// Returns the percentage of rows that have the most common width above one, and that width.
 fn likeness(head: &[u8], separator: u8, quote: Option<u8>) -> (usize, usize) {
     let widths = widths(head, separator, quote);
     let alike = |width: usize| widths.iter().filter(|other| **other == width).count();
@@ -323,7 +324,7 @@ fn likeness(head: &[u8], separator: u8, quote: Option<u8>) -> (usize, usize) {
     commonest.map_or((0, 0), |width| (alike(width) * 100 / widths.len(), width))
 }
 
-/// Cells of the first whole rows.
+/// Returns the number of cells in each of the first complete rows.
 fn widths(head: &[u8], separator: u8, quote: Option<u8>) -> Vec<usize> {
     const ROWS: usize = 50;
     let (mut parser, mut rest) = (parser(separator, quote), head);
@@ -334,12 +335,12 @@ fn widths(head: &[u8], separator: u8, quote: Option<u8>) -> Vec<usize> {
         rest = &rest[used..];
         match result {
             ReadRecordResult::Record => widths.push(cells),
-            // Wider than a table may be, which is told of the row.
+            // The row has too many columns. That is reported when the row is read.
             ReadRecordResult::OutputEndsFull => {
                 widths.push(cells);
                 break;
             }
-            // The last row may be cut off: it counts only where it is the only one.
+            // The last row may be truncated, so count it only if it is the only one.
             ReadRecordResult::InputEmpty if widths.is_empty() && !head.is_empty() => {
                 widths.push(cells + 1);
                 break;

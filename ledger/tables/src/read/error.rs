@@ -1,24 +1,24 @@
-//! Why a table cannot be read: one sentence that names the cause.
+//! Errors from reading a table. Each message is one sentence that names the cause.
 
 use super::cut::{COLUMNS_MAX, ROW_BYTES_MAX};
 use std::io;
 
-/// What a workbook can have too much of.
+/// The quantity by which a workbook exceeds a limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Measure {
-    /// Of the file.
+    /// The size of the file.
     #[error("MiB")]
     Size,
-    /// Of what the file unpacks to.
+    /// The size of the file's unpacked contents.
     #[error("MiB when it is unpacked")]
     Unpacked,
-    /// Empty ones between others included.
+    /// The number of cells, including empty ones between others.
     #[error("cells")]
     Cells,
-    /// Of one sheet.
+    /// The number of columns in one sheet.
     #[error("columns")]
     Columns,
-    /// Or styles.
+    /// The number of strings or styles.
     #[error("texts")]
     Texts,
 }
@@ -33,12 +33,12 @@ pub enum Defect {
          around a value that contains the separator"
     )]
     Width {
-        /// Cells of the row.
+        /// The number of cells in the row.
         cells: usize,
-        /// Cells that each row should have.
+        /// The number of cells that each row should have.
         expected: usize,
     },
-    /// A value stands to the right of the last heading.
+    /// There is a value to the right of the last heading.
     #[error("column {column} has a value but no heading: check whether the row's cells have shifted")]
     NoHeading {
         /// The column, from 1.
@@ -68,7 +68,7 @@ pub enum Defect {
     /// A row of data is above the heading, as after sorting the heading with the data.
     #[error("this row of data is above the heading: move the heading to the top")]
     AboveHeading,
-    /// A total states another number of rows than the table has.
+    /// A total's row count does not match the table.
     #[error("the total says {stated}, which does not match its rows (the table has {rows}): rows may be missing")]
     WrongCount {
         /// The number in the total.
@@ -90,34 +90,34 @@ pub enum TableError {
     Read {
         /// The last line read.
         line: u64,
-        /// Cause.
+        /// The underlying error.
         error: io::Error,
     },
-    /// Not a single row.
+    /// The table has no rows at all.
     #[error("the table is empty")]
     Empty,
-    /// Rows above the figures, and nothing below them.
+    /// The table has a heading but no data rows.
     #[error("the table has no rows below its heading")]
     NoRows,
-    /// UTF-16, where something else was said.
+    /// The file is UTF-16, but another encoding was specified.
     #[error("the file is UTF-16, and the mapping says something else: leave encoding out of it")]
     Utf16,
-    /// The mark of UTF-8, where something else was said.
+    /// The file starts with a UTF-8 byte order mark, but another encoding was specified.
     #[error("the file begins with the mark of UTF-8, and the mapping says windows-1251: write encoding = \"utf-8\"")]
     Utf8,
-    /// A workbook that no reader of workbooks takes.
+    /// The workbook cannot be parsed.
     #[error("the file is a spreadsheet or an archive that cannot be read ({why}): save the sheet as CSV")]
     Book {
-        /// What the reader says.
+        /// The parser's error message.
         why: String,
     },
     /// An `.xls` file whose container is damaged.
     #[error("the file is an old spreadsheet (.xls): save it as .xlsx or as CSV")]
     OldBook,
-    /// A workbook that asks for a password.
+    /// The workbook is password-protected.
     #[error("the workbook has a password: save it without one")]
     Locked,
-    /// A letter, a PDF, a picture, or a web page without a table.
+    /// The file is a text document, a PDF, an image, or a web page without a table.
     #[error("the file is no table: put the table into a spreadsheet, and save that as .xlsx")]
     NoTable,
     /// Several sheets have cells.
@@ -129,78 +129,78 @@ pub enum TableError {
         /// Their names.
         names: String,
     },
-    /// A sheet was named, and the workbook has others.
+    /// The workbook has no sheet with the requested name.
     #[error("the workbook has no sheet “{name}”; its sheets are {names}")]
     NoSheet {
-        /// The one that was named.
+        /// The requested name.
         name: String,
-        /// Those that are there.
+        /// The names of the workbook's sheets.
         names: String,
     },
-    /// A sheet was named, and the file is a text.
+    /// A sheet was requested, but the file is plain text.
     #[error("the file is no workbook: it has no sheet “{name}”")]
     NoSheets {
-        /// The one that was named.
+        /// The requested name.
         name: String,
     },
-    /// More than a workbook may have.
+    /// The workbook exceeds a limit.
     #[error("the workbook is too large: it has more than {max} {what}; save the sheet as CSV")]
     TooLarge {
-        /// How much it may have.
+        /// The limit.
         max: u64,
-        /// Of what.
+        /// The quantity that is limited.
         what: Measure,
     },
-    /// Columns that are needed and not there.
+    /// Required columns are missing.
     #[error("line {line}: the table has no column {missing}; its columns are {there}")]
     Columns {
-        /// Where the heading stands, or would stand.
+        /// The line of the heading, or of the row most likely to be it.
         line: u64,
-        /// What was looked for.
+        /// The names of the missing columns.
         missing: String,
-        /// What is there.
+        /// The names of the columns that the table has.
         there: String,
     },
-    /// One name, two columns.
+    /// Two columns have the same name.
     #[error("line {line}: columns {first} and {second} are both called {name}")]
     Twice {
-        /// Where the heading stands.
+        /// The line of the heading.
         line: u64,
         /// The first column, from 1.
         first: usize,
-        /// The second one.
+        /// The second column, from 1.
         second: usize,
-        /// What both are called.
+        /// The shared name.
         name: String,
     },
-    /// A row that has no end, as a quotation mark that is never closed makes one.
+    /// A row is too long, typically because of an unclosed quotation mark.
     #[error(
         "line {line}: the row has more than {ROW_BYTES_MAX} bytes or {COLUMNS_MAX} columns: is a quotation mark never closed?"
     )]
     TooLong {
-        /// Where it begins.
+        /// The line on which the row starts.
         line: u64,
     },
-    /// A formula that cannot be computed, in a column that is needed.
+    /// A column that is read contains a formula error.
     #[error("line {line}: {text} stands there instead of a formula's value: mend the formula and save the table again")]
     Formula {
-        /// Which line.
+        /// The line of the row.
         line: u64,
-        /// What the spreadsheet shows.
+        /// The error value that the spreadsheet shows.
         text: String,
     },
-    /// Bytes that are no letters.
+    /// A row contains bytes that are invalid in the table's encoding.
     #[error("line {line}: a byte is no letter in {encoding}: tables of two encodings were put together")]
     Undecodable {
-        /// Which line.
+        /// The line of the row.
         line: u64,
-        /// The encoding of the rows before.
+        /// The encoding of the preceding rows.
         encoding: &'static str,
     },
     /// A row that cannot be trusted.
     #[error("line {line}: {defect}")]
     Row {
-        /// Where the row begins.
+        /// The line on which the row starts.
         line: u64,
         /// The cause.
         defect: Defect,

@@ -1,65 +1,65 @@
-//! Whole numbers as spreadsheets write them.
+//! Parses whole numbers in the formats that spreadsheets write.
 //!
-//! | written | is |
+//! | text | value |
 //! |---|---|
 //! | `8.0`, `8,00` | 8 |
-//! | `1 234`, `1'234`, `1,234`, `1.234` | 1234: a figure has no thousandths |
-//! | `1,000`, `1.000` | 1 or 1000: the other cells of the column decide ([`Marks::learn`]) |
-//! | `84.99999999999999` | 85: the error of floating-point arithmetic |
-//! | `20 0` | nothing: perhaps two figures in one cell |
+//! | `1 234`, `1'234`, `1,234`, `1.234` | 1234, because counts have no thousandths |
+//! | `1,000`, `1.000` | 1 or 1000, depending on the other cells of the column ([`Marks::learn`]) |
+//! | `84.99999999999999` | 85, allowing for floating-point error |
+//! | `20 0` | an error, because it may be two numbers in one cell |
 
 use super::names::trimmed;
 
-/// Why a cell is no whole number.
+/// Why a cell is not a whole number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum NotWhole {
-    /// Nothing stands there.
+    /// The cell is empty.
     #[error("a figure is missing")]
     Empty,
-    /// Less than nothing.
+    /// The number is negative.
     #[error("the figure is below zero")]
     Negative,
-    /// `1.5`.
+    /// The number has a fractional part, as in `1.5`.
     #[error("the figure has a fraction")]
     Fraction,
-    /// `1.2E+13`.
+    /// Scientific notation has dropped digits, as in `1.2E+13`.
     #[error("a spreadsheet has cut the number's digits off")]
     Rounded,
-    /// `01.апр`, `2025-04-01`.
+    /// The cell is a date, such as `01.апр` or `2025-04-01`.
     #[error("a spreadsheet has made a date of it")]
     Date,
-    /// `1,000`, in a column in which no other cell decides it.
+    /// The number is ambiguous, like `1,000`, and no other cell in the column resolves it.
     #[error("it may be {small} or {large}: write it without a mark")]
     Either {
-        /// With the mark before decimals.
+        /// The value if the mark is a decimal separator.
         small: u64,
-        /// With the mark between thousands.
+        /// The value if the mark is a thousands separator.
         large: u64,
     },
-    /// Too large for any count.
+    /// The number is too large to be a count.
     #[error("the figure is too large")]
     TooLarge,
-    /// Letters, or figures in groups that are none.
+    /// The cell contains letters, or digits in invalid groups.
     #[error("not a whole number")]
     Other,
 }
 
-/// What `.` and `,` mean in one column.
+/// The decimal and thousands separators of one column, as far as they are known.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Marks {
     decimal: Option<char>,
     thousands: Option<char>,
 }
 
-/// A number in its pieces: `1 234,0` is `1`, `234`, `0`, with a blank and a comma between.
+/// A number split at its separators: `1 234,0` has the digit groups `1`, `234` and `0`, and the marks space and comma.
 struct Pieces<'a> {
     digits: Vec<&'a str>,
     marks: Vec<char>,
 }
 
 impl<'a> Pieces<'a> {
-    /// None if anything but digits and single marks stands there.
+    /// Splits `text`, or returns `None` unless it consists of digit groups with single marks between them.
     fn of(text: &'a str) -> Option<Self> {
         let marks: Vec<char> =
             text.chars().filter(|letter| !letter.is_ascii_digit()).map(mark).collect::<Option<_>>()?;
@@ -67,14 +67,14 @@ impl<'a> Pieces<'a> {
         digits.iter().all(|digits| !digits.is_empty()).then_some(Self { digits, marks })
     }
 
-    /// One to three digits, then threes.
+    /// Returns whether the groups are valid thousands groups: one to three digits, then three each.
     fn grouped(digits: &[&str]) -> bool {
         let [first, rest @ ..] = digits else { return false };
         first.len() <= 3 && (rest.is_empty() || !first.starts_with('0')) && rest.iter().all(|digits| digits.len() == 3)
     }
 }
 
-/// Marks that mean the same become one: there are many kinds of blanks and apostrophes.
+/// Normalises a separator, mapping all kinds of spaces and of apostrophes to one each.
 fn mark(letter: char) -> Option<char> {
     match letter {
         '.' | ',' => Some(letter),
@@ -104,13 +104,14 @@ impl Marks {
     /// The marks of a workbook's numeric cell, which never has a thousands separator: 1.512 is a fraction.
     pub(super) const NUMERIC_CELL: Self = Self::said(None, Some('.'));
 
-    /// What is known beforehand.
+    /// Creates marks from separators that are known in advance.
     #[must_use]
     pub const fn said(thousands: Option<char>, decimal: Option<char>) -> Self {
         Self { decimal, thousands }
     }
 
-    /// Takes notice of a cell of the column: `2 345,0` and `1,5` say what a comma is, `1,000` does not.
+    /// Infers the separators from one cell of the column. `2 345,0` and `1,5` show what a comma means, but `1,000` does
+    /// not.
     pub fn learn(&mut self, text: &str) {
         let text = trimmed(text);
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -134,12 +135,13 @@ impl Marks {
         }
     }
 
-    /// As [`Self::read`], or the only number among words: `УИК № 5`. Letters behind it are part of a name: `5А`.
+    /// Like [`Self::read`], but also accepts a single number among words, as in `УИК № 5`. A number directly followed
+    /// by a letter, such as `5А`, is a name and is rejected.
     ///
     /// # Errors
-    /// [`NotWhole`]: what it is instead.
+    /// Returns [`NotWhole`] if the text does not contain exactly one whole number.
     pub fn read_among_words(self, text: &str) -> Result<u64, NotWhole> {
-        // Lists are numbered `1.` and `1)`.
+        // List items are numbered like `1.` or `1)`.
         let text = trimmed(text).trim_end_matches(['.', ')']);
         let read = self.read(text);
         if read != Err(NotWhole::Other) || !text.contains(|letter: char| letter.is_alphabetic() || letter == '№') {
@@ -151,13 +153,13 @@ impl Marks {
         if named { read } else { number(&[one]) }
     }
 
-    /// A cell as a whole number.
+    /// Parses a cell as a whole number.
     ///
     /// # Errors
-    /// [`NotWhole`]: what it is instead.
+    /// Returns a [`NotWhole`] that says why the cell is not one.
     pub fn read(self, text: &str) -> Result<u64, NotWhole> {
         let text = trimmed(text);
-        // `'123` tells a spreadsheet that a number is a text.
+        // A leading apostrophe (`'123`) tells a spreadsheet to treat a number as text.
         let text = text.strip_prefix('\'').unwrap_or(text);
         if text.is_empty() {
             return Err(NotWhole::Empty);
@@ -182,7 +184,7 @@ impl Marks {
         let end = marks.last().copied().unwrap_or(' ');
         let alike = marks.iter().all(|mark| *mark == end);
         let grouped = alike && Pieces::grouped(&digits);
-        // What stands before decimals is one group, or has one other mark between its threes.
+        // Before a decimal separator there must be either one group, or thousands groups joined by one other mark.
         let before = &marks[..marks.len() - 1];
         let decimals = matches!(end, '.' | ',')
             && before.iter().all(|mark| *mark != end && Some(mark) == before.first())
@@ -211,8 +213,8 @@ fn number(digits: &[&str]) -> Result<u64, NotWhole> {
     digits.try_fold(0, add).ok_or(NotWhole::TooLarge)
 }
 
-/// `9E+13`, `9,00E+13`: a spreadsheet took the number for an amount. `2.0101199000123E+13` and `1.20E+01` still have all their
-/// digits.
+/// Parses scientific notation. `9E+13` and `9,00E+13` may have lost digits and are errors, while `2.0101199000123E+13`
+/// and `1.20E+01` still have all of theirs.
 fn exponent(text: &str) -> Option<Result<u64, NotWhole>> {
     let (digits, power) = text.split_once(['E', 'e', 'Е', 'е'])?;
     let (whole, decimals) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
@@ -229,13 +231,13 @@ fn exponent(text: &str) -> Option<Result<u64, NotWhole>> {
     })
 }
 
-/// First letters of the months' names, as spreadsheets shorten them in Russian (Kyrgyz has the same) and English.
+/// Month abbreviations as spreadsheets write them in Russian (also used for Kyrgyz) and English.
 const MONTHS: [&str; 25] = [
     "янв", "фев", "мар", "апр", "май", "мая", "июн", "июл", "авг", "сен", "окт", "ноя", "дек", "jan", "feb", "mar",
     "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
 ];
 
-/// Whether a text is a date as spreadsheets write them: `01.апр`, `4-Jan`, `01.04.2025`, `2025-04-01`.
+/// Returns whether `text` is a date in a spreadsheet format, such as `01.апр`, `4-Jan`, `01.04.2025` or `2025-04-01`.
 #[must_use]
 pub fn is_date(text: &str) -> bool {
     let text = trimmed(text).to_lowercase();
@@ -323,7 +325,7 @@ mod tests {
         assert_eq!([among("УИК № 5"), among("№5"), among("5-й округ"), among("5")], [Ok(5); 4]);
         assert_eq!([among("5А"), among("УИК 5, 6")], [Err(NotWhole::Other); 2]);
         assert_eq!(among("01.апр"), Err(NotWhole::Date));
-        // The column decides.
+        // The other cells of the column resolve the ambiguity.
         assert_eq!(column(&["12", "2,345", "1,000"], "1,000"), Ok(1_000));
         assert_eq!(column(&["8,0", "1,000"], "1,000"), Ok(1));
         assert_eq!(column(&["8,0"], "1,234"), Err(NotWhole::Fraction));

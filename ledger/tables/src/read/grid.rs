@@ -8,9 +8,9 @@ use super::table::{Kind, Row};
 use calamine::Data;
 use std::collections::BTreeSet;
 
-/// Most bytes of all parts of a workbook, unpacked.
+/// The maximum total size of a workbook's unpacked parts.
 pub const UNPACKED_BYTES_MAX: u64 = 512 << 20;
-/// Most cells of a sheet, empty ones between others included.
+/// The maximum number of cells in a sheet, including empty ones between others.
 pub const BOOK_CELLS_MAX: u64 = 8_000_000;
 /// The text of a cell whose formula has no stored value.
 pub(super) const UNCOMPUTED: &str = "#FORMULA?";
@@ -37,7 +37,7 @@ pub(super) struct Grid {
     cells: Vec<(u32, Kind)>,
     /// The number of each row, from 1, and where its cells end in `cells`.
     rows: Vec<(u32, u32)>,
-    /// Cells of the widest row. All rows have as many, as in a CSV file that a spreadsheet saves.
+    /// The number of cells in the widest row. All rows are padded to it, as in a CSV file that a spreadsheet saves.
     width: usize,
     next: usize,
     /// Cell ends and kinds of the current row.
@@ -80,7 +80,7 @@ impl Grid {
             Data::DateTime(date) => {
                 let (year, month, day, hour, minute, second, _) = date.to_ymd_hms_milli();
                 let mut text = format!("{year:04}-{month:02}-{day:02}");
-                // Below 1 there is no day: it is a time, also at midnight.
+                // A value below 1 is a time without a date, so write the time even at midnight.
                 if (hour, minute, second) != (0, 0, 0) || date.as_f64() < 1.0 {
                     text += &format!("T{hour:02}:{minute:02}:{second:02}");
                 }

@@ -1,4 +1,4 @@
-//! Where a table's heading stands, and what its columns are called.
+//! Locates a table's heading and matches its column names.
 
 use super::error::TableError;
 use super::figure::{Marks, NotWhole};
@@ -6,63 +6,64 @@ use super::names::{plain, same_heading};
 use super::table::{Row, Table};
 use std::io::Read;
 
-/// Rows in which a heading is looked for.
+/// The number of leading rows that are searched for the heading.
 const ROWS_MAX: usize = 50;
-/// Rows that can be one heading: a title over groups of columns, groups, names.
+/// The maximum number of rows in one heading: a title above the column groups, the groups, and the column names.
 const MERGED_MAX: usize = 3;
 
-/// A column that a reader asks for.
+/// A column that an importer looks for.
 #[derive(Debug, Clone, Copy)]
 pub struct Column<'a> {
-    /// What it may be called, in any language; `*` stands for any letters. Case, blanks, marks and look-alike letters mean nothing.
+    /// The accepted names, in any language. `*` matches any characters. Differences in case, spacing, punctuation and
+    /// look-alike letters are ignored.
     pub names: &'a [&'a str],
-    /// Without it the table cannot be used.
+    /// Whether the column is required.
     pub due: bool,
-    /// An empty cell means what the cell above it says, as merged cells are saved.
+    /// Whether an empty cell takes the value of the cell above, which is how merged cells are saved.
     pub down: bool,
-    /// What the reader calls it, for messages.
+    /// The importer's name for the column, used in messages.
     pub title: &'a str,
 }
 
 impl<'a> Column<'a> {
-    /// One that has to be there.
+    /// Creates a required column.
     #[must_use]
     pub const fn due(title: &'a str, names: &'a [&'a str]) -> Self {
         Self { names, due: true, down: false, title }
     }
 
-    /// One that may be absent.
+    /// Creates an optional column.
     #[must_use]
     pub const fn optional(title: &'a str, names: &'a [&'a str]) -> Self {
         Self { due: false, ..Self::due(title, names) }
     }
 
-    /// Empty cells mean what stands above them.
+    /// Makes empty cells in this column take the value of the cell above.
     #[must_use]
     pub const fn down(self) -> Self {
         Self { down: true, ..self }
     }
 
-    /// How people call it: the first of its names.
+    /// Returns the name to show to users, which is the first accepted name.
     fn wanted(&self) -> String {
         self.names.first().map_or_else(|| self.title.to_owned(), |name| format!("\"{name}\""))
     }
 }
 
-/// A heading that was found.
+/// A table's heading, as found in the file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Heading {
-    /// What the columns are called; merged cells are taken apart. Empty without a heading.
+    /// The name of each column, with merged cells resolved. Empty if the table has no heading.
     pub names: Vec<String>,
-    /// By column asked for, its place from 0.
+    /// The index of each requested column, from 0, or `None` if it is absent.
     pub places: Vec<Option<usize>>,
-    /// The line of the names; 0 without a heading.
+    /// The line that has the names, or 0 if the table has no heading.
     pub line: u64,
-    /// How many rows stand above the first row of data, titles included.
+    /// The number of rows above the first data row, including titles.
     pub rows: u64,
 }
 
-/// What the first rows of a table look like.
+/// The normalised text of one of a table's first rows.
 struct Sketch {
     line: u64,
     cells: Vec<String>,
@@ -81,7 +82,7 @@ impl Sketch {
         self.cells.iter().filter(|cell| is_words(cell)).count()
     }
 
-    /// `1;2;3;4`: forms number their columns below the names.
+    /// Returns whether the row only numbers the columns (`1;2;3;4`), as official forms do below the names.
     fn numbers_columns(&self) -> bool {
         self.cells.len() > MERGED_MAX
             && self.cells.iter().zip(1..).all(|(cell, number): (_, usize)| *cell == number.to_string())
@@ -92,27 +93,28 @@ fn filled(cells: &[String]) -> usize {
     cells.iter().filter(|cell| !cell.is_empty()).count()
 }
 
-/// Neither empty nor anything that a spreadsheet could have made of a figure.
+/// Returns whether a cell is text: neither empty nor something that a spreadsheet could have made from a number.
 fn is_words(cell: &str) -> bool {
     matches!(Marks::default().read(cell), Err(NotWhole::Other))
 }
 
 impl<R: Read> Table<R> {
-    /// Finds the heading and takes all rows down to it, so that the next one is the first of the data.
+    /// Finds the heading and consumes the rows up to it, so that the next row is the first data row.
     ///
-    /// With columns to look for it is the first row that has all that are due. Without any it is the first row that is as
-    /// wide as the table and has words; a table that begins with figures has none.
+    /// The heading is the first row that has all required `columns`. If `columns` is empty, it is the first row that
+    /// spans the table and contains words, and a table that starts with numbers has no heading.
     ///
     /// # Errors
-    /// [`TableError`]: a due column is not there, or two are called the same.
+    /// Returns a [`TableError`] if the table is unreadable or empty, a required column is missing, or two columns have
+    /// the same name.
     pub fn heading(&mut self, columns: &[Column<'_>]) -> Result<Heading, TableError> {
         self.heading_unless(columns, |cells| cells.iter().filter(|cell| is_words(cell)).count() * 2 <= filled(cells))
     }
 
-    /// As [`Self::heading`]; without columns to look for, `is_data` says whether a row belongs to the table already.
+    /// Like [`Self::heading`]. If `columns` is empty, `is_data` decides whether a row is data rather than a heading.
     ///
     /// # Errors
-    /// As [`Self::heading`].
+    /// The same as [`Self::heading`].
     pub fn heading_unless(
         &mut self,
         columns: &[Column<'_>],
@@ -154,14 +156,14 @@ impl<R: Read> Table<R> {
 
 type Found = (usize, Vec<String>, Vec<Option<usize>>);
 
-/// The first row that is as wide as the others, unless it is data.
+/// Guesses the heading: the first row with more than half as many values as the fullest row, unless it is data.
 fn guessed(rows: &[Sketch], is_data: impl Fn(&[String]) -> bool) -> Option<Found> {
     let widest = rows.iter().map(Sketch::filled).max().unwrap_or_default();
     let at = rows.iter().position(|row| row.filled() * 2 > widest)?;
     (!is_data(&rows[at].cells)).then(|| (at, names_at(rows, at, MERGED_MAX), Vec::new()))
 }
 
-/// The first row that, perhaps with those above it, has all columns that are due.
+/// Finds the first row that has all required columns, alone or merged with the rows above it.
 fn asked(rows: &[Sketch], columns: &[Column<'_>]) -> Result<Found, TableError> {
     let mut best = (0, 0, 1);
     for at in 0..rows.len() {
@@ -179,7 +181,7 @@ fn asked(rows: &[Sketch], columns: &[Column<'_>]) -> Result<Found, TableError> {
         }
     }
     let (_, at, height) = best;
-    // Nothing fits: then the first row that looks like a heading is the one to tell of.
+    // If no column matched, report the first row that looks like a heading.
     let at = if best.0 > 0 { at } else { guessed(rows, |_| false).map_or(0, |(at, ..)| at) };
     let names = names_at(rows, at, height);
     let missing = columns.iter().filter(|column| column.due && matching(&names, column).is_empty());
@@ -190,7 +192,7 @@ fn asked(rows: &[Sketch], columns: &[Column<'_>]) -> Result<Found, TableError> {
     })
 }
 
-/// Names for a message: not all of four thousand.
+/// Formats names as a list for a message, shortening it if there are many.
 #[must_use]
 pub fn listed(names: &[String]) -> String {
     const LISTED: usize = 20;
@@ -203,7 +205,8 @@ pub fn listed(names: &[String]) -> String {
     text
 }
 
-/// The names of `height` rows that end with row `at`: the lowest that is not empty. A title is no name of a column.
+/// Merges the `height` rows that end at row `at`, taking the lowest non-empty cell as each column's name. Title rows,
+/// which have a single value, are ignored.
 fn names_at(rows: &[Sketch], at: usize, height: usize) -> Vec<String> {
     let above = rows[(at + 1).saturating_sub(height)..at].iter().filter(|row| row.filled() > 1);
     let cells: Vec<&Vec<String>> = above.chain([&rows[at]]).map(|row| &row.cells).collect();
@@ -216,7 +219,8 @@ fn merged(rows: &[&Vec<String>]) -> Vec<String> {
     (0..width).map(|place| name(place).cloned().unwrap_or_default()).collect()
 }
 
-/// Whether a row has the names below a merged cell: words only where nothing is named, or at the start of a group.
+/// Returns whether `row` continues the heading below merged cells. It must contain only words, and only in unnamed
+/// columns or at the start of a group.
 fn continues(names: &[String], row: &Sketch) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());
     let mut fills = false;
@@ -234,11 +238,12 @@ fn matching(names: &[String], column: &Column<'_>) -> Vec<usize> {
     places_of(names, column.names)
 }
 
-/// Places of the columns that are called so: as it is written, or else without case, marks and look-alike letters.
+/// Returns the indices of the names that match one of `patterns`. If none matches exactly, case, punctuation and
+/// look-alike letters are ignored.
 #[must_use]
 pub fn places_of(names: &[String], patterns: &[&str]) -> Vec<usize> {
     let all = |spelled: fn(&str) -> String| -> Vec<usize> {
-        // Each text once: the ballots of a country have thousands of names.
+        // Normalise each text only once: a country's ballots have thousands of names.
         let patterns: Vec<String> = patterns.iter().map(|pattern| spelled(pattern)).collect();
         let fit = |name: &str| patterns.iter().any(|pattern| fits(pattern, name));
         let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty() && fit(&spelled(name)));
@@ -253,7 +258,8 @@ fn find(names: &[String], columns: &[Column<'_>], line: u64) -> Result<Vec<Optio
         [] => Ok(None),
         [place] => Ok(Some(place)),
         [first, second, ..] => {
-            // Two columns, two of the names: a list of stations has their names and their addresses. The first name counts.
+            // Two columns may match different accepted names, such as a station's name and its address. The earlier
+            // accepted name wins.
             let named = column.names.iter().map(|name| places_of(names, &[*name])).find(|places| !places.is_empty());
             match named.as_deref() {
                 Some([place]) => Ok(Some(*place)),
@@ -264,7 +270,7 @@ fn find(names: &[String], columns: &[Column<'_>], line: u64) -> Result<Vec<Optio
     columns.iter().map(place).collect()
 }
 
-/// Whether `text` fits `pattern`, in which `*` stands for any letters, also none. Time is linear in both for each `*`.
+/// Returns whether `text` matches `pattern`, in which `*` matches zero or more characters. Each `*` takes linear time.
 #[must_use]
 pub fn fits(pattern: &str, text: &str) -> bool {
     let mut parts = pattern.split('*');

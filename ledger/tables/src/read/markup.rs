@@ -13,9 +13,9 @@ use super::names::{plain, same};
 use super::table::Kind;
 use std::collections::BTreeSet;
 
-/// Tables of one document, nested ones included.
+/// The maximum number of tables in one document, including nested ones.
 const TABLES_MAX: usize = 256;
-/// Rows that a merged cell may span.
+/// The maximum number of rows that a merged cell may span.
 const ROW_SPAN_MAX: u32 = 65_534;
 
 /// Returns whether a file starts like a web page, a web archive or an XML document.

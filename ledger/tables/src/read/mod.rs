@@ -1,11 +1,11 @@
-//! Tables as people keep them: one way in for rolls, protocols, counts, candidates and stations.
+//! Reads tables prepared by people. All imports of rolls, protocols, counts, candidates and stations use this module.
 //!
 //! ```text
-//! bytes ─► what is it? ─┬─ text: encoding, separator, quotation marks ─► rows, streamed ─┬─► heading ─► rows below it
+//! bytes ─► detect type ─┬─ text: encoding, separator, quotation marks ─► rows, streamed ─┬─► heading ─► rows below it
 //!                       └─ workbook, web page: bounded, then cells as text ──────────────┘
 //! ```
 //!
-//! A small table, read as a whole:
+//! A small table can be read all at once:
 //!
 //! ```
 //! use tamga_tables::read::{Column, Format, Table};
@@ -25,22 +25,23 @@
 //! # Ok::<(), tamga_tables::read::TableError>(())
 //! ```
 //!
-//! A large one, row by row: [`Table::open`], [`Table::heading`], then [`Table::next_row`] through a [`Screen`].
+//! To stream a large table, call [`Table::open`] and [`Table::heading`], then pass each row from [`Table::next_row`] to
+//! a [`Screen`].
 //!
-//! | what | who decides |
+//! | input | handled by |
 //! |---|---|
-//! | encoding, separator, quotation marks, `sep=` lines, byte order marks | [`Table::open`], unless [`Format`] says it |
+//! | encoding, separator, quotation marks, `sep=` lines, byte order marks | [`Table::open`], unless set in [`Format`] |
 //! | title rows, merged headings, a row that only numbers the columns | [`Table::heading`] |
-//! | headings in another case, order or language, with invisible blanks | [`Column`] |
-//! | `8.0`, `1 234`, `1,234`; `1,000` by the other cells of its column | [`Marks`] |
+//! | headings in another case, order or language, or with invisible characters | [`Column`] |
+//! | `8.0`, `1 234`, `1,234`; `1,000` depending on the rest of its column | [`Marks`] |
 //! | totals, subheadings, repeated headings, unread columns | [`Screen`] lists them in [`Omitted`] |
 //! | wrong widths, hidden rows, error values, totals that disagree | [`Screen`] reports a [`Defect`] |
 //! | `УИК № 5` is a station, `Округ № 5` is not | [`Marks::read_as`] |
 //! | one column for each station | [`Table::transpose_station_columns`] |
 //! | one name in two spellings (`011А` and `11A`) | [`same`] |
 //!
-//! What can be meant in one way only is read as a clean file is. Everything else is one [`TableError`], or one
-//! [`NotWhole`] of a cell, that names the cause.
+//! Untidy input with only one possible meaning is read as if it were clean. Anything else produces a [`TableError`], or
+//! a [`NotWhole`] for a single cell, that names the cause.
 
 mod appearance;
 mod binary;

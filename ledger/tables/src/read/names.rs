@@ -1,8 +1,9 @@
-//! Names as people type them: blanks that nobody sees, other case, letters that only look alike.
+//! Normalises typed names, which may differ in invisible characters, case or look-alike letters.
 
 use super::labels::words;
 
-/// Letters that take no room, such as soft hyphens: exports and web pages leave them in cells, also within words.
+/// Returns whether a character is invisible, like a soft hyphen. Exports and web pages leave these in cells, even
+/// inside words.
 fn is_unseen(letter: char) -> bool {
     !letter.is_whitespace()
         && (letter.is_control()
@@ -13,21 +14,21 @@ fn is_blank(letter: char) -> bool {
     letter.is_whitespace() || is_unseen(letter)
 }
 
-/// Without the blanks around it, also those that nobody sees.
+/// Trims whitespace and invisible characters from both ends.
 pub(super) fn trimmed(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
-/// A text with single blanks and without letters that nobody sees: cells have line breaks, narrow blanks and more.
+/// Removes invisible characters and collapses whitespace, including line breaks and narrow spaces, to single spaces.
 #[must_use]
 pub fn plain(text: &str) -> String {
     let text = text.replace(is_unseen, "");
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// What two spellings of one name have in common: `011А` (Cyrillic) and `11a` (Latin) give the same text.
+/// Returns a key that is equal for different spellings of one name, such as `011А` (Cyrillic) and `11a` (Latin).
 ///
-/// Case, blanks and quotation marks mean nothing, nor do zeros before a number; letters that look alike are one letter.
+/// It ignores case, whitespace, quotation marks and leading zeros, and treats look-alike letters as equal.
 #[must_use]
 pub fn same(name: &str) -> String {
     let mut text = String::with_capacity(name.len());
@@ -37,7 +38,7 @@ pub fn same(name: &str) -> String {
     let mut letters = letters.flat_map(char::to_lowercase).peekable();
     while let Some(letter) = letters.next() {
         let digit = letter.is_ascii_digit();
-        // A zero that another digit follows, and none comes before.
+        // Drop leading zeros, but keep the last digit of a number.
         let lost = letter == '0' && !in_number && letters.peek().is_some_and(char::is_ascii_digit);
         if !lost {
             text.push(alike(letter));
@@ -47,9 +48,10 @@ pub fn same(name: &str) -> String {
     text
 }
 
-/// As [`same`], for the names of columns: `Аты-жөнү`, `Аты жөнү:` and `аты_жөнү` are one, also with a star.
+/// Like [`same`], for column names. It also ignores punctuation other than `*`, so `Аты-жөнү`, `Аты жөнү:` and
+/// `аты_жөнү` are equal.
 ///
-/// Where there are digits every mark counts: `1.1` is not `11`.
+/// Punctuation is kept in names with digits, because `1.1` is not `11`.
 #[must_use]
 pub fn same_heading(name: &str) -> String {
     let mut text = same(name);
@@ -59,7 +61,7 @@ pub fn same_heading(name: &str) -> String {
     text
 }
 
-/// The Latin letter that a Cyrillic one looks like; dashes are one dash.
+/// Maps a Cyrillic letter to its Latin look-alike, and every dash to a hyphen.
 const fn alike(letter: char) -> char {
     match letter {
         'а' => 'a',
@@ -91,10 +93,11 @@ pub(super) fn is_failed(text: &str) -> bool {
     text.strip_prefix('#').is_some_and(is_error) || code.is_some_and(|code| code.parse::<u16>().is_ok())
 }
 
-/// Words that begin or end the name of a sum.
+/// Words that mark a total when they are the first or last word of a label.
 const TOTALS: [&str; 10] =
     ["всего", "итого", "итог", "итоги", "жыйынтыгы", "бардыгы", "баардыгы", "total", "totals", "subtotal"];
-/// Words that are the whole name of a sum: others begin with them, too, as schools do with "Жалпы".
+/// Labels that only mark a total when they are the whole text. Other names start with these words too, such as school
+/// names with "Жалпы".
 const WHOLE_TOTALS: [&str; 7] = ["жалпы", "жалпысынан", "баары", "жыйынтык", "сумма", "sum", "grand total"];
 
 /// Returns whether a cell names a sum: `Итого`, `Всего: 5`, `По округу № 1 всего`, `Округ боюнча бардыгы`.
@@ -103,7 +106,7 @@ pub fn is_total(text: &str) -> bool {
     let words = words(&plain(text));
     let (Some(first), Some(last)) = (words.first(), words.last()) else { return false };
     let is_total_word = |word: &String| TOTALS.contains(&word.as_str());
-    // Kyrgyz puts the word after "боюнча" ("for"), and may go on to say what is counted.
+    // Kyrgyz puts the word after "боюнча" ("for"), and may then add what is being counted.
     let follows_for =
         |pair: &[String]| pair[0] == "боюнча" && (is_total_word(&pair[1]) || WHOLE_TOTALS.contains(&pair[1].as_str()));
     // In quotation marks the word is a name.

@@ -1,4 +1,4 @@
-//! A small table as a whole: the columns that were asked for, row by row, without sums and empty rows.
+//! Reads a small table into memory, keeping the requested columns and omitting totals and empty rows.
 
 use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
@@ -12,33 +12,33 @@ use std::io::Read;
 /// One cell.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Cell {
-    /// Its letters, with single blanks and none around.
+    /// The cell's text, trimmed and with whitespace collapsed.
     pub text: String,
-    /// What it was in a workbook.
+    /// The cell's type in a workbook.
     pub kind: Kind,
 }
 
-/// One row: the columns that were asked for, in that order.
+/// One data row, with the requested columns in the order requested.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// The line at which it begins, from 1; in a workbook the row's number.
+    /// The line on which the row starts, from 1. In a workbook this is the row number.
     pub line: u64,
-    /// By column asked for; empty where the table does not have it.
+    /// One cell for each requested column, empty if the table lacks that column.
     pub cells: Vec<Cell>,
     marks: std::sync::Arc<[Marks]>,
 }
 
 impl Record {
-    /// A cell's text.
+    /// Returns a cell's text.
     #[must_use]
     pub fn text(&self, column: usize) -> &str {
         self.cells.get(column).map_or("", |cell| &cell.text)
     }
 
-    /// As [`Self::figure`], or the only number among words: `Округ № 5`.
+    /// Like [`Self::figure`], but also accepts a single number among words, as in `Округ № 5`.
     ///
     /// # Errors
-    /// [`NotWhole`].
+    /// Returns [`NotWhole`] if the cell does not contain exactly one whole number.
     pub fn figure_among_words(&self, column: usize) -> Result<u64, NotWhole> {
         self.marks_of(column).read_among_words(self.text(column))
     }
@@ -46,7 +46,7 @@ impl Record {
     /// Reads a number that stands alone, or among words that all describe `noun`.
     ///
     /// # Errors
-    /// [`NotWhole`].
+    /// Returns [`NotWhole`] if there is no single whole number, or if the words describe something else.
     pub fn figure_as(&self, noun: Noun, column: usize) -> Result<u64, NotWhole> {
         self.marks_of(column).read_as(noun, self.text(column))
     }
@@ -56,25 +56,25 @@ impl Record {
         kind.marks(self.marks.get(column).copied().unwrap_or_default())
     }
 
-    /// A cell as a whole number; the other cells of its column say what `1,000` is.
+    /// Parses a cell as a whole number. The other cells of its column determine what `1,000` means.
     ///
     /// # Errors
-    /// [`NotWhole`].
+    /// Returns a [`NotWhole`] that says why the cell is not a whole number.
     pub fn figure(&self, column: usize) -> Result<u64, NotWhole> {
         self.marks_of(column).read(self.text(column))
     }
 }
 
-/// A table that was read.
+/// The heading and data rows of a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Records {
-    /// The heading, with the columns that were not asked for.
+    /// The heading, including the columns that were not requested.
     pub heading: Heading,
-    /// Rows below it.
+    /// The data rows.
     pub rows: Vec<Record>,
-    /// Lines of sums, which are left out.
+    /// The lines of the totals that were skipped.
     pub totals: Vec<u64>,
-    /// Rows without a cell, which are left out.
+    /// The number of empty rows that were skipped.
     pub empty: u64,
 }
 
@@ -93,10 +93,10 @@ pub struct TableContents {
 }
 
 impl<R: Read> Table<R> {
-    /// Reads a table that fits into memory. Totals are left out without being compared; [`Self::screen`] compares them.
+    /// Reads a table that fits into memory. Totals are skipped without being checked; [`Self::screen`] checks them.
     ///
     /// # Errors
-    /// [`TableError`]: the one thing that keeps it from being used.
+    /// Returns a [`TableError`] for the first problem that makes the table unusable.
     pub fn records(self, columns: &[Column<'_>]) -> Result<Records, TableError> {
         let TableContents { records, defects, .. } = self.screen(columns, columns.len(), usize::MAX)?;
         match defects.into_iter().find(|(_, defect)| !matches!(defect, Defect::WrongCount { .. } | Defect::WrongTotal))

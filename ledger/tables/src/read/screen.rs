@@ -13,9 +13,9 @@ use super::table::{Row, Table};
 use super::totals::{Position, Totals};
 use std::io::Read;
 
-/// Lines of one kind that [`Omitted`] lists.
+/// The maximum number of lines of each kind that [`Omitted`] lists.
 const LINES_LISTED_MAX: usize = 100_000;
-/// Cells of an unread column that are searched for words such as "withdrawn".
+/// The number of cells in an unread column that are searched for words such as "withdrawn".
 const CELLS_SEARCHED_MAX: u32 = 10_000;
 /// Headings of columns that can take a person or a station off any list.
 const STATUS_HEADINGS: &[&str] = &[
@@ -110,7 +110,7 @@ impl Omitted {
     }
 }
 
-/// What a row is.
+/// The role of a row in its table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Role {
@@ -141,12 +141,12 @@ struct Unread {
     mentions_removal: bool,
 }
 
-/// Sorts the rows below a heading, one at a time and in bounded memory.
+/// Classifies the rows below a heading, one at a time and in bounded memory.
 #[derive(Debug)]
 pub struct Screen {
     names: Vec<String>,
     usage: Usage,
-    /// Cells that each data row must have.
+    /// The number of cells that each data row must have.
     width: usize,
     /// Columns up to the last one that has a heading or is read. A value beyond them has slipped out of its column.
     labelled: usize,
@@ -163,7 +163,7 @@ impl Screen {
     /// Prepares to screen the rows of `table`, whose `heading` has just been read.
     ///
     /// # Errors
-    /// [`TableError::Read`].
+    /// Returns [`TableError::Read`] if reading ahead fails.
     pub fn new<R: Read>(table: &mut Table<R>, heading: &Heading, usage: Usage) -> Result<Self, TableError> {
         let key = usage.required.first().copied().unwrap_or_default();
         let mut widths: Vec<usize> = Vec::new();
@@ -276,7 +276,7 @@ impl Screen {
     fn role(&self, row: &Row<'_>) -> Role {
         let is_digits =
             |place: usize| row.cell(place).is_some_and(|cell| !cell.is_empty() && cell.iter().all(u8::is_ascii_digit));
-        // Nearly all rows of a large table end here.
+        // Fast path, taken by nearly all rows of a large table.
         if row.too_long || (is_digits(0) && self.usage.required.iter().all(|place| is_digits(*place))) {
             return Role::Data;
         }

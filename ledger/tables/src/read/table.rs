@@ -1,4 +1,4 @@
-//! One table, whatever it was saved as: rows with their lines, cells as text.
+//! A uniform view of a table in any file format: rows with line numbers, and cells as text.
 
 use super::appearance::SHEET_ROWS_MAX;
 use super::book::{read_whole, read_workbook};
@@ -13,30 +13,30 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::Read;
 
-/// What is known of a file beforehand. What is not said is found out.
+/// The properties of a file that are known in advance. Those left as `None` are detected.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Format {
-    /// How bytes are letters.
+    /// The character encoding.
     pub encoding: Option<Encoding>,
-    /// What stands between cells.
+    /// The separator between cells.
     pub separator: Option<u8>,
-    /// What stands around cells; `Some(None)` if nothing does.
+    /// The quote character, or `Some(None)` if cells are never quoted.
     pub quote: Option<Option<u8>>,
-    /// Which sheet of a workbook; needed only where several have cells.
+    /// The workbook sheet to read. Only needed if several sheets have cells.
     pub sheet: Option<String>,
 }
 
-/// What a cell was in a workbook. Cells of a text are all [`Kind::Text`].
+/// The type of a workbook cell. All cells of a text file are [`Kind::Text`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Kind {
-    /// Letters, or anything in a text file.
+    /// A text cell, or any cell of a text file.
     #[default]
     Text,
-    /// A number: what stands before its first digit is lost, zeros as well.
+    /// A numeric cell, which has lost any leading zeros.
     Number,
     /// A date or a time, written as `2025-11-30` or `2025-11-30T14:15:00`.
     Date,
-    /// What a formula gives that cannot be computed, such as `#REF!`.
+    /// A formula error, such as `#REF!`.
     Wrong,
 }
 
@@ -51,24 +51,24 @@ impl Kind {
 /// One row as it was read.
 #[derive(Debug, Clone, Copy)]
 pub struct Row<'a> {
-    /// The line at which it begins, from 1; in a workbook the row's number.
+    /// The line on which the row starts, from 1. In a workbook this is the row number.
     pub line: u64,
-    /// How many lines it takes.
+    /// The number of lines that the row spans.
     pub lines: u64,
-    /// Longer than a row may be; its cells are not here.
+    /// Whether the row was too long to read, in which case it has no cells.
     pub too_long: bool,
     /// All cells, one after another.
     pub(super) bytes: &'a [u8],
     /// Where each cell ends in `bytes`.
     pub(super) ends: &'a [usize],
-    /// None for a text.
+    /// The type of each cell. Empty for a text file.
     pub(super) kinds: &'a [Kind],
     pub(super) encoding: Encoding,
     pub(super) defect: Option<Defect>,
 }
 
 impl<'a> Row<'a> {
-    /// How many cells it has.
+    /// Returns the number of cells.
     #[must_use]
     pub const fn width(&self) -> usize {
         self.ends.len()
@@ -80,7 +80,7 @@ impl<'a> Row<'a> {
         self.bytes
     }
 
-    /// A cell's bytes as they stand in the file; none past the last one.
+    /// Returns a cell's undecoded bytes, or `None` past the last cell.
     #[must_use]
     pub fn cell(&self, place: usize) -> Option<&'a [u8]> {
         let end = *self.ends.get(place)?;
@@ -88,9 +88,10 @@ impl<'a> Row<'a> {
         self.bytes.get(start..end)
     }
 
-    /// A cell's letters without the blanks around them, also those that nobody sees; nothing past the last cell.
+    /// Returns a cell's text, trimmed of whitespace and invisible characters. Past the last cell, the text is empty.
     ///
-    /// In a text file one apostrophe in front is left out, and so is `="…"`: they tell a spreadsheet that the cell is a text.
+    /// In a text file, one leading apostrophe or an enclosing `="…"` is removed. Both only tell a spreadsheet to treat
+    /// the cell as text.
     #[must_use]
     pub fn text(&self, place: usize) -> Cow<'a, str> {
         match self.encoding.decode(self.cell(place).unwrap_or_default()) {
@@ -103,16 +104,16 @@ impl<'a> Row<'a> {
         if !self.kinds.is_empty() {
             return trimmed(text);
         }
-        // In front of a blank it is the text's own.
+        // Check before trimming: an apostrophe after whitespace belongs to the text.
         if let Some(marked) = text.strip_prefix('\'') {
             return trimmed(marked);
         }
         let text = trimmed(text);
-        // `="0011"`: registers on the web keep zeros so.
+        // Web exports write `="0011"` to preserve leading zeros.
         text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(text)
     }
 
-    /// What a cell was in a workbook.
+    /// Returns a cell's type in a workbook.
     #[must_use]
     pub fn kind(&self, place: usize) -> Kind {
         self.kinds.get(place).copied().unwrap_or_default()
@@ -121,7 +122,7 @@ impl<'a> Row<'a> {
     /// Reads a cell as a whole number.
     ///
     /// # Errors
-    /// [`NotWhole`]: what the cell has instead.
+    /// Returns a [`NotWhole`] that says why the cell is not one.
     pub fn figure(&self, place: usize) -> Result<u64, NotWhole> {
         self.kind(place).marks(Marks::default()).read(&self.text(place))
     }
@@ -152,13 +153,13 @@ impl<'a> Row<'a> {
         (is_error || is_failed(&text)).then_some(Defect::ErrorValue { column: place + 1 })
     }
 
-    /// How its bytes are letters.
+    /// Returns the encoding of the row's bytes.
     #[must_use]
     pub const fn encoding(&self) -> Encoding {
         self.encoding
     }
 
-    /// Whether all cells are blank: spreadsheets write such rows behind the last one.
+    /// Returns whether all cells are blank. Spreadsheets often write such rows after the last real one.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         !self.too_long
@@ -166,7 +167,7 @@ impl<'a> Row<'a> {
                 || (0..self.width()).all(|place| self.text(place).is_empty()))
     }
 
-    /// The first byte that is no letter of the table's encoding, and in which cell it stands.
+    /// Returns the first byte that is invalid in the table's encoding, along with the index of its cell.
     #[must_use]
     pub fn undecodable(&self) -> Option<(usize, u8)> {
         let wrong = self.encoding.first_undecodable(self.bytes);
@@ -204,14 +205,14 @@ impl OwnedRow {
     }
 }
 
-/// A table while it is read: one row after the other, in bounded memory.
+/// A table reader that yields one row at a time, in bounded memory.
 pub struct Table<R> {
     source: Source<R>,
     encoding: Option<Encoding>,
-    /// Read ahead and not given yet.
+    /// Rows that were read ahead and have not been returned yet.
     ahead: VecDeque<OwnedRow>,
     current: Option<OwnedRow>,
-    /// The last line given.
+    /// The line of the last row returned.
     line: u64,
     /// The number that a spreadsheet would give to the last row read, and whether that row had a value.
     last_row: (u64, bool),
@@ -226,15 +227,15 @@ enum Source<R> {
 
 /// Rows at which spreadsheets cut off a longer file: before Excel 2007, and since.
 const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
-/// Most bytes that are looked at before the first row is given.
+/// The limit on the memory used for reading ahead.
 const AHEAD_BYTES_MAX: usize = 1 << 20;
 
 impl<R: Read> Table<R> {
-    /// Finds out what the file is. What `format` says of a text is not looked for, and a file that surely is something
-    /// else is refused.
+    /// Opens a table and detects its format. Properties set in `format` are used instead of being detected, but a file
+    /// that clearly contradicts them is rejected.
     ///
     /// # Errors
-    /// [`TableError`]: it cannot be read, or is nothing that can be read.
+    /// Returns a [`TableError`] if reading fails or the file is not a table in a supported format.
     pub fn open(reader: R, format: &Format) -> Result<Self, TableError> {
         let head = Head::read(reader).map_err(|error| TableError::Read { line: 0, error })?;
         let is_workbook = head.bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) || head.bytes.starts_with(b"PK\x03\x04");
@@ -272,10 +273,11 @@ impl<R: Read> Table<R> {
         self.line = 0;
     }
 
-    /// The next row, empty ones included; none at the end.
+    /// Returns the next row, which may be empty, or `None` at the end.
     ///
     /// # Errors
-    /// [`TableError::Read`], or [`TableError::CutOff`] at the end of a table that fills a spreadsheet exactly.
+    /// Returns [`TableError::Read`] if reading fails, and [`TableError::CutOff`] at the end of a table that exactly
+    /// fills a spreadsheet.
     pub fn next_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         if let Some(kept) = self.ahead.pop_front() {
             self.line = kept.line;
@@ -305,7 +307,7 @@ impl<R: Read> Table<R> {
             && !row.is_empty()
             && !(0..row.width()).any(|place| super::is_total(&row.text(place)));
         self.last_row = (number, may_be_cut);
-        // The first letter that is not ASCII tells the two encodings apart.
+        // The first non-ASCII character distinguishes the two encodings.
         if self.encoding.is_none() && !row.bytes.is_ascii() {
             let encoding = Encoding::of(row.bytes);
             self.encoding = Some(encoding);
@@ -315,10 +317,11 @@ impl<R: Read> Table<R> {
         Ok(Some(row))
     }
 
-    /// Calls `look` with the first rows that were not given yet, without taking them, until it says `false`.
+    /// Passes the upcoming rows to `look` without consuming them, until it returns `false` or the read-ahead limit is
+    /// reached.
     ///
     /// # Errors
-    /// [`TableError::Read`].
+    /// Returns [`TableError::Read`] if reading fails.
     pub fn look(&mut self, mut look: impl FnMut(Row<'_>) -> bool) -> Result<(), TableError> {
         let line = self.line;
         let mut bytes = 0;
@@ -340,13 +343,13 @@ impl<R: Read> Table<R> {
         Ok(())
     }
 
-    /// Its encoding as far as it is known: a table of digits has none. Workbooks are UTF-8.
+    /// Returns the encoding, or `None` if it is still unknown because all input was ASCII. Workbooks are UTF-8.
     #[must_use]
     pub const fn encoding(&self) -> Option<Encoding> {
         self.encoding
     }
 
-    /// Whether the file is UTF-16; its rows are UTF-8 then.
+    /// Returns whether the file is UTF-16. Its rows are then converted to UTF-8.
     #[must_use]
     pub const fn is_utf16(&self) -> bool {
         match &self.source {
@@ -355,7 +358,7 @@ impl<R: Read> Table<R> {
         }
     }
 
-    /// What stands between cells; none in a workbook.
+    /// Returns the separator between cells, or `None` for a workbook.
     #[must_use]
     pub fn separator(&self) -> Option<u8> {
         match &self.source {
@@ -364,7 +367,7 @@ impl<R: Read> Table<R> {
         }
     }
 
-    /// Another separator that fits better than the one that was said.
+    /// Returns a separator that fits the file better than the specified one, if there is one.
     #[must_use]
     pub fn better_separator(&self) -> Option<BetterSeparator> {
         match &self.source {
@@ -373,7 +376,7 @@ impl<R: Read> Table<R> {
         }
     }
 
-    /// Bytes read, to show progress.
+    /// Returns the number of bytes read so far, for showing progress.
     #[must_use]
     pub fn read_bytes(&self) -> u64 {
         match &self.source {
@@ -382,7 +385,7 @@ impl<R: Read> Table<R> {
         }
     }
 
-    /// The last line given; 0 before the first.
+    /// Returns the line of the last row returned, or 0 before the first.
     #[must_use]
     pub const fn line(&self) -> u64 {
         self.line

@@ -3,9 +3,9 @@
 //! A total may cover any run of rows that starts or ends at another total or subheading, or the whole table. So the
 //! running sums are saved at each of those positions, and a run is the difference between two of them.
 
-/// Figures that are saved over all positions. Later totals are not compared.
+/// The maximum number of running sums saved across all positions. Totals beyond that are not checked.
 const FIGURES_SAVED_MAX: usize = 4_000_000;
-/// Neighbouring positions with equal sums that are tried for one total.
+/// The maximum number of neighbouring positions with equal sums that are tried for one total.
 const TIES_MAX: usize = 64;
 
 /// The place of a total or a subheading among the rows.

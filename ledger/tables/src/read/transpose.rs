@@ -9,10 +9,10 @@ use super::names::is_total;
 use super::table::{Kind, Row, Table};
 use std::io::Read;
 
-/// Rows in which the stations' names are looked for.
+/// The number of leading rows that are searched for the stations' names.
 const ROWS_SEARCHED_MAX: usize = 50;
 
-/// Where the stations' names are.
+/// The location of the row that has the stations' names.
 #[derive(Clone, Copy)]
 struct StationRow {
     line: u64,

@@ -1,4 +1,4 @@
-//! One type of table for all that programs and pages give away, and the forms in which it is given.
+//! The table type that all programs and pages export, and its output formats.
 //!
 //! ```
 //! use tamga_tables::write::{Cell, Column, Form, Table};
@@ -15,13 +15,13 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! | form | for | text that a spreadsheet would compute or change |
+//! | format | intended for | text that a spreadsheet would evaluate or alter |
 //! |---|---|---|
-//! | [`Form::Workbook`] | a double click on any system | stays as it is: the cell is marked as text |
-//! | [`Form::Csv`] | a double click on a Russian or Kyrgyz Windows | has an apostrophe in front |
-//! | [`Form::Plain`] | programs | has an apostrophe in front if it begins like a formula |
+//! | [`Form::Workbook`] | opening on any system | unchanged, in a cell marked as text |
+//! | [`Form::Csv`] | opening on Russian or Kyrgyz Windows | prefixed with an apostrophe |
+//! | [`Form::Plain`] | programs | prefixed with an apostrophe if it starts like a formula |
 //!
-//! A reader takes one leading apostrophe away and has the text again: a text that begins with one gets a second.
+//! To recover the original text, remove one leading apostrophe. Text that already starts with one gets a second.
 
 mod csv;
 mod stream;
@@ -34,7 +34,7 @@ use std::borrow::Cow;
 use tamga_platform::calendar::iso_utc;
 use tamga_words::Language;
 
-/// A table with its heading. Its language is that of the heading, and of the words for yes and no.
+/// A table to export. Its language applies to the heading and to the words for yes and no.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Table {
     title: String,
@@ -43,7 +43,7 @@ pub struct Table {
     rows: Vec<Vec<Cell>>,
 }
 
-/// A column's names, and for whom it is.
+/// A column's names, and the output formats in which it appears.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Column {
     key: Cow<'static, str>,
@@ -53,7 +53,7 @@ pub struct Column {
     programs: bool,
 }
 
-/// In this order people have the columns.
+/// The groups of columns, in the order in which formats for people show them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Group {
     Names,
@@ -61,14 +61,14 @@ enum Group {
     Proofs,
 }
 
-/// What stands in a row under a column.
+/// The value of one cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Cell {
-    /// There is no such figure. It never means 0.
+    /// A missing value. It never means 0.
     Empty,
-    /// Text, whoever wrote it. It is never computed.
+    /// Text, which may be untrusted. It is never evaluated as a formula.
     Text(String),
-    /// One of several values that programs know: its name for them, and its words for people.
+    /// An enumerated value: its code for programs, and its label for people.
     Code(String, String),
     /// A whole number.
     Number(i64),
@@ -76,39 +76,41 @@ pub enum Cell {
     Share(u32),
     /// Yes or no.
     Flag(bool),
-    /// A time, ms UTC. People read it by the clock of Bishkek.
+    /// A time, ms UTC. Formats for people show it in Bishkek time.
     Time(u64),
 }
 
-/// How a table is written.
+/// An output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Form {
-    /// `.xlsx`: opens by a double click everywhere, figures are figures and texts are texts.
+    /// An `.xlsx` workbook, which opens on any system and keeps numbers and text distinct.
     Workbook,
-    /// `.csv` for a double click on a Russian or Kyrgyz Windows: a byte order mark, `;` between columns, `,` in figures.
+    /// A `.csv` file that opens correctly on Russian or Kyrgyz Windows. It has a byte order mark, `;` between columns
+    /// and a decimal comma.
     Csv,
-    /// `.csv` as in RFC 4180, for programs: keys in the heading, columns in their order, shares and times as whole numbers.
+    /// An RFC 4180 `.csv` file for programs. It has keys in the heading, columns in their declared order, and shares
+    /// and times as integers.
     Plain,
 }
 
 /// Why a table cannot be written.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// More than a sheet has.
+    /// The table exceeds the size of a sheet.
     #[error("{rows} rows and {columns} columns do not fit into a spreadsheet: save the table as CSV")]
     TooLarge {
-        /// Rows, without the heading.
+        /// The number of rows, excluding the heading.
         rows: usize,
-        /// Columns.
+        /// The number of columns.
         columns: usize,
     },
-    /// The writer of workbooks refuses.
+    /// The workbook library returned an error.
     #[error("cannot write a spreadsheet: {0}")]
     Workbook(#[from] rust_xlsxwriter::XlsxError),
 }
 
 impl Table {
-    /// A table without rows. `title` names the sheet of a workbook.
+    /// Creates an empty table. `title` becomes the sheet name in a workbook.
     pub fn new(
         title: impl Into<String>,
         language: Language,
@@ -118,29 +120,30 @@ impl Table {
         Self { title: title.into(), language, columns, rows: Vec::new() }
     }
 
-    /// Adds a row. Cells that are missing at its end are empty; those without a column are left out.
+    /// Adds a row, padding it with empty cells or truncating it to the number of columns.
     pub fn push(&mut self, row: impl IntoIterator<Item = impl Into<Cell>>) {
         let mut row: Vec<Cell> = row.into_iter().map(Into::into).collect();
         row.resize(self.columns.len(), Cell::Empty);
         self.rows.push(row);
     }
 
-    /// What the table is called.
+    /// Returns the table's title.
     #[must_use]
     pub fn title(&self) -> &str {
         &self.title
     }
 
-    /// Its rows.
+    /// Returns the table's rows.
     #[must_use]
     pub fn rows(&self) -> &[Vec<Cell>] {
         &self.rows
     }
 
-    /// The file's bytes.
+    /// Returns the contents of the file in the given format.
     ///
     /// # Errors
-    /// [`WriteError`]: a workbook has at most [`ROWS_MAX`] rows and [`COLUMNS_MAX`] columns. CSV has no limits.
+    /// Returns a [`WriteError`] if a workbook would exceed [`ROWS_MAX`] rows or [`COLUMNS_MAX`] columns. CSV has no
+    /// limits.
     pub fn write(&self, form: Form) -> Result<Vec<u8>, WriteError> {
         match form {
             Form::Workbook => workbook([self]),
@@ -149,7 +152,7 @@ impl Table {
         }
     }
 
-    /// The columns for people with their places: names first, proofs last.
+    /// Returns the columns shown to people, each with its index, ordered with names first and proofs last.
     fn for_people(&self) -> Vec<(usize, &Column)> {
         let mut columns: Vec<_> = self.columns.iter().enumerate().filter(|(_, column)| column.people).collect();
         columns.sort_by_key(|(_, column)| column.group);
@@ -158,30 +161,31 @@ impl Table {
 }
 
 impl Column {
-    /// A column with a name for programs, and one for people in the table's language.
+    /// Creates a column with a `key` for programs and a `title` for people, in the table's language.
     pub fn new(key: &'static str, title: impl Into<String>) -> Self {
         Self { key: Cow::Borrowed(key), ..Self::from(title.into()) }
     }
 
-    /// The same column as one that says who or what the row is about. People get it first.
+    /// Marks the column as identifying the row's subject. Formats for people show it first.
     #[must_use]
     pub fn name(self) -> Self {
         Self { group: Group::Names, ..self }
     }
 
-    /// The same column as one that proves where the row comes from: an id, a root, the number of an entry. People get it last.
+    /// Marks the column as proof of the row's source, such as an id, a root or an entry number. Formats for people show
+    /// it last.
     #[must_use]
     pub fn proof(self) -> Self {
         Self { group: Group::Proofs, ..self }
     }
 
-    /// The same column, left out of [`Form::Plain`].
+    /// Omits the column from [`Form::Plain`].
     #[must_use]
     pub fn for_people(self) -> Self {
         Self { programs: false, ..self }
     }
 
-    /// The same column, in [`Form::Plain`] only.
+    /// Includes the column in [`Form::Plain`] only.
     #[must_use]
     pub fn for_programs(self) -> Self {
         Self { people: false, ..self }
@@ -201,14 +205,14 @@ impl From<&str> for Column {
 }
 
 impl Form {
-    /// By a file's ending, in any case; `.csv` is the one for people.
+    /// Returns the format for a file extension, ignoring case. `csv` selects the CSV format for people.
     #[must_use]
     pub fn of_ending(ending: &str) -> Option<Self> {
         let is = |known: &str| ending.eq_ignore_ascii_case(known);
         if is("xlsx") { Some(Self::Workbook) } else { is("csv").then_some(Self::Csv) }
     }
 
-    /// The ending of files of this form.
+    /// Returns the file extension of this format.
     #[must_use]
     pub const fn ending(self) -> &'static str {
         match self {
@@ -217,7 +221,7 @@ impl Form {
         }
     }
 
-    /// Their type in HTTP.
+    /// Returns the HTTP media type of this format.
     #[must_use]
     pub const fn media_type(self) -> &'static str {
         match self {
@@ -281,7 +285,7 @@ impl<T: Into<Self>> From<Option<T>> for Cell {
     }
 }
 
-/// Spreadsheets show longer numbers as `1,2E+13`, and some keep no more of them than that.
+/// Spreadsheets display numbers with more digits than this as `1,2E+13`, and some discard the other digits.
 const DIGITS_MAX: u32 = 11;
 
 /// Whether a spreadsheet shows all digits of a number.
@@ -296,7 +300,7 @@ const fn yes_or_no(holds: bool, language: Language) -> &'static str {
 /// Kyrgyzstan has had UTC+6 without summer time since 2005.
 const BISHKEK_MS: u64 = 6 * 3_600_000;
 
-/// `30.11.2025 14:05:12`, by the clock of Bishkek.
+/// Formats a time like `30.11.2025 14:05:12`, in Bishkek time.
 fn local_time(ms: u64) -> String {
     let iso = iso_utc(ms.saturating_add(BISHKEK_MS));
     match (iso.get(..4), iso.get(5..7), iso.get(8..10), iso.get(11..19)) {
@@ -305,7 +309,8 @@ fn local_time(ms: u64) -> String {
     }
 }
 
-/// Whether a spreadsheet that reads CSV takes a text for something else than it is: a formula, a date, or a number that it cuts.
+/// Returns whether a spreadsheet that reads `text` from CSV would misinterpret it as a formula, a date, or a number
+/// that loses digits.
 fn is_changed(text: &str) -> bool {
     let shown = text.trim_start_matches(is_blank);
     if shown.len() > 1 && shown.starts_with(csv::BEGINNINGS) || text.starts_with(['\'', '\t', '\r', '\n']) {
@@ -315,14 +320,14 @@ fn is_changed(text: &str) -> bool {
     if !shown.contains(|one: char| one.is_ascii_digit()) || !shown.chars().all(like_a_figure) {
         return false;
     }
-    // `42`, `10:00` and `2025-11-30` come out as what they are.
+    // Values such as `42`, `10:00` and `2025-11-30` survive unchanged.
     let shape: String = text.chars().map(|one| if one.is_ascii_digit() { '0' } else { one }).collect();
     let whole = shape.bytes().all(|one| one == b'0') && text.len() <= DIGITS_MAX as usize;
     let kept = whole && (text == "0" || !text.starts_with('0')) || ["00:00", "0000-00-00"].contains(&shape.as_str());
     !kept
 }
 
-/// Blanks, seen and unseen, that spreadsheets pass over.
+/// Returns whether spreadsheets skip this character as whitespace, visible or not.
 fn is_blank(one: char) -> bool {
     one.is_whitespace() || matches!(one, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}')
 }

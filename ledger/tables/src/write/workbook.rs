@@ -1,26 +1,26 @@
-//! Tables as one `.xlsx` file. The same tables give the same bytes: the file has no time of writing.
+//! Writes tables as one `.xlsx` file. The output is reproducible, because the file does not record when it was written.
 
 use super::{BISHKEK_MS, Cell, Column, Table, WriteError, is_changed, is_short, local_time, yes_or_no};
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Format, Workbook, Worksheet, XlsxError};
 
-/// Rows that a sheet has below its heading.
+/// The maximum number of rows in a sheet, excluding the heading.
 pub const ROWS_MAX: usize = 1_048_575;
-/// Columns of a sheet.
+/// The maximum number of columns in a sheet.
 pub const COLUMNS_MAX: usize = 16_384;
-/// Characters (UTF-16) that a cell has. A longer text is cut there and ends in `…`; CSV has all of it.
+/// The maximum length of a cell in UTF-16 code units. Longer text is truncated and ends in `…`. CSV keeps all of it.
 pub const CELL_MAX: usize = 32_767;
 
-/// Longest name of a sheet.
+/// The maximum length of a sheet name.
 const SHEET_NAME_MAX: usize = 31;
-/// Widths of columns, in digits.
+/// The range of column widths, measured in digits.
 pub(super) const WIDTHS: std::ops::RangeInclusive<usize> = 8..=60;
-/// Rows that decide how wide a column is.
+/// The number of leading rows that determine a column's width.
 pub(super) const ROWS_MEASURED: usize = 1_000;
 
-/// A file with a sheet for each table.
+/// Returns a workbook file with one sheet for each table.
 ///
 /// # Errors
-/// [`WriteError`]
+/// Returns a [`WriteError`] if a table is too large for a sheet or the workbook library fails.
 pub fn workbook<'a>(tables: impl IntoIterator<Item = &'a Table>) -> Result<Vec<u8>, WriteError> {
     let mut workbook = Workbook::new();
     let since = ExcelDateTime::from_ymd(2025, 1, 1)?;
@@ -39,7 +39,7 @@ pub fn workbook<'a>(tables: impl IntoIterator<Item = &'a Table>) -> Result<Vec<u
     Ok(workbook.save_to_buffer()?)
 }
 
-/// A name that spreadsheets accept, and that no sheet before has.
+/// Derives a sheet name from `title` that is valid in spreadsheets and differs from the names in `before`.
 pub(super) fn sheet_name(title: &str, before: &[String]) -> String {
     let allowed = |one: char| if one.is_control() || "[]:*?/\\'".contains(one) { ' ' } else { one };
     let words: String = title.chars().map(allowed).collect();
@@ -62,7 +62,7 @@ pub(super) fn sheet_name(title: &str, before: &[String]) -> String {
 
 fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
     let heading = Format::new().set_bold().set_text_wrap();
-    // What a person types over such a text stays text too.
+    // With this format, anything that a user later types into the cell also stays text.
     let as_text = Format::new().set_num_format("@");
     let as_share = Format::new().set_num_format("0.00%");
     let as_time = Format::new().set_num_format("dd.mm.yyyy hh:mm:ss");
@@ -121,7 +121,7 @@ fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
     Ok(())
 }
 
-/// As much as a cell holds.
+/// Truncates `text` to the length that a cell can hold.
 pub(super) fn cut(text: &str) -> String {
     let length = |text: &str| text.encode_utf16().count();
     if text.len() <= CELL_MAX || length(text) <= CELL_MAX {
