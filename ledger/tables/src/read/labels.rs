@@ -52,7 +52,7 @@ const STATUS: &[&str] = &[
     "closed",
 ];
 
-/// What a number in a cell counts or identifies.
+/// The kind of thing that a number in a cell counts or identifies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Noun {

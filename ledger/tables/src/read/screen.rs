@@ -38,7 +38,7 @@ const STATUS_HEADINGS: &[&str] = &[
     "remark*",
 ];
 
-/// What an importer does with the columns of a table. Columns are counted from 0.
+/// Describes how an importer uses the columns of a table. Columns are counted from 0.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Usage {

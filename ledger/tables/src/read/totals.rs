@@ -55,7 +55,7 @@ impl Totals {
         }
     }
 
-    /// Adds a data row that stood at `position` and was at first suspected to be a total.
+    /// Adds a data row that appeared at `position` and was at first suspected to be a total.
     pub fn insert(&mut self, position: Position, figures: &[Option<u64>]) {
         self.add(figures);
         self.saved.iter_mut().skip(position.0 + 1).for_each(|later| later.add(figures));
@@ -78,7 +78,7 @@ impl Totals {
 
     /// Returns whether the total at `position` agrees with its rows, or `None` if nothing can be compared.
     ///
-    /// Call this after the last row: a total may stand above its rows.
+    /// Call this after the last row, because a total may precede its rows.
     #[must_use]
     pub fn agrees(&self, position: Position, stated: &[Option<u64>]) -> Option<bool> {
         let here = self.saved.get(position.0)?;
