@@ -1,14 +1,14 @@
-//! Apply: committed batches become leaves. One batch at a time, in order, the same on every node.
+//! Apply: turns committed batches into leaves, one batch at a time, in order, and identically on every node.
 //!
 //! ```text
-//! entry ─► batch verified? ─► advance time (candidate?) ─► each item: authentic? judge, new leaf ─► store: one frame
+//! entry ─► batch verified? ─► advance time (checkpoint?) ─► each item: authentic? judge, new leaf ─► store: one frame
 //!             │ no: void                                                                       │
-//!             └───────────────► store: empty frame          heads equal? ─► verdicts told, candidates to `publish`
+//!             └───────────────► store: empty frame          heads equal? ─► verdicts sent, checkpoints to `publish`
 //! ```
 //!
-//! Crash at any point before the store's append: the entry is applied again, to the state as replayed from the store.
-//! Crash after it: the leaves are there (or the unsynced tail is cut as whole frames and applied again). Verdicts told
-//! in between were about committed entries, which apply gives again.
+//! After a crash before the store's append, the entry is applied again to the state replayed from the store. After a
+//! crash later than that, either the leaves are there, or the unsynced tail is truncated in whole frames and applied
+//! again. Verdicts that were already sent stay true, because they concern committed entries, which apply reproduces.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -44,17 +44,17 @@ use crate::leader::watch::LeaderWatch;
 use crate::publish::{CheckpointCandidate, PeerContact, record_skew};
 use crate::roster::members::Members;
 
-/// Entries whose signatures are checked ahead of the one being applied.
+/// The number of entries whose signatures are checked ahead of the one being applied.
 const AHEAD: usize = 4;
 
-/// The replicated state machine as consensus drives it.
+/// The replicated state machine that consensus drives.
 pub(crate) struct Machine {
     apply: Arc<Apply>,
     applied: Option<LogPosition>,
 }
 
 impl Machine {
-    /// A machine whose state and store stand at the store's position.
+    /// Creates a machine that resumes from the store's position.
     pub(crate) fn new(apply: Arc<Apply>) -> Self {
         let applied = apply.ledger.store.position().map(from_store);
         Self { apply, applied }
@@ -97,7 +97,7 @@ impl Application for Machine {
 impl Machine {
     async fn apply_all(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
         if self.apply.catchup.is_catch_up_unfinished() {
-            // The ledger is ahead of the position behind which these entries come.
+            // The ledger is ahead of the position that these entries follow.
             let fatal = Fatal::new("a catch-up with the other nodes was interrupted; the next start finishes it");
             self.apply.context.fail(fatal.what());
             return Err(fatal);
@@ -113,7 +113,8 @@ impl Machine {
         while let Some((position, mut batch)) = prepared.next().await {
             let apply = Arc::clone(&self.apply);
             if batch.batch.as_ref().is_err_and(BatchError::wants_node) {
-                // Prepared ahead of the leaf that registered its proposer. Everything before it is applied now.
+                // The batch was prepared before the leaf that registered its proposer. All earlier entries are applied
+                // now, so try again.
                 batch = Arc::clone(&apply.verifier).prepare(batch.payload).await;
             }
             let applied = self.apply.context.seams.blocking.run(move || apply.apply_batch(position, batch));
@@ -128,7 +129,7 @@ impl Machine {
         if self.applied.is_some_and(|applied| applied.index >= position.index) {
             return Ok(());
         }
-        // Crash, or the future dropped, in here: see `catchup`; the next start finishes what was begun.
+        // If the node crashes or this future is dropped, the next start finishes the transfer. See `catchup`.
         match self.apply.catchup.catch_up_to(to_store(position), &snapshot).await {
             Ok(()) => {
                 self.applied = Some(position);
@@ -145,7 +146,7 @@ impl Machine {
     }
 }
 
-/// What applying a batch gave.
+/// The result of applying a batch.
 #[derive(Debug, Default)]
 struct Outcome {
     leaves: Vec<(NewLeaf, u64)>,
@@ -155,7 +156,7 @@ struct Outcome {
     duplicates: Vec<RecordId>,
 }
 
-/// Judges and stores what is committed. See the module.
+/// Judges and stores committed batches. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Apply {
     pub(crate) context: Arc<Context>,
@@ -170,14 +171,14 @@ pub(crate) struct Apply {
     pub(crate) compaction: Arc<Compaction>,
     pub(crate) waiters: Arc<Waiters>,
     pub(crate) outbox: Arc<Outbox>,
-    /// The judging state, to be changed.
+    /// Write access to the judging state.
     pub(crate) state: Arc<Lock<State>>,
-    /// To `publish`.
+    /// Sends pending checkpoints to `publish`.
     pub(crate) candidates: mpsc::UnboundedSender<CheckpointCandidate>,
 }
 
 impl Apply {
-    /// Applies one entry; blocks.
+    /// Applies one log entry. Blocks.
     fn apply_batch(&self, position: LogPosition, prepared: PreparedBatch) -> Result<(), Fatal> {
         let PreparedBatch { batch, items, payload } = prepared;
         self.compaction.applied(payload.len());
@@ -192,7 +193,7 @@ impl Apply {
         let outcome = match batch {
             Ok(batch) => {
                 if let Some(other) = self.evidence.batches.keep(&batch, &payload) {
-                    // One log with two batches for one place: the proposer used a number twice.
+                    // The log has two batches with the same number, so the proposer reused it.
                     self.evidence.accuse_of_two(batch.proposer, &other, &payload);
                 }
                 self.judge_batch(&batch, items, position, &payload)?
@@ -241,7 +242,7 @@ impl Apply {
             }
         }
         if batch.cut == 1 {
-            // A statement of its own: the lock is let go before `repeat_candidate` reads.
+            // Keep this a separate statement, so that the write lock is released before `repeat_candidate` reads.
             let new = self.state.write().checkpoint_candidate();
             let candidate = new.or_else(|| self.repeat_candidate());
             if let Some(candidate) = &candidate {
@@ -266,7 +267,7 @@ impl Apply {
         let authentic = match self.check_again(state, item, checked) {
             Ok(authentic) => authentic,
             Err(rejection) => {
-                // The proposer has signed a batch with something that no honest node lets in.
+                // The proposer signed a batch with an item that no honest node would admit.
                 tracing::warn!(proposer = batch.proposer, code = rejection.slug(), "an unauthentic item in a batch");
                 self.evidence.accuse_proposer(state, payload, number, &item.0);
                 if let Ok(submission) = Submission::from_bytes(&item.0) {
@@ -284,7 +285,7 @@ impl Apply {
         Ok(())
     }
 
-    /// The final word on an item's authenticity: with the keys registered at this very place of the log.
+    /// Makes the final decision on an item's authenticity, using the keys registered at exactly this point in the log.
     fn check_again(
         &self,
         state: &State,
@@ -300,7 +301,7 @@ impl Apply {
         } else {
             checked?
         };
-        // The configured genesis record is leaf 0, and no other record ever belongs to no election.
+        // Leaf 0 must be the configured genesis record, and no other leaf may be a genesis record.
         let genesis = matches!(authentic.content(), Content::Election(_));
         let own = || ElectionId::of_genesis(&authentic.signed().record) == *self.context.trust.election_id();
         if genesis != state.size().is_empty() || (genesis && !own()) {
@@ -337,7 +338,7 @@ impl Apply {
         Ok(())
     }
 
-    /// Tells waiting callers their verdicts, empties the outbox, and hands over the checkpoint candidates.
+    /// Sends verdicts to waiting callers, removes the records from the outbox, and passes on the pending checkpoints.
     fn tell(&self, outcome: Outcome) {
         for (leaf, time_ms) in &outcome.leaves {
             metrics::counter!("tamga_leaves_total", "verdict" => verdict_word(leaf)).increment(1);
@@ -351,14 +352,16 @@ impl Apply {
         }
         for candidate in outcome.candidates {
             self.ledger.last_candidate.store(candidate.head.size.get(), Ordering::Relaxed);
-            // Cosigning has ended only when the node stops.
+            // The receiver is only gone when the node is stopping.
             let _ = self.candidates.send(candidate);
         }
     }
 
-    /// The checkpoint candidate at the end of the ledger once more, if this node does not know it to be published. Nodes that
-    /// restarted before they signed it sign only what a peer shows, so without this it might stay unsigned. The judging state
-    /// does not change.
+    /// Returns the pending checkpoint at the end of the ledger again, unless this node knows that it is published. Does
+    /// not change the judging state.
+    ///
+    /// Nodes that restarted before signing it only sign once a peer shows its signature, so without this it might never
+    /// be signed.
     fn repeat_candidate(&self) -> Option<CandidateHead> {
         let state = self.ledger.state.read();
         let head = state.head();
@@ -368,19 +371,20 @@ impl Apply {
     }
 
     fn candidate(&self, CandidateHead { head, time_ms }: CandidateHead, timing: Timing) -> CheckpointCandidate {
-        // Only apply changes the state, and this is apply: it stays as it is meanwhile.
+        // Only apply changes the state, and this is apply, so the state cannot change during the computation.
         let view = timing.near_tip.then(|| self.ledger.views.compute(&self.ledger.state.read()));
         CheckpointCandidate { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
     }
 
-    /// How this node's clock compares with the batch's, and whether that says something about the leader's clock.
+    /// Compares this node's clock with the batch's time, and decides whether the difference reflects the leader's
+    /// clock.
     fn timing(&self, batch_ms: u64, index: u64) -> Timing {
         let now_ms = self.context.now_ms();
         let skew_ms = i64::try_from(i128::from(now_ms) - i128::from(batch_ms)).unwrap_or(i64::MAX);
         let tip = self.context.consensus.get().and_then(|consensus| consensus.status().last_log_index);
         let near_tip = tip.is_some_and(|tip| tip <= index + NEAR_TIP_ENTRIES);
         let comparable = if skew_ms < 0 {
-            // A time that repeats the ledger's, which a wrong clock once put ahead, is not a new wrong one.
+            // A batch that only repeats the ledger's time, which a wrong clock once pushed ahead, is not a new error.
             batch_ms > self.ledger.state.read().time_ms()
         } else {
             let in_time = skew_ms.unsigned_abs() < self.context.tuning.skew_warn_ms || self.contact.hears_in_time();
@@ -394,7 +398,7 @@ impl Apply {
     }
 }
 
-/// Candidates of batches so close to the end of the log are signed, so they get a view.
+/// Pending checkpoints within this many entries of the end of the log get signed, and so need a view.
 const NEAR_TIP_ENTRIES: u64 = 64;
 
 #[derive(Debug, Clone, Copy)]
@@ -404,8 +408,8 @@ struct Timing {
     skew_ms: i64,
 }
 
-/// A batch counts only at the place that its proposer signed it for: in the cluster epoch in force, or as the one record that
-/// puts the next one in force, as far as its epoch goes.
+/// Checks that a batch was committed where its proposer signed it for: in that leader's term, and in the current
+/// cluster epoch. A batch of one record may instead carry the next epoch, which that record starts.
 fn check_place(batch: Batch, items: usize, position: LogPosition, epoch: u32) -> Result<Batch, String> {
     let Batch { proposer, term, .. } = batch;
     let begins_next = items == 1 && epoch.checked_add(1) == Some(batch.epoch);

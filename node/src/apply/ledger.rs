@@ -1,6 +1,6 @@
-//! The ledger of this node as its parts see it: the files, the judging state over them, and what of them is published.
+//! This node's ledger as its components see it: the files, the judging state and the published checkpoint.
 //!
-//! Apply and catch-up alone change the state and append to the store. Publishing alone sends `published`.
+//! Only apply and catch-up change the state and append to the store. Only publishing updates `published`.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -29,23 +29,23 @@ use crate::view::Views;
 pub(crate) struct Ledger {
     pub(crate) context: Arc<Context>,
     pub(crate) store: Arc<Store>,
-    /// What reads have found wrong in the store's files.
+    /// The damage that reads have found in the store's files.
     pub(crate) damage: Damage,
-    /// Changed by apply and catch-up alone, which have the lock itself.
+    /// A read-only handle to the judging state. Only apply and catch-up have write access.
     pub(crate) state: ReadOnly<State>,
-    /// Where the state keeps older entries and whole rolls: see [`Ledger::check_shelf`].
+    /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_shelf`].
     pub(crate) shelf: Arc<Folder>,
-    /// The nodes of the genesis record: those there are before leaf 0.
+    /// The nodes listed in the genesis record, which apply until leaf 0 exists.
     pub(crate) genesis_nodes: Nodes,
     /// The registered keys, for authentication.
     pub(crate) keys: Keys,
     pub(crate) views: Views,
     pub(crate) published: watch::Sender<Option<Arc<Published>>>,
-    /// Size of the latest checkpoint candidate.
+    /// The size of the latest pending checkpoint.
     pub(crate) last_candidate: AtomicU64,
-    /// The latest batch's time, with or without leaves.
+    /// The time of the latest batch, whether or not it produced leaves.
     pub(crate) last_batch_ms: AtomicU64,
-    /// Entries judged again at the start.
+    /// The number of entries that were judged again at startup.
     pub(crate) replayed_entries: u64,
 }
 
@@ -82,15 +82,16 @@ impl Ledger {
         }
     }
 
-    /// The leaf that the index has for the first half of an id. One that is judged but not yet stored does not count: a
-    /// waiting caller gets its verdict from apply.
+    /// Returns the leaf indexed under the first half of `id`. A leaf that is judged but not yet stored is ignored,
+    /// because apply will send its verdict to any waiting caller.
     pub(crate) fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.state.read().leaf_of(id)?;
         LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())
     }
 
     fn read_status(&self, id: &RecordId, leaf: LeafIndex) -> Result<RecordStatus, StoreError> {
-        // Entries were made by this node's own apply; one that cannot be read is damage, found by its hash before.
+        // This node's own apply wrote the entry. An unreadable one is damage, which the hash check would already have
+        // caught.
         Ok(match Entry::from_bytes(&self.store.entry(leaf)?) {
             Ok(entry) if entry.record_id() == *id => {
                 RecordStatus::Judged(Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict })
@@ -100,15 +101,15 @@ impl Ledger {
         })
     }
 
-    /// A read of the ledger has failed. Damage is dealt with here; after anything else this node must stop.
+    /// Handles a failed ledger read. Damage is handled separately, but any other failure stops this node.
     pub(crate) fn read_failed(&self, error: &StoreError) {
         if error.damage().is_none() {
             self.context.fail(&error.to_string());
         }
     }
 
-    /// To be called between asking the state about records or voters and letting the answer out. After a failed read from
-    /// its shelf the state may say what is false, so this node stops.
+    /// Stops this node if a read from the on-disk index has failed, because the state may then give wrong answers. Call
+    /// this after querying the state about records or voters and before sending the answer.
     pub(crate) fn check_shelf(&self) -> Result<(), String> {
         let Some(failure) = self.shelf.failure() else { return Ok(()) };
         let why = format!(
@@ -118,13 +119,14 @@ impl Ledger {
         Err(why)
     }
 
-    /// Whether a record needs no sequencing any more: it is in the ledger, or [collides](RecordStatus::Collides).
+    /// Returns whether a record no longer needs sequencing, because it is in the ledger or
+    /// [collides](RecordStatus::Collides).
     pub(crate) fn is_applied(&self, id: &RecordId) -> bool {
         self.state.read().leaf_of(id).is_some()
     }
 
-    /// The number above all that the ledger has of an author whose records are drafted; none for devices, nodes, and
-    /// keys that are not registered.
+    /// Returns a sequence number above all that `author` has used in the ledger. Returns `None` for unregistered keys,
+    /// and for devices and nodes, whose records are not drafted.
     pub(crate) fn number_after(&self, author: &KeyId) -> Option<u64> {
         let state = self.state.read();
         let drafted = |class| !matches!(class, HolderClass::Device | HolderClass::Node);
@@ -137,14 +139,14 @@ impl Ledger {
         self.keys.clone()
     }
 
-    /// The nodes by the ledger's own word: what batches and decisions are judged by.
+    /// Calls `look` with the nodes as the ledger records them. Batches and decisions are judged against these.
     pub(crate) fn with_nodes<T>(&self, look: impl FnOnce(&Nodes) -> T) -> T {
         let state = self.state.read();
         if state.size().is_empty() { look(&self.genesis_nodes) } else { look(state.nodes()) }
     }
 
-    /// Waits until this node leads; the term in which it does, none once it was told to stop. With a damaged ledger it
-    /// does nothing of what a leader does, whatever consensus says.
+    /// Waits until this node is the leader and returns the term, or `None` if the node is stopping. A node with a
+    /// damaged ledger never acts as leader, even if consensus elects it.
     pub(crate) async fn leads_next(&self, statuses: &mut watch::Receiver<Status>) -> Option<u64> {
         let leads = |status: &Status| status.role == Role::Leader && !self.damage.is_known();
         tokio::select! {

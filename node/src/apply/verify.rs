@@ -1,9 +1,11 @@
-//! From a payload to verified items, in parallel and ahead of apply.
+//! Verifies the items of a payload in parallel, ahead of apply.
 //!
-//! Consensus reports a payload when it is appended; checking its signatures then overlaps with replication. Before that
-//! it asks whether a leader's proposal is taken at all: one with a wrong time is not ([`crate::leader::clocks`]). Apply takes
-//! the result, or prepares by itself what was not prepared. The result does not depend on when it was computed, except
-//! where it says itself that it wants a key ([`Authentic::wants_key`]): apply repeats those.
+//! Consensus reports each payload when it is appended, so signature checks overlap with replication. Before appending,
+//! it also asks whether to accept the leader's proposal, and one with a wrong time is refused
+//! ([`crate::leader::clocks`]).
+//!
+//! Apply uses the prepared result, or prepares the payload itself if there is none. The result does not depend on when
+//! it was computed, unless it reports a missing key ([`Authentic::wants_key`]). Apply checks those items again.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::{Arc, Weak};
@@ -28,32 +30,32 @@ use super::ledger::Ledger;
 use super::lock::Lock;
 use crate::core::context::Context;
 
-/// Bytes of payloads prepared ahead; more are prepared at apply.
+/// The maximum total size of the payloads prepared in advance. Further ones are prepared during apply.
 const AHEAD_BYTES_MAX: usize = 32 << 20;
-/// Items one thread verifies in one go.
+/// The number of items that one task verifies.
 const ITEMS_A_TASK: usize = 16;
-/// The same for a large batch: the more signatures are checked together, the quicker each.
+/// The number of items per task for a large batch. Verifying more signatures together makes each one cheaper.
 const ITEMS_TOGETHER: usize = 256;
-/// From so many items on a batch is large.
+/// A batch with at least this many items counts as large.
 const LARGE: usize = 64;
-/// Threads that verify one batch.
+/// The maximum number of threads that verify one batch.
 const TASKS_MAX: usize = 4;
 
-/// An item with what checking it gave.
+/// An item and the result of authenticating it.
 pub(crate) type Checked = (Item, Result<Box<Authentic>, Rejection>);
 
-/// A payload as apply takes it.
+/// A payload that is ready to be applied.
 #[derive(Debug)]
 pub(crate) struct PreparedBatch {
     /// The batch without its items, or why it is void.
     pub(crate) batch: Result<SignedBatch, BatchError>,
     /// Its items, checked.
     pub(crate) items: Vec<Checked>,
-    /// The payload, in case it is evidence.
+    /// The original payload, kept in case it is needed as evidence.
     pub(crate) payload: Bytes,
 }
 
-/// Results on their way, by index in the log.
+/// The results of preparing payloads in advance, by log index.
 #[derive(Debug, Default)]
 pub(crate) struct Prepared(Mutex<Inner>);
 
@@ -61,7 +63,7 @@ pub(crate) struct Prepared(Mutex<Inner>);
 struct Inner {
     ahead: BTreeMap<u64, Slot>,
     bytes: usize,
-    /// Length of each payload seen in the log and, as far as anybody asked, not yet applied.
+    /// The length of each payload in the log that was unapplied at the last call of `backlog_bytes`.
     backlog: BTreeMap<u64, usize>,
 }
 
@@ -77,12 +79,12 @@ impl Prepared {
         self.0.lock()
     }
 
-    /// Notes a payload of the log; a later leader's may take its place.
+    /// Records the length of a payload in the log. A later leader's payload may replace it.
     fn note(&self, index: u64, bytes: usize) {
         self.lock().backlog.insert(index, bytes);
     }
 
-    /// Bytes of payloads behind the index `applied`.
+    /// Returns the total size of the payloads after the index `applied`.
     pub(crate) fn backlog_bytes(&self, applied: Option<u64>) -> u64 {
         let mut inner = self.lock();
         if let Some(applied) = applied {
@@ -91,7 +93,8 @@ impl Prepared {
         inner.backlog.values().map(|bytes| *bytes as u64).sum()
     }
 
-    /// Whether there is room for a payload; if so, where to send the result.
+    /// Reserves memory for preparing a payload and returns the sender for the result, or `None` if the limit is
+    /// reached.
     fn reserve(&self, position: LogPosition, bytes: usize) -> Option<oneshot::Sender<PreparedBatch>> {
         let mut inner = self.lock();
         if inner.bytes + bytes > AHEAD_BYTES_MAX {
@@ -105,7 +108,7 @@ impl Prepared {
         Some(send)
     }
 
-    /// The result for exactly this position, if it was begun. Forgets everything up to it.
+    /// Waits for the result at exactly this position, if its preparation was started. Discards all earlier results.
     async fn take(&self, position: LogPosition) -> Option<PreparedBatch> {
         let slot = {
             let mut inner = self.lock();
@@ -119,7 +122,7 @@ impl Prepared {
     }
 }
 
-/// Checks signatures, ahead of apply and in parallel. See the module.
+/// Checks signatures in parallel, ahead of apply. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Verifier {
     pub(crate) context: Arc<Context>,
@@ -129,7 +132,7 @@ pub(crate) struct Verifier {
 }
 
 impl Verifier {
-    /// What apply needs of a payload, prepared ahead or now.
+    /// Returns the prepared form of a payload, preparing it now if that was not done in advance.
     pub(crate) async fn prepared(self: Arc<Self>, position: LogPosition, payload: Bytes) -> PreparedBatch {
         match self.prepared.take(position).await {
             Some(prepared) => prepared,
@@ -141,12 +144,12 @@ impl Verifier {
     pub(crate) async fn prepare(self: Arc<Self>, payload: Bytes) -> PreparedBatch {
         let (this, bytes) = (Arc::clone(&self), payload.clone());
         let read = self.context.seams.blocking.run(move || {
-            // Nodes of the ledger only. Ids and keys of nodes are never used again, so a node that is known now has the same
-            // key at the batch's place. If it is not known yet, apply verifies again.
+            // Only use nodes from the ledger. Node ids and keys are never reused, so a node that is known now has the
+            // same key at the batch's position. If it is not known yet, apply verifies again.
             let key_of = |id| this.ledger.with_nodes(|nodes| nodes.batch_key(id));
             let mut batch = SignedBatch::verify(&bytes, this.context.trust.election_id(), key_of)?;
             let items = batch.take_items();
-            // Few are checked at once: another change of threads would take longer.
+            // Check a small batch right here, because switching threads again would take longer.
             let (few, many) = if items.len() <= ITEMS_A_TASK { (items, Vec::new()) } else { (Vec::new(), items) };
             Ok((batch, this.check(few), many))
         });
@@ -159,7 +162,7 @@ impl Verifier {
         }
     }
 
-    /// Checks items on as many threads as make sense.
+    /// Checks items in parallel, using more threads for larger batches.
     pub(crate) async fn check_items(self: &Arc<Self>, items: Vec<Item>) -> Vec<Checked> {
         let each = if items.len() < LARGE { ITEMS_A_TASK } else { ITEMS_TOGETHER };
         let tasks = items.len().div_ceil(each).clamp(1, TASKS_MAX);
@@ -191,8 +194,8 @@ impl Verifier {
         let all = authenticate_all(due, &keys, Confidential::Required, keys.chance).into_iter();
         let checked = all.map(|((item, known), result)| {
             let result = match known.or(result.map(|result| result.map(Box::new))) {
-                // Before leaf 0 a record belongs to no election. Whether this is the place for it, apply decides. (Each item has
-                // one of both results.)
+                // The genesis record carries the zero election id, and apply decides whether it is at leaf 0. `None`
+                // cannot occur: each item has one of the two results.
                 Some(Err(Rejection::WrongElection(ElectionId::ZERO))) | None => {
                     authenticate(&item.0, &ElectionId::ZERO, &keys).map(Box::new)
                 }
@@ -204,7 +207,7 @@ impl Verifier {
     }
 }
 
-/// Begins to prepare what consensus appends.
+/// A consensus observer that starts preparing each payload as soon as it is appended.
 pub(crate) struct PrepareAhead {
     pub(crate) apply: Weak<Apply>,
     pub(crate) runtime: Handle,
@@ -230,12 +233,12 @@ impl Observer for PrepareAhead {
     }
 }
 
-// ---- Records whose signatures this node has verified already, so that apply need not verify them again
+// ---- A cache of records that this node has already verified, so that apply need not verify them again
 
-/// Bytes of records kept.
+/// The maximum total size of the cached records.
 const BYTES_MAX: usize = 64 << 20;
 
-/// BLAKE3 of a submission's bytes: other signatures or another confidential body are another submission.
+/// The BLAKE3 hash of a submission's bytes. Unlike a record id, it covers the signatures and the confidential body.
 pub(crate) type SubmissionDigest = [u8; 32];
 
 /// The digest of a submission's bytes.
@@ -243,7 +246,7 @@ pub(crate) fn digest(submission: &[u8]) -> SubmissionDigest {
     *blake3::hash(submission).as_bytes()
 }
 
-/// A bounded cache; the oldest go first.
+/// A bounded cache that evicts the oldest records first.
 #[derive(Debug, Default)]
 pub(crate) struct VerifiedCache(Mutex<Cached>);
 
@@ -264,7 +267,7 @@ impl VerifiedCache {
         self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }
 
-    /// Keeps an authentic record of so many bytes, unless a key may still change what it is.
+    /// Caches an authentic record of size `bytes`, unless a key registered later could change the result.
     pub(crate) fn keep(&self, digest: SubmissionDigest, bytes: usize, authentic: Box<Authentic>) {
         if authentic.wants_key() {
             return;
@@ -282,11 +285,11 @@ impl VerifiedCache {
         }
     }
 
-    /// Takes a record out.
+    /// Removes a record from the cache and returns it.
     pub(crate) fn take(&self, digest: &SubmissionDigest) -> Option<Box<Authentic>> {
         let mut inner = self.lock();
         let taken = inner.known.remove(digest);
-        // The order catches up from its old end, where nearly all that is taken stands.
+        // Clean the eviction queue from its old end, where nearly all removed records are.
         while let Some((oldest, bytes)) = inner.order.front().copied()
             && !inner.known.contains_key(&oldest)
         {
@@ -297,19 +300,21 @@ impl VerifiedCache {
     }
 }
 
-// ---- Registered keys as authentication sees them, without holding up apply
+// ---- Key lookup for authentication that does not hold up apply
 
-/// Looks each key up by itself: a signature takes thirty times longer than the lock, and must not block a writer.
+/// A key source that takes the state lock only for each lookup. Verifying a signature takes thirty times longer, and
+/// must not block a writer.
 ///
-/// Keys only ever come, and an id is the hash of its key, so that looks at different moments agree, and a key once found
-/// is kept with its point.
+/// Keys are only ever added, and an id is the hash of its key, so lookups at different times agree. A key that has been
+/// found is cached with its curve point.
 #[derive(Debug, Clone)]
 pub(crate) struct Keys {
     state: Arc<Lock<State>>,
     found: Arc<Lock<KeyRing>>,
-    /// From the pinned genesis record: records are checked ahead, when the state may not have it yet.
+    /// The rules version, taken from the pinned genesis record because records are checked before the state may have
+    /// it.
     rules: u32,
-    /// For checking many signatures together.
+    /// The randomness for batch verification of signatures.
     pub(crate) chance: Chance,
 }
 
@@ -326,7 +331,7 @@ impl KeySource for Keys {
             return Some(key);
         }
         let key = self.state.read().find(id)?;
-        // After the lock is free again: this takes as long as a signature.
+        // Do this after releasing the lock, because it takes as long as verifying a signature.
         let key = key.for_many();
         self.found.write().insert(*id, key);
         Some(key)

@@ -1,4 +1,4 @@
-//! Admission: from submitted bytes to a signed answer.
+//! Admission: turns submitted bytes into a signed answer.
 //!
 //! ```text
 //! size, canonical ─► in the ledger? ─► authentic? ─► may it be recorded at all? ─► outbox ─┬─► verdict ─────────────────┐
@@ -6,11 +6,12 @@
 //!      └──────────────────┴────────────────┴──► signed refusal ◄┘
 //! ```
 //!
-//! What is refused here is not logged, only counted. What the rules refuse later is a leaf like any other.
+//! A submission that is refused here is only counted, and never enters the ledger. A record that the rules refuse later
+//! becomes a leaf like any other.
 //!
 //! A record with counts that must stay secret is turned away whichever rule it breaks. This node may lag behind, or
 //! still hold the record's predecessor, so it first brings its state up to date. If it cannot, it answers "unavailable"
-//! and the author tries again: an honest record that is merely early gets no refusal.
+//! and the author tries again, so an honest record is never refused merely for being early.
 
 use std::collections::HashMap;
 use std::future::ready;
@@ -44,13 +45,14 @@ use crate::leader::clocks::TimeKeeper;
 use crate::leader::sequencer::Queue;
 use crate::roster::members::Members;
 
-/// Submissions up to this length have a few signatures at most: a fraction of a millisecond.
+/// Submissions up to this size are checked inline. They have only a few signatures, which take a fraction of a
+/// millisecond.
 const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
-/// How often a submission that waits for earlier records looks at the outbox.
+/// How often a submission that waits for earlier records polls the outbox.
 const OUTBOX_POLL: Duration = Duration::from_millis(20);
 
-/// What admission thinks of bytes.
+/// The result of the admission checks.
 enum Admitted {
     Authentic,
     /// A nationwide total that this node's state accepts. One correction of a protocol makes it secret.
@@ -83,7 +85,7 @@ const fn is_nationwide_total(authentic: &Authentic) -> bool {
     matches!((authentic.content(), authentic.record().scope), (Content::TotalOpening(_), Scope::Constituency(_)))
 }
 
-/// Takes submissions and questions from outside, and answers them. See the module.
+/// Answers external submissions and inquiries. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Intake {
     pub(crate) context: Arc<Context>,
@@ -97,12 +99,12 @@ pub(crate) struct Intake {
     /// The leader's queue, for records that bypass the outbox.
     pub(crate) queue: Arc<Queue>,
     pub(crate) refusals: RefusalCounts,
-    /// Submissions that may be under admission at once.
+    /// Limits the number of submissions being admitted at once.
     pub(crate) admissions: Arc<Semaphore>,
 }
 
 impl Intake {
-    /// Takes a submission and answers. See the module.
+    /// Admits a submission and returns the answer. See the module documentation.
     pub(crate) async fn submit(self: &Arc<Self>, bytes: Bytes, wait: Option<Duration>) -> Answer {
         let started = Instant::now();
         let deadline = started + wait.unwrap_or(self.context.tuning.wait_default).min(self.context.tuning.wait_max);
@@ -138,7 +140,7 @@ impl Intake {
                 return self.refuse(&bytes, None, rejection.slug(), advice(&rejection)).await;
             }
         };
-        // Registered before the look into the ledger, so that no verdict is missed in between.
+        // Register before checking the ledger, so that a verdict that arrives in between is not missed.
         let waiting = self.waiters.register(id);
         match self.ledger.record_status(id).await {
             Ok(RecordStatus::Judged(judged)) => self.promise(id, Some(judged), 0).await,
@@ -148,7 +150,7 @@ impl Intake {
         }
     }
 
-    /// A planted bug: what the verdict will be if nothing comes in between.
+    /// Predicts the verdict, assuming that no other record comes first. Only used by a planted bug.
     fn foreseen_verdict(&self, bytes: &[u8]) -> Option<Judged> {
         let authentic = authenticate(bytes, self.context.trust.election_id(), &self.ledger.keys_known()).ok()?;
         let (verdict, leaf) = {
@@ -175,7 +177,7 @@ impl Intake {
         None
     }
 
-    /// Why a new record is not taken for want of room, here or at the leader.
+    /// Returns the answer for a new record if this node or the leader is short of disk space.
     fn no_room(&self) -> Option<Answer> {
         if self.room.disk_low() {
             return Some(unavailable("disk-full", "the disk of this node is nearly full; submit to another node"));
@@ -195,7 +197,7 @@ impl Intake {
         mut waiting: Waiting<'_>,
         deadline: Instant,
     ) -> Answer {
-        // What is promised already is answered as before.
+        // A record that is already in the outbox may have been promised, so it gets the same answer again.
         let held = self.outbox.holds(&id);
         if let Some(no_room) = self.no_room().filter(|_| !held) {
             return no_room;
@@ -230,7 +232,8 @@ impl Intake {
         if foreseen.is_some() {
             return self.promise(id, foreseen, accepted_ms).await;
         }
-        // Crash up to here: nothing was promised. A verdict needs no copy of this node's own: a majority has the record.
+        // A crash up to here is harmless, because nothing has been promised. A verdict does not need a durable copy in
+        // this outbox, because by then a majority has the record.
         let (mut fatal, waits) = (self.context.fatal.subscribe(), deadline > Instant::now());
         let verdict = tokio::select! {
             verdict = timeout_at(deadline, waiting.verdict()), if waits => verdict.ok(),
@@ -239,7 +242,7 @@ impl Intake {
         };
         let judged = match verdict {
             Some(Ok(judged)) => Some(judged),
-            // Time is up, or apply came between the look and the outbox.
+            // The wait timed out, or the record was applied between the ledger check and the outbox insert.
             Some(Err(_)) | None => match self.ledger.record_status(id).await {
                 Ok(RecordStatus::Judged(judged)) => Some(judged),
                 Ok(RecordStatus::Absent) => None,
@@ -257,14 +260,14 @@ impl Intake {
             }
         }
         if judged.is_some() {
-            // Applied between the look at the ledger and the outbox: apply could not remove it.
+            // If the record was applied between the ledger check and the outbox insert, apply could not remove it.
             self.outbox.remove(std::iter::once(&id), self.context.now_ms());
         }
         self.promise(id, judged, accepted_ms).await
     }
 
-    /// Signatures, and what must not be recorded. An unknown key is looked for again with everything that is committed:
-    /// another node may have answered for its registration a moment ago.
+    /// Checks the signatures and whether the record may be recorded. If a key is unknown, retries after applying
+    /// everything committed, because another node may have just confirmed its registration.
     async fn check_admission(self: &Arc<Self>, bytes: &Bytes) -> Admitted {
         let first = self.check_now(bytes).await;
         if !matches!(first, Admitted::Refused { code: "unknown-key", .. }) {
@@ -276,7 +279,8 @@ impl Intake {
         }
     }
 
-    /// Answers with the verdict or not at all, however long the caller wants to wait: see [`super::totals`].
+    /// Submits a nationwide total. It gets a verdict or "busy", never a pending promise, whatever wait the caller asked
+    /// for. See [`super::totals`].
     async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: Waiting<'_>) -> Answer {
         self.send_total(id, bytes).await;
         match timeout(self.context.tuning.wait_default, waiting.verdict()).await {
@@ -299,8 +303,8 @@ impl Intake {
             && consensus.read_barrier().await.is_ok()
     }
 
-    /// Short records are checked on the spot: a thread for each costs more than it gives, and connections of the public
-    /// have a runtime of their own.
+    /// Runs the checks against the current state. Short records are checked inline: a thread switch would cost more
+    /// than it saves, and public connections have their own runtime.
     async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> Admitted {
         if bytes.len() <= CHECKED_INLINE_BYTES {
             return self.check_blocking(bytes);
@@ -330,7 +334,7 @@ impl Intake {
                 },
             },
             Err(rejection) => {
-                // The author is whom the record names; with a bad signature that is not proven.
+                // Do not attribute the refusal: without a valid signature, the author named in the record is unproven.
                 Admitted::Refused { author: None, code: rejection.slug(), text: advice(&rejection) }
             }
         }
@@ -355,7 +359,8 @@ impl Intake {
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
-        // Nearly all records are identifications. Of the refusals below, only that of a revoked key can meet one.
+        // Fast path for identifications, which are nearly all records. Of the refusals below, only a revoked key can
+        // apply to them.
         let is_revoked = |signer| state.key(signer).is_some_and(|key| key.revoked.is_some());
         let is_identification = matches!(authentic.content(), Content::Identification(..));
         if is_identification && !authentic.record().signers.iter().any(is_revoked) {
@@ -377,7 +382,7 @@ impl Intake {
         }
     }
 
-    /// Signs a promise. The deadline follows from the record alone, so that asking again gives the same bytes.
+    /// Signs a promise. The deadline depends only on the record, so a repeated submission gets the same bytes.
     async fn promise(&self, record: RecordId, judged: Option<Judged>, accepted_ms: u64) -> Answer {
         let since_ms = judged.as_ref().map_or(accepted_ms, |judged| judged.time_ms);
         let patience_ms = u64::try_from(self.context.tuning.promise_deadline.as_millis()).unwrap_or(u64::MAX);
@@ -423,7 +428,7 @@ impl Intake {
         unavailable("failed", "this node cannot read its ledger; submit to another node")
     }
 
-    /// Waits until everything that this node has promised is in the ledger, as long as `limit` allows.
+    /// Waits up to `limit` for every record that this node has promised to reach the ledger. Returns false on timeout.
     pub(crate) async fn promises_kept(&self, limit: Duration) -> bool {
         let empty = async {
             while self.outbox.usage().records > 0 && !self.context.is_stopping() {
@@ -454,7 +459,7 @@ fn unsigned() -> Answer {
     unavailable("failed", "the device that holds this node's key does not sign; submit to another node")
 }
 
-/// What is wrong, and what the author can do.
+/// Describes a rejection and what the author can do about it.
 fn advice(rejection: &Rejection) -> String {
     let remedy = match rejection.slug() {
         "unknown-key" => "register the key first, and wait until its registration is in the ledger",
@@ -479,8 +484,10 @@ fn advice(rejection: &Rejection) -> String {
 #[derive(Debug, Default)]
 pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judged>>>>);
 
-/// A place among those who wait for one record. Dropping it gives the place up, also when the caller's connection is
-/// reset and its request is dropped in the middle: a record that is never applied would keep the place for ever.
+/// A registration for one record's verdict.
+///
+/// Dropping it unregisters, including when a connection reset cancels the request. Otherwise a record that is never
+/// applied would leak the registration.
 #[derive(Debug)]
 pub(crate) struct Waiting<'a> {
     waiters: &'a Waiters,
@@ -489,7 +496,7 @@ pub(crate) struct Waiting<'a> {
 }
 
 impl Waiting<'_> {
-    /// The verdict, once this node has applied the record. An error: it was told before.
+    /// Waits until this node has applied the record, and returns the verdict. Fails if it has already been delivered.
     pub(crate) async fn verdict(&mut self) -> Result<Judged, oneshot::error::RecvError> {
         (&mut self.told).await
     }
@@ -503,23 +510,24 @@ impl Drop for Waiting<'_> {
 }
 
 impl Waiters {
-    /// Registers for the verdict on `id`. Look into the ledger *afterwards*: what is applied from now on is told.
+    /// Registers for the verdict on `id`. Check the ledger *afterwards*, because only records applied from now on are
+    /// reported.
     pub(crate) fn register(&self, id: RecordId) -> Waiting<'_> {
         let (send, told) = oneshot::channel();
         self.0.lock().entry(id).or_default().push(send);
         Waiting { waiters: self, id, told }
     }
 
-    /// Tells all who wait for this record.
+    /// Sends the verdict to everyone waiting for this record.
     pub(crate) fn tell(&self, id: &RecordId, judged: &Judged) {
         let Some(waiting) = self.0.lock().remove(id) else { return };
         for waiter in waiting {
-            // One that gave up in the meantime gets its answer by asking again.
+            // A caller that has given up gets its answer by submitting again.
             let _ = waiter.send(judged.clone());
         }
     }
 
-    /// How many submissions wait.
+    /// Returns the number of waiting submissions.
     pub(crate) fn count(&self) -> usize {
         self.0.lock().values().map(Vec::len).sum()
     }

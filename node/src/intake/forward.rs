@@ -1,6 +1,8 @@
-//! From the outbox to the leader: into this node's own queue when it leads, otherwise by the call `Forward`. Records are sent
-//! again when the leader changes, or when they stay unapplied too long. A record leaves the outbox only once it is applied,
-//! so none is lost. If the leader does not answer, records go through other nodes ([`Relay`]).
+//! Forwards records from the outbox to the leader: into this node's own queue if it leads, otherwise with a `Forward`
+//! call.
+//!
+//! Records are resent when the leader changes or when they stay unapplied for too long. A record only leaves the outbox
+//! once it is applied, so none is lost. If the leader does not answer, records go through other nodes ([`Relay`]).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,16 +21,16 @@ use crate::gathering::Gathering;
 use crate::leader::relay::Relay;
 use crate::leader::sequencer::Queue;
 
-/// Records one call forwards.
+/// The maximum number of records in one `Forward` call.
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
-/// A call with so many records shows a crowd ([`Gathering`]).
+/// A call with this many records indicates high load, for the batching delay ([`Gathering`]).
 const LARGE_CALL: usize = 32;
-/// How often stale records are looked for.
+/// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);
-/// After a leader did not take records.
+/// The delay after the leader has failed to accept records.
 const BACKOFF: Duration = Duration::from_millis(100);
 
-/// Where records go now.
+/// The current destination of records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Target {
     Own { term: u64 },
@@ -43,7 +45,7 @@ fn target(status: &Status, own: u32) -> Option<Target> {
     (leader != own).then_some(Target::Other { leader, term: status.term })
 }
 
-/// Brings records to the leader's queue. See the module.
+/// Delivers records to the leader's queue. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Forwarding {
     pub(crate) context: Arc<Context>,
@@ -54,7 +56,7 @@ pub(crate) struct Forwarding {
 }
 
 impl Forwarding {
-    /// Hands records over until this node stops.
+    /// Forwards records until this node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
         let (mut last, mut gathering) = (None, Gathering::new(LARGE_CALL));
@@ -79,7 +81,7 @@ impl Forwarding {
                     && !self.context.is_stopping()
                 {}
             };
-            // A lost leader would keep the call until its deadline; the records go to the next one.
+            // A call to a dead leader would hang until its deadline, so abandon it as soon as the leader changes.
             let mut statuses = statuses.clone();
             let replaced = statuses.wait_for(|status| target(status, self.context.node) != now);
             tokio::select! {
@@ -90,13 +92,13 @@ impl Forwarding {
         }
     }
 
-    /// Hands over the next records; whether there may be more to hand over at once.
+    /// Forwards the next records, and returns whether more may be ready immediately.
     async fn hand_over(&self, to: Target, gathering: &mut Gathering) -> bool {
         if matches!(to, Target::Other { .. }) {
             gathering.wait(|| self.outbox.ready_count()).await;
         }
         let mut records = self.outbox.peek(FORWARD_RECORDS_MAX, BATCH_ITEM_BYTES_MAX);
-        // Applied between admission's look at the ledger and the outbox.
+        // Drop records that were applied between admission's ledger check and the outbox insert.
         let applied: Vec<RecordId> =
             records.extract_if(.., |(_, id, _)| self.ledger.is_applied(id)).map(|(_, id, _)| id).collect();
         self.outbox.remove(applied.iter(), self.context.now_ms());
@@ -122,10 +124,10 @@ impl Forwarding {
                 true
             }
             refused => {
-                // A leader that keeps this up is suspected by the age of the oldest record (`censorship`).
+                // If the leader keeps refusing, `leader::watch` notices from the age of the oldest record.
                 tracing::debug!(leader, ?refused, "the leader took no records; they stay in the outbox");
                 sleep(BACKOFF).await;
-                // The tick, or another leader, brings us back.
+                // The next tick or a change of leader triggers a retry.
                 false
             }
         }

@@ -1,21 +1,21 @@
-//! Submissions from outside, until they are in the leader's queue.
+//! Handles external submissions until they reach the leader's queue.
 //!
 //! ```text
-//! submit ─► admission ─► outbox (durable before a promise leaves) ─► forward ─► the leader's queue
-//!              ▲ verdict, from apply to those that wait
+//! submit ─► admission ─► outbox (durable before a promise is sent) ─► forward ─► the leader's queue
+//!              ▲ verdict, from apply to waiting callers
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `admission` | from submitted bytes to a signed answer; callers that wait for a verdict |
-//! | `outbox` | records that were promised and are not applied yet, on disk |
-//! | `forward` | from the outbox to the leader, and from other nodes into this one's queue |
-//! | `totals` | nationwide totals: never promised, and checked again by the leader |
-//! | `space` | room on the disks: what could not be stored is not taken |
-//! | `inquiry` | has this voter been admitted? |
-//! | `refusals` | refusals at admission, counted and summarised |
-//! | `drafts`, `numbers` | what the ledger would say of a record before it is signed, and its number |
-//! | `own_records`, `program` | records that this node writes itself; one says which program it runs |
+//! | `admission` | turns submitted bytes into a signed answer; tracks callers that wait for a verdict |
+//! | `outbox` | stores records that were promised and are not applied yet |
+//! | `forward` | sends records from the outbox to the leader |
+//! | `totals` | nationwide totals, which are never promised and which the leader checks again |
+//! | `space` | tracks free disk space, so that nothing is accepted that could not be stored |
+//! | `inquiry` | answers whether a voter has been admitted |
+//! | `refusals` | counts and summarises refusals at admission |
+//! | `drafts`, `numbers` | previews the verdict on an unsigned record, and assigns its sequence number |
+//! | `own_records`, `program` | records that this node writes itself, including one that states which program it runs |
 
 pub(crate) mod admission;
 pub(crate) mod drafts;

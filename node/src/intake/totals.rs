@@ -22,7 +22,7 @@ use crate::leader::sequencer::{Queue, QueuedRecord};
 /// A stale total that still arrives this long after it was first dropped comes from an outbox: an earlier version has
 /// promised it. It is sequenced then, because dropping it for good would convict that node and depose this leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
-/// Most dropped totals that a leader remembers.
+/// The maximum number of dropped totals that a leader remembers.
 const DROPPED_MAX: usize = 4_096;
 
 impl Intake {

@@ -1,15 +1,15 @@
-//! What time it is by the clocks of all nodes together, and what this node does when its own says otherwise.
+//! Estimates the cluster's time from the clocks of all nodes, and handles a local clock that disagrees with it.
 //!
 //! ```text
-//! each node's clock, with every Announce ─► the middle one = the time
-//!   own clock far from it ─► this node does not lead, date batches or cosign; its status says how far
-//!   a leader's batch far from it ─► refused and the leader shunned: a majority refuses, so it is never committed
+//! each node's clock, sent with every Announce ─► the median = the cluster's time
+//!   own clock far from it ─► this node does not lead, date batches or cosign; its status shows the offset
+//!   a leader's batch far from it ─► refused and the leader blocked: a majority refuses, so it is never committed
 //! ```
 //!
-//! "Far" is [`Tuning::skew_withhold_ms`](crate::core::Tuning::skew_withhold_ms), 60 seconds. A node whose clock is wrong goes
-//! by the others' clocks: it goes on taking what they sequence, and judges and dates what it is sent itself by them. Where
-//! half of the clocks say one thing and half another, because one of three nodes is down, that half counts that is
-//! nearer to the ledger's time.
+//! "Far" means more than [`Tuning::skew_withhold_ms`](crate::core::Tuning::skew_withhold_ms), which is 60 seconds. A
+//! node with a wrong clock uses the cluster's time instead: it keeps accepting what the others sequence, and uses that
+//! time to judge and date its own submissions. If the clocks are split evenly, for example because one of three nodes
+//! is down, the half that is closer to the ledger's time wins.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
@@ -24,43 +24,45 @@ use crate::apply::ledger::Ledger;
 use crate::core::context::Context;
 use crate::roster::members::Members;
 
-/// A new leader waits so long to hear the others' clocks before it dates its first batch.
+/// How long a new leader waits for the other nodes' clocks before it dates its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
 const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
-/// What a batch's time may lie behind the one before without setting the ledger's time back (RULES.md §16, "Time").
+/// How far a batch's time may lag behind the previous one without setting the ledger's time back (RULES.md §16,
+/// "Time").
 const SET_BACK_MS: u64 = 600_000;
-/// A clock that was far off is near again below this part of the limit, so that it does not come and go.
+/// A clock that was far off only counts as correct again below this fraction of the limit, so that it does not flap.
 const NEAR_AGAIN: (u64, u64) = (7, 8);
 
-/// What this node knows of clocks beside its own.
+/// The state of this node's clock comparisons.
 #[derive(Debug, Default)]
 pub(crate) struct Clocks {
     /// Time of the latest batch in this node's log, applied or not.
     logged_ms: AtomicU64,
-    /// By how much this node's clock is ahead of the time, when last compared.
+    /// How far this node's clock was ahead of the cluster's time at the last comparison.
     off_ms: AtomicI64,
-    /// This node's clock was far off when last compared.
+    /// Whether this node's clock was far off at the last comparison.
     far_off: AtomicBool,
-    /// Since when the batches of a term are behind the time without an exception.
+    /// A term, and the instant since which all its batches have been far behind the cluster's time.
     behind: Mutex<Option<(u64, Instant)>>,
 }
 
 impl Clocks {
-    /// By how much this node's clock is ahead of the others', ms; behind where negative.
+    /// Returns how far this node's clock is ahead of the others', in ms. It is negative if the clock is behind.
     pub(crate) fn off_ms(&self) -> i64 {
         self.off_ms.load(Ordering::Relaxed)
     }
 
-    /// A batch is in this node's log.
+    /// Records the time of a batch that was appended to this node's log.
     pub(crate) fn logged(&self, payload: &[u8]) {
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return };
         let logged_ms = self.logged_ms.load(Ordering::Relaxed);
-        // Far behind: the time was set back.
+        // A batch that is far behind has set the time back.
         let set_back = logged_ms.saturating_sub(batch_ms) > SET_BACK_MS;
         self.logged_ms.store(if set_back { batch_ms } else { batch_ms.max(logged_ms) }, Ordering::Relaxed);
     }
 
-    /// For how long all batches of `term` have been behind the time; `is_behind` says whether this one is.
+    /// Returns how long all batches of `term` have been behind the cluster's time. `is_behind` describes the latest
+    /// batch.
     fn behind_for(&self, term: u64, is_behind: bool) -> Duration {
         let mut behind = self.behind.lock();
         *behind = behind.filter(|(since, _)| *since == term && is_behind);
@@ -71,15 +73,15 @@ impl Clocks {
     }
 }
 
-/// The time, as far as this node can tell.
+/// This node's estimate of the cluster's time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Time {
     now_ms: u64,
-    /// At least two clocks say so.
+    /// Whether at least two clocks agree on it.
     agreed: bool,
 }
 
-/// The time by `clocks`, of which there is one at least. Those that differ by `near_ms` at most agree.
+/// Estimates the time from `clocks`, which must not be empty. Clocks agree if they differ by at most `near_ms`.
 fn time_by(mut clocks: Vec<u64>, ledger_ms: impl Fn() -> u64, near_ms: u64) -> Time {
     clocks.sort_unstable();
     let middle = |place: usize| clocks.get(place).copied().unwrap_or_default();
@@ -124,14 +126,14 @@ pub(crate) async fn wait_for_peer_clock(members: &Members, since: Instant) {
     }
 }
 
-/// Compares this node's clock with the others'. See the module.
+/// Compares this node's clock with the others'. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct TimeKeeper {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) clocks: Clocks,
-    /// This clock less the last live batch's time.
+    /// This node's clock minus the time of the last live batch.
     pub(crate) skew_ms: AtomicI64,
 }
 
@@ -140,32 +142,34 @@ impl TimeKeeper {
         cluster_time(&self.members, own_ms)
     }
 
-    /// The time by which this node judges what it is sent: its own clock's, and the others' while its own is far off.
-    /// Not to be asked while the judging state is locked.
+    /// Returns the time for judging submissions: this node's clock, or the cluster's time while that clock is far off.
+    /// Do not call this while the judging state is locked.
     pub(crate) fn now_ms(&self) -> u64 {
         corrected_ms(&self.members, self.context.now_ms())
     }
 
-    /// From when on the deadline of a promise counts: never from before the time by the others' clocks. Dated back by a
-    /// slow clock, a promise would be broken as soon as it is given: a checkpoint that was cosigned after its deadline,
-    /// and lacks the record, may be published already. Not to be asked while the judging state is locked.
+    /// Returns the time from which a promise's deadline is counted, which is never before the cluster's time. Do not
+    /// call this while the judging state is locked.
+    ///
+    /// A promise backdated by a slow clock could be broken as soon as it is made: a checkpoint without the record may
+    /// already have been cosigned after its deadline and published.
     pub(crate) fn promised_ms(&self) -> u64 {
         let own_ms = self.context.now_ms();
         let time = self.time_with(own_ms);
         let now_ms = if self.is_far(own_ms, time) { time.now_ms } else { own_ms.max(time.now_ms) };
-        // One clock alone may be the wrong one.
+        // An unconfirmed clock may be wrong, so also stay at or after the ledger's time.
         if time.agreed { now_ms } else { now_ms.max(self.ledger.state.read().time_ms()) }
     }
 
-    /// The time for a batch of this node's; none while its clock is far off, because then another node has to lead.
+    /// Returns the time for this node's next batch, or `None` while its clock is far off and another node has to lead.
     pub(crate) fn batch_time_ms(&self) -> Option<u64> {
         let own_ms = self.context.now_ms();
         if self.clocks.far_off.load(Ordering::Relaxed) || self.is_far(own_ms, self.time_with(own_ms)) {
             return None;
         }
         let ledger_ms = self.ledger.state.read().sequenced_ms(own_ms);
-        // Never earlier than the last batch: a checkpoint candidate made at a time stays in front of everything sequenced later. A
-        // batch without leaves that was far ahead came from a wrong clock, and has left nothing.
+        // Never go before the last batch, so that a pending checkpoint precedes everything sequenced later. The
+        // exception is a batch far in the future that had no leaves: it came from a wrong clock and had no effect.
         let last_ms = self.ledger.last_batch_ms.load(Ordering::Relaxed);
         let ahead = last_ms > own_ms.saturating_add(self.context.tuning.skew_withhold_ms);
         Some(if ahead { ledger_ms } else { ledger_ms.max(last_ms) })
@@ -199,8 +203,8 @@ impl TimeKeeper {
         consensus.keep_from_leading(far || self.ledger.damage.is_known() || self.context.is_unfit_to_lead());
     }
 
-    /// Waits until most voters have said what time it is. After a start a leader may be elected before that; a clock
-    /// that lost its battery would date the first batches.
+    /// Waits until most voters have reported their clocks. After a restart a leader may be elected before then, and a
+    /// clock with a dead battery would date the first batches.
     pub(crate) async fn hear_clocks(&self, consensus: &Consensus) {
         let since = Instant::now();
         while since.elapsed() < HEAR_CLOCKS && !self.context.is_stopping() {
@@ -213,13 +217,13 @@ impl TimeKeeper {
         self.compare_clocks(consensus);
     }
 
-    /// Whether this node takes a batch that the leader of `term` proposes now: its time must not be far from the time.
+    /// Checks the time of a batch that the leader of `term` is proposing. It must not be far from the cluster's time.
     ///
-    /// A batch may repeat a time that lies ahead: an earlier clock was wrong, and in version 1 of the rules the
-    /// ledger's time stands still until the clocks have caught up. And one may come late, when the leader has waited
-    /// for a quorum; but not all of them for as long as a leader may keep records back.
+    /// There are two exceptions. A batch may repeat a future time left by an earlier wrong clock, because under version
+    /// 1 of the rules the ledger's time stands still until the clocks catch up. A batch may also be late because the
+    /// leader waited for a quorum, unless all batches have been late for as long as a leader may hold records back.
     pub(crate) fn check_time(&self, term: u64, payload: &[u8]) -> Result<(), String> {
-        // Without a time it is void, and apply says so.
+        // A batch without a time is void, which apply will report.
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return Ok(()) };
         let time = self.time_with(self.context.now_ms());
         let far = self.is_far(batch_ms, time);
@@ -232,7 +236,7 @@ impl TimeKeeper {
             let state = self.ledger.state.read();
             (state.time_ms(), state.sequenced_ms(batch_ms))
         };
-        // One clock alone may be the wrong one: then a batch may go on from the last one.
+        // An unconfirmed clock may be wrong, so in that case allow a batch to continue from the previous one.
         let slack_ms = if time.agreed { 0 } else { self.context.tuning.skew_withhold_ms };
         let before_ms = ledger_ms.max(self.clocks.logged_ms.load(Ordering::Relaxed));
         if batch_ms > time.now_ms && batch_ms > before_ms.saturating_add(slack_ms) {
@@ -254,7 +258,7 @@ mod tests {
 
     const NEAR: u64 = 60_000;
     const DAY: u64 = 86_400_000;
-    /// The right time, and the ledger's: nothing happened for an hour.
+    /// The correct time. The ledger's time is an hour earlier, because nothing has happened since.
     const NOW: u64 = 100 * DAY;
     const LEDGER: u64 = NOW - 3_600_000;
 

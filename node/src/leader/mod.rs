@@ -1,11 +1,11 @@
-//! What a leader does, and what the others watch it for.
+//! The leader's duties, and the checks that the other nodes make on it.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `sequencer` | the queue of records, and signed batches of them, one in flight at a time |
-//! | `clocks` | which time it is; a node whose clock is wrong does not lead |
-//! | `relay` | records go through other nodes if the leader cannot be called; a leader that most cannot call is replaced |
-//! | `watch` | a leader that holds records back is alarmed on and shunned |
+//! | `sequencer` | queues records and proposes them in signed batches, one at a time |
+//! | `clocks` | estimates the cluster's time, and keeps a node with a wrong clock from leading |
+//! | `relay` | routes records around an unreachable leader, and replaces one that most nodes cannot call |
+//! | `watch` | reports and blocks a leader that holds records back |
 
 pub(crate) mod clocks;
 pub(crate) mod relay;

@@ -1,7 +1,8 @@
-//! Sequencing: this node, while it leads, packs records into signed batches, one in flight at a time.
+//! The sequencer. While this node is the leader, it packs records into signed batches and proposes them one at a time.
 //!
-//! Crash or loss of leadership at any point: a batch is committed or it is not; records that are not applied are still
-//! in the outbox of the node that promised them and come again; a record in two batches is a duplicate for apply.
+//! A crash or loss of leadership is safe at any point. A batch is either committed or not. Unapplied records are still
+//! in the outbox of the node that promised them, which sends them again. If a record ends up in two batches, apply
+//! treats the second as a duplicate.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -29,15 +30,16 @@ use crate::intake::forward::FORWARD_RECORDS_MAX;
 use crate::intake::totals::TotalScreen;
 use crate::roster::epoch::Epoch;
 
-/// After a failed proposal or read.
+/// The delay after a failed proposal or read.
 const BACKOFF: Duration = Duration::from_millis(50);
-/// How long a checkpoint candidate may stay unpublished, while nothing else happens, before it is repeated.
+/// How long a pending checkpoint may stay unpublished on an idle ledger before it is proposed again.
 const REPEAT_CANDIDATE: Duration = Duration::from_secs(15);
-/// How often it is said that batches are not proposed: a leader without a quorum tries many times a second.
+/// The minimum interval between warnings about failed proposals. A leader without a quorum retries many times a second.
 const TELL_EVERY: Duration = Duration::from_secs(10);
-/// Batches above this are signed on a blocking thread.
+/// Batches larger than this are signed on a blocking thread.
 const SIGN_INLINE_BYTES: usize = 64 << 10;
-/// A batch of so many records shows a crowd ([`Gathering`]). Other nodes check the signatures of such a one in a group.
+/// A batch with this many records indicates high load, for the batching delay ([`Gathering`]). Other nodes batch-verify
+/// its signatures.
 const LARGE_BATCH: usize = 96;
 
 /// One term of leadership.
@@ -47,7 +49,7 @@ struct Term {
     number: u64,
     /// When the last batch was proposed.
     proposed: Instant,
-    /// When it was said last that a batch was not proposed.
+    /// When a failed proposal was last logged.
     told: Option<Instant>,
     gathering: Gathering,
     totals: TotalScreen,
@@ -65,7 +67,7 @@ impl Term {
         }
     }
 
-    /// Whether it is time to say that a batch was not proposed.
+    /// Rate-limits the warning about failed proposals. Returns whether to log one now.
     fn is_to_tell(&mut self) -> bool {
         let due = self.told.is_none_or(|told| told.elapsed() >= TELL_EVERY);
         if due {
@@ -75,7 +77,7 @@ impl Term {
     }
 }
 
-/// Packs records into batches while this node leads. See the module.
+/// Packs records into batches while this node leads. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Sequencer {
     pub(crate) context: Arc<Context>,
@@ -89,13 +91,14 @@ pub(crate) struct Sequencer {
 }
 
 impl Sequencer {
-    /// Sequences whenever this node leads, until it stops.
+    /// Sequences records whenever this node is the leader, until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
         while let Some(term) = self.ledger.leads_next(&mut statuses).await {
             tokio::select! {
                 () = self.lead(&consensus, term) => {}
-                // A proposal in flight is committed or not; its records stay in the outboxes of the nodes that promised them.
+                // A proposal in flight may or may not commit. Either way, its records stay in the outboxes of the nodes
+                // that promised them.
                 () = self.context.stopped() => return,
             }
             self.queue.end_term(|| consensus.status().role == Role::Leader);
@@ -114,8 +117,8 @@ impl Sequencer {
     }
 
     async fn lead(self: &Arc<Self>, consensus: &Consensus, term: u64) {
-        // Everything committed in earlier terms is applied here before anything new is proposed: only then do the floor
-        // of time, the check for duplicates and the genesis record's absence mean something.
+        // Apply everything committed in earlier terms before proposing. Until then, the minimum batch time, the
+        // duplicate check and the test for a missing genesis record would use stale state.
         while let Err(error) = consensus.read_barrier().await {
             if !self.leads(consensus, term) {
                 return;
@@ -135,8 +138,8 @@ impl Sequencer {
     /// Proposes one batch, or waits until there is a reason to.
     async fn next_batch(self: &Arc<Self>, consensus: &Consensus, term: &mut Term) {
         if self.time.batch_time_ms().is_none() {
-            // This node's clock is wrong, and leadership on its way to another. Records wait, here and where they came
-            // from.
+            // This node's clock is wrong, so leadership is being transferred. Records wait in the queue and in their
+            // outboxes.
             return sleep(BACKOFF).await;
         }
         if self.ledger.store.size().is_empty() {
@@ -162,7 +165,8 @@ impl Sequencer {
         self.propose(consensus, term, records, false).await;
     }
 
-    /// Nothing to sequence: makes a checkpoint candidate once the interval has passed, so that the last records are published.
+    /// Waits while the queue is empty. Once the checkpoint interval has passed, proposes a pending checkpoint so that
+    /// the last records get published.
     async fn idle(self: &Arc<Self>, consensus: &Consensus, term: &mut Term) {
         let interval = Duration::from_millis(self.context.trust.election().checkpoint_interval_ms);
         let uncut = self.ledger.last_candidate.load(Ordering::Relaxed) < self.ledger.store.size().get();
@@ -204,19 +208,19 @@ impl Sequencer {
             self.context.seams.blocking.run(move || sign(&*signer)).await
         };
         let Ok(payload) = signed else {
-            // A leader that cannot sign: its records are forwarded again once another leads.
+            // This leader cannot sign. The records are forwarded again once another node leads.
             self.queue.put_back(records);
             return sleep(BACKOFF).await;
         };
         let started = Instant::now();
         term.proposed = started;
-        // A number is used once, whatever becomes of the proposal: two batches under one number would be evidence.
+        // Never reuse a number, even if the proposal fails: two batches with one number are evidence of misbehaviour.
         term.number += 1;
         metrics::histogram!("tamga_batch_items").record(records.len() as f64);
         match consensus.propose_in(term.term, Bytes::from(payload)).await {
             Ok(_) => {
                 metrics::histogram!("tamga_batch_seconds").record(started.elapsed().as_secs_f64());
-                // Applied here: each record is a leaf, was one before, or can never be one.
+                // The batch is applied, so each record is now a leaf, already was one, or can never be one.
                 self.queue.done(&records);
             }
             Err(error) => self.not_proposed(consensus, term, error, records).await,
@@ -247,8 +251,8 @@ impl Sequencer {
         match &error {
             ProposeError::Fatal(fatal) => self.context.fail(fatal.what()),
             ProposeError::NotLeader { .. } => {}
-            // Unknown: it may be committed yet. What is applied by then is dropped before the next batch, and what is
-            // not is recognised by apply.
+            // After `Unknown`, the batch may still commit. Records that are applied in time are dropped from the next
+            // batch, and apply recognises the rest as duplicates.
             ProposeError::Unknown(_) | ProposeError::Unavailable(_) | ProposeError::TooLarge { .. } => {
                 if term.is_to_tell() {
                     tracing::warn!(%error, records = records.len(), "a batch was not proposed; its records stay queued");
@@ -282,15 +286,15 @@ impl Sequencer {
 
 // ---- Records that wait for this node, the leader, to sequence them
 
-/// What a record takes beside its bytes, at least: many short ones must not be free.
+/// The minimum size charged for a record, so that many tiny records cannot bypass the memory limit.
 const RECORD_BYTES_MIN: usize = 128;
 
-/// The leader's queue. A record is in it once, from [`push`](Self::push) until [`done`](Self::done).
+/// The leader's queue. It ignores duplicates of a record from [`push`](Self::push) until [`done`](Self::done).
 #[derive(Debug)]
 pub(crate) struct Queue {
     inner: Arc<Mutex<Inner>>,
     bytes_max: usize,
-    /// Something was pushed.
+    /// Notified when a record is pushed.
     pub(crate) pushed: Notify,
 }
 
@@ -299,14 +303,14 @@ struct Inner {
     queue: VecDeque<(RecordId, Bytes)>,
     known: HashSet<RecordId>,
     bytes: usize,
-    /// Bytes of records that were taken and are being checked.
+    /// The bytes reserved for records that have been received and are still being checked.
     reserved: usize,
 }
 
 /// A record on its way into a batch.
 pub(crate) type QueuedRecord = (RecordId, Bytes);
 
-/// Room for records that are being checked; given back when it is dropped.
+/// Queue capacity reserved for records that are being checked. It is released on drop.
 #[derive(Debug)]
 pub(crate) struct Reserved {
     inner: Arc<Mutex<Inner>>,
@@ -332,7 +336,8 @@ impl Queue {
         lock(&self.inner)
     }
 
-    /// Room for records that are to be checked before they are pushed, if there is as much: they are in memory already.
+    /// Reserves capacity for records that must be checked before they are pushed, because they already use memory.
+    /// Returns `None` if there is not enough.
     pub(crate) fn reserve<'a>(&self, records: impl Iterator<Item = &'a Bytes>) -> Option<Reserved> {
         let bytes = records.map(|record| record.len().max(RECORD_BYTES_MIN)).sum();
         let mut inner = self.lock();
@@ -344,7 +349,7 @@ impl Queue {
         Some(Reserved { inner: Arc::clone(&self.inner), bytes })
     }
 
-    /// As [`push`](Self::push), into room that was reserved for the record.
+    /// Like [`push`](Self::push), using capacity that was reserved for the record.
     pub(crate) fn push_reserved(&self, reserved: &mut Reserved, id: RecordId, bytes: Bytes) -> bool {
         let part = bytes.len().min(reserved.bytes);
         let mut inner = self.lock();
@@ -356,15 +361,17 @@ impl Queue {
         pushed
     }
 
-    /// Takes a record; true if it is in the queue now. False if there is no room.
+    /// Adds a record. Returns true if it is now queued, and false if the queue is full.
     pub(crate) fn push(&self, id: RecordId, bytes: Bytes) -> bool {
         let pushed = self.lock().push(id, bytes, self.bytes_max);
         self.pushed.notify_one();
         pushed
     }
 
-    /// The next records of a batch, in order of arrival. Those that `is_applied` knows are dropped on the way: a batch
-    /// that is not full shows that nothing else was waiting.
+    /// Takes the records for the next batch, in order of arrival.
+    ///
+    /// Records for which `is_applied` is true are dropped here rather than afterwards, so a batch that is not full
+    /// shows that nothing else was waiting.
     pub(crate) fn take(
         &self,
         records_max: usize,
@@ -388,7 +395,7 @@ impl Queue {
         taken
     }
 
-    /// Puts records back to the front, in their order.
+    /// Returns records to the front of the queue, keeping their order.
     pub(crate) fn put_back(&self, records: Vec<QueuedRecord>) {
         let mut inner = self.lock();
         for record in records.into_iter().rev() {
@@ -396,7 +403,7 @@ impl Queue {
         }
     }
 
-    /// Forgets records that were taken: they are in the ledger, or never will be.
+    /// Releases records that were taken and are now in the ledger, or never will be.
     pub(crate) fn done(&self, records: &[QueuedRecord]) {
         let mut inner = self.lock();
         for (id, bytes) in records {
@@ -404,9 +411,11 @@ impl Queue {
         }
     }
 
-    /// Drops everything once this node leads no more: the nodes that promised the records still have them. Unless it
-    /// `leads` again already. Then they have handed them over for the new term, and would do so again only after
-    /// `reforward_after`. They look whether this node leads before they push, so the answer counts under the lock.
+    /// Clears the queue at the end of a term. The nodes that promised the records still have them.
+    ///
+    /// The queue is kept if this node already `leads` again, because those nodes have then forwarded their records for
+    /// the new term and would only resend them after `reforward_after`. Callers check for leadership before they push,
+    /// so `leads` must be evaluated under the lock.
     pub(crate) fn end_term(&self, leads: impl FnOnce() -> bool) {
         let mut inner = self.lock();
         if !leads() {
@@ -414,7 +423,7 @@ impl Queue {
         }
     }
 
-    /// Records in the queue.
+    /// Returns the number of queued records.
     pub(crate) fn len(&self) -> usize {
         self.lock().queue.len()
     }
@@ -441,32 +450,34 @@ impl Inner {
     }
 }
 
-/// How often a forwarded record with an unknown key is tried again, and how long in between: this leader may be a
-/// moment behind the node that admitted it.
+/// The number of attempts for a forwarded record with an unknown key. This leader may be slightly behind the node that
+/// admitted it.
 const KEY_RETRIES: u32 = 5;
 const KEY_RETRY: Duration = Duration::from_millis(50);
 
-/// Takes the records that other nodes forward to this one, the leader.
+/// Receives the records that other nodes forward to this node as the leader.
 #[derive(Debug)]
 pub(crate) struct Forwarded {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verifier: Arc<Verifier>,
     pub(crate) queue: Arc<Queue>,
-    /// Takes records that are meant for another leader.
+    /// Handles records that are meant for another leader.
     pub(crate) relay: Arc<Relay>,
 }
 
 impl Forwarded {
-    /// Peer service: records from node `from`. Taken means queued for checking: the node that promised them keeps them.
-    /// They count against this node's memory from here on, so that no node can send more than there is room for.
+    /// Handles a peer's `Forward` call, and returns whether the records were accepted.
+    ///
+    /// Accepted only means queued for checking, so the node that promised them must keep them. They count towards the
+    /// queue's memory limit from now on, so that no peer can exceed it.
     pub(crate) fn take(self: &Arc<Self>, from: u32, submissions: &[Bytes]) -> bool {
         let leads = self.context.consensus.get().is_some_and(|consensus| consensus.status().role == Role::Leader);
         if !leads || self.context.is_stopping() || submissions.len() > FORWARD_RECORDS_MAX {
             return false;
         }
         let Some(reserved) = self.queue.reserve(submissions.iter()) else { return false };
-        // Copies: one record must not keep the whole message in memory.
+        // Copy the bytes, so that one record cannot keep the whole message in memory.
         let due = submissions.iter().map(|bytes| Item(bytes.to_vec())).collect();
         let this = Arc::clone(self);
         tokio::spawn(async move { this.check_forwarded(from, due, reserved).await });
@@ -485,7 +496,7 @@ impl Forwarded {
         }
     }
 
-    /// Queues an authentic record; gives it back if a key is missing that may be registered in a moment.
+    /// Queues an authentic record. Returns the item for a retry if it needs a key that may be registered shortly.
     fn queue_forwarded(&self, from: u32, (item, result): Checked, reserved: &mut Reserved) -> Option<Item> {
         match result {
             Ok(authentic) => {
@@ -521,7 +532,7 @@ mod tests {
         pending.push(id, bytes)
     }
 
-    /// Without a quorum, or with a full disk, a leader tries twenty times a second, for as long as that lasts.
+    /// Without a quorum or with a full disk, a leader retries twenty times a second for as long as the problem lasts.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_cannot_propose_does_not_fill_the_log() {
         let mut term = Term::new(5);
@@ -562,8 +573,8 @@ mod tests {
         assert_eq!(pending.lock().reserved, 0);
     }
 
-    /// Deposed and elected again while a batch was in flight: the other nodes hand records over for the new term before the old
-    /// one has ended here.
+    /// A leader that is deposed and re-elected during a proposal receives records for the new term before it has
+    /// finished the old one.
     #[test]
     fn records_for_the_next_term_outlive_the_last() {
         let pending = Queue::new(1_000);

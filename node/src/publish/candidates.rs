@@ -1,5 +1,5 @@
-//! Checkpoint candidates: the notes that this node assembles, one a size, and notes of peers for sizes that it has not
-//! reached yet.
+//! Pending checkpoints ("candidates"): the note that this node assembles for each size, and peers' notes for sizes that
+//! it has not reached yet.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,38 +8,38 @@ use tamga_ledger::note::{SignedNote, UnverifiedCheckpoint};
 
 use crate::view::View;
 
-/// Cuts kept; of older ones nothing is expected any more.
+/// The maximum number of pending checkpoints kept. Older ones are abandoned.
 const CANDIDATES_MAX: usize = 64;
-/// Sizes ahead of this node for which notes are kept, and notes a size.
+/// The maximum number of future sizes for which peers' notes are kept. `EARLY_NOTES_MAX` limits the notes per size.
 const EARLY_SIZES_MAX: usize = 16;
 const EARLY_NOTES_MAX: usize = 16;
 
-/// Whether this node may sign a candidate. The greater wins.
+/// Whether this node may sign a pending checkpoint. Later variants take precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Permission {
-    /// Clocks disagree too much.
+    /// No, because the clocks disagree too much.
     Withheld,
-    /// The end of the ledger as found at a start. Whether it is a checkpoint candidate is known once a peer shows its
-    /// signature over it.
+    /// Only once a peer shows its signature. This is the end of the ledger as found at startup, which may not be a
+    /// checkpoint size.
     WhenShown,
-    /// Apply made it.
+    /// Yes, because apply produced it.
     Granted,
 }
 
-/// A candidate with the note over it.
+/// A pending checkpoint and the note that collects its signatures.
 #[derive(Debug)]
 pub(super) struct Candidate {
     pub(super) note: UnverifiedCheckpoint,
     /// The time of its last entry, ms UTC.
     pub(super) time_ms: u64,
-    /// Until it is published.
+    /// The public view at this size, kept until the checkpoint is published.
     pub(super) view: Option<Arc<View>>,
     pub(super) permission: Permission,
     pub(super) signed: bool,
     pub(super) published: bool,
-    /// Signature lines that the archive has.
+    /// The number of signature lines in the archived note.
     archived_lines: usize,
-    /// How often the others were asked for lines that were missing after it was published.
+    /// How many times peers have been asked for missing signatures since publication.
     pub(super) asked: u8,
 }
 
@@ -58,7 +58,7 @@ impl Candidate {
     }
 }
 
-/// The checkpoint candidates by size, and notes of peers that are ahead.
+/// The pending checkpoints by size, and the notes from peers that are ahead of this node.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
     by_size: BTreeMap<u64, Candidate>,
@@ -74,25 +74,27 @@ impl Candidates {
         self.by_size.get_mut(&size)
     }
 
-    /// The newest candidate.
+    /// Returns the size of the newest pending checkpoint.
     pub(super) fn newest(&self) -> Option<u64> {
         self.by_size.last_key_value().map(|(size, _)| *size)
     }
 
-    /// The largest note that fits, of the candidates here and of sizes that this node has not reached.
+    /// Returns the largest note for which `fits` is true, including notes for sizes that this node has not reached.
     pub(super) fn newest_of(&self, fits: impl Fn(&UnverifiedCheckpoint) -> bool) -> Option<&UnverifiedCheckpoint> {
         let early = self.early.values().rev().flatten().find(|note| fits(note));
         early.or_else(|| self.by_size.values().rev().map(|candidate| &candidate.note).find(|note| fits(note)))
     }
 
-    /// The newest candidate that this node has signed, if it is not published yet.
+    /// Returns the newest checkpoint that this node has signed, unless it is already published.
     pub(super) fn newest_unpublished(&self) -> Option<(u64, &Candidate)> {
         let newest = self.by_size.iter().rev().find(|(_, candidate)| candidate.signed);
         newest.map(|(size, candidate)| (*size, candidate)).filter(|(_, candidate)| !candidate.published)
     }
 
-    /// Adds a candidate; returns the notes that came early. Of a known candidate only the permission to sign is taken
-    /// over: one that was withheld is signed once the leader repeats it at a time that agrees.
+    /// Adds a pending checkpoint and returns the peers' notes that arrived early for it.
+    ///
+    /// If the size is already known, only its permission and a missing view are updated. So a withheld checkpoint is
+    /// signed once the leader repeats it with an acceptable time.
     pub(super) fn add(&mut self, size: u64, candidate: Candidate) -> Vec<UnverifiedCheckpoint> {
         if let Some(known) = self.by_size.get_mut(&size) {
             if known.permission != Permission::Withheld || candidate.permission == Permission::Granted {
@@ -106,7 +108,7 @@ impl Candidates {
             self.by_size.pop_first();
         }
         let notes = self.early.remove(&size).unwrap_or_default();
-        // Smaller sizes are not candidates any more.
+        // Smaller sizes can no longer become checkpoints.
         self.early = self.early.split_off(&size);
         notes
     }
@@ -115,7 +117,7 @@ impl Candidates {
     pub(super) fn add_early(&mut self, note: UnverifiedCheckpoint) {
         let size = note.claimed().size.get();
         if self.early.len() >= EARLY_SIZES_MAX && !self.early.contains_key(&size) {
-            // Far ahead of this node. The nearest sizes are reached first, so they are kept.
+            // The peers are far ahead. Keep the nearest sizes, because this node reaches them first.
             match self.early.last_key_value() {
                 Some((last, _)) if *last > size => self.early.pop_last(),
                 _ => return,
@@ -127,7 +129,7 @@ impl Candidates {
         }
     }
 
-    /// Notes a published size. Views of it and of smaller sizes are not needed any more.
+    /// Marks a size as published, and drops the views up to that size, which are no longer needed.
     pub(super) fn published(&mut self, size: u64, note: &SignedNote) {
         for (_, candidate) in self.by_size.range_mut(..=size) {
             candidate.view = None;
@@ -138,16 +140,17 @@ impl Candidates {
         self.archived(size, note);
     }
 
-    /// The archive has this note of that size.
+    /// Records that `note` is now archived for this size.
     pub(super) fn archived(&mut self, size: u64, note: &SignedNote) {
         let Some(candidate) = self.by_size.get_mut(&size) else { return };
-        // Of one text: what was verified was made from the note in hand, or is the same checkpoint from elsewhere.
+        // The texts should match: the archived note was either built from this one or is the same checkpoint from
+        // elsewhere.
         let known = candidate.note.merge(note).is_ok();
         candidate.archived_lines =
             if known { note.signatures().len() } else { candidate.note.note().signatures().len() };
     }
 
-    /// Published candidates with signatures that the archive does not have.
+    /// Returns the sizes of published checkpoints that have gained signatures since they were archived.
     pub(super) fn grown(&self) -> Vec<u64> {
         let grown = |candidate: &Candidate| {
             candidate.published && candidate.note.note().signatures().len() > candidate.archived_lines
@@ -155,7 +158,7 @@ impl Candidates {
         self.by_size.iter().filter(|(_, candidate)| grown(candidate)).map(|(size, _)| *size).collect()
     }
 
-    /// The newest candidate, if it is published.
+    /// Returns the newest checkpoint, if it is published.
     pub(super) fn newest_published(&mut self) -> Option<&mut Candidate> {
         self.by_size.values_mut().next_back().filter(|candidate| candidate.published)
     }

@@ -1,19 +1,22 @@
-//! Before this node signs anything, it asks the others what its cosigner keys have signed last.
+//! Before this node signs anything, it asks the others what its cosigner keys last signed.
 //!
 //! ```text
-//! start ─► ask every other node: the highest note under my key? ─► verified under that very key
-//!             │ enough organisations have answered                     │ above my memory: adopted, durably, before anything is signed
-//!             ▼                                                        │ same size, other text: the key is silent from here on
-//!          may sign                                                    ▼ reached by my ledger with other roots: silent too
+//! start ─► ask every other node: the highest note signed by my key? ─► verified with that key
+//!             │ enough organisations have answered      │ above my last-signed state: durably adopted before signing
+//!             ▼                                         │ same size, different text: the key stops signing
+//!          may sign                                     ▼ my ledger has other roots at that size: it stops too
 //! ```
 //!
-//! A signature beyond the ledger as well means that the whole folder is a backup, and the node stops ([`rollback`]).
+//! A signature that is also beyond the ledger means that the whole folder is a backup, and the node stops
+//! ([`rollback`]).
 //!
-//! A cosigning memory that was restored from a backup, or lost, is behind what its key has signed. Signing on from there
-//! could contradict a published checkpoint. Every published checkpoint was signed by a quorum. Once the organisations that
-//! have answered form a quorum together with this node's own, at least one honest organisation is in both, and it knows the
-//! checkpoint. A checkpoint that was signed and never published may be forgotten by all: to sign below it contradicts
-//! nothing. Waiting for a quorum costs nothing, because nothing is published without one.
+//! A last-signed state that was lost or restored from a backup lags behind what its key has signed, and signing from
+//! there could contradict a published checkpoint. Every published checkpoint was signed by a quorum. Once the
+//! organisations that have answered form a quorum with this node's own, at least one honest organisation is in both
+//! quorums and knows that checkpoint.
+//!
+//! Everyone may have forgotten a checkpoint that was signed but never published, and signing below it contradicts
+//! nothing. Waiting for a quorum costs nothing, because nothing can be published without one.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,13 +32,13 @@ use super::Checkpoints;
 use super::memory::Shown;
 use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 
-/// Longest note taken.
+/// The maximum size of a note accepted from a peer.
 const NOTE_BYTES_MAX: usize = 32 * 1024;
-/// Most archived checkpoints that one request may make this node read.
+/// The maximum number of archived checkpoints that one request may make this node read.
 const ARCHIVE_READS_MAX: usize = 2_048;
 
 impl Checkpoints {
-    /// Asks all other nodes, each until it has answered once.
+    /// Asks every other node, retrying until each has answered once.
     pub(crate) async fn confirm_last_signed(self: Arc<Self>) {
         if self.cosigning.keys.is_empty() {
             return;
@@ -79,7 +82,7 @@ impl Checkpoints {
         trust.policy().satisfied_by_organisations(names.map(|node| node.organisation.as_str()))
     }
 
-    /// Asks one node about every key of this one; whether it has answered about all.
+    /// Asks one peer about each of this node's keys, and returns whether it answered for all of them.
     async fn ask_last_signed(self: &Arc<Self>, peer: u32, size_at_start: u64) -> bool {
         for place in 0..self.cosigning.keys.len() {
             let Some(key) = self.cosigning.keys.get(place).map(|(_, key)| *key) else { continue };
@@ -123,7 +126,7 @@ impl Checkpoints {
                 let size = checkpoint.size;
                 tracing::warn!(peer, %size, "this node's key has signed more than its last-signed state says: adopted");
                 metrics::counter!("tamga_cosigning_memory_adopted_total").increment(1);
-                // Crash before it is durable: nothing was signed, and the next start asks again.
+                // After a crash before this is durable, nothing has been signed and the next start asks again.
                 if let Err(error) = self.context.seams.blocking.run(move || write.perform()).await {
                     let what = format!("the cosigning memory cannot be written: {error}; check the disk and restart");
                     inner.stopped = Some(what.clone());
@@ -142,7 +145,7 @@ impl Checkpoints {
         }
     }
 
-    /// Stops this node for good: its folder is older than what it has acknowledged.
+    /// Stops this node permanently, because its folder is older than what it has acknowledged.
     async fn stop_as_rolled_back(&self) {
         let context = Arc::clone(&self.context);
         let mark = move || rollback::mark(context.seams.disk.as_ref(), &context.data_dir);
@@ -153,7 +156,7 @@ impl Checkpoints {
         self.context.fail(&rollback::rollback_error(self.context.node).to_string());
     }
 
-    /// Peer service: the highest note known here that a key has signed; empty for none.
+    /// Answers a peer with the highest known note that `key` has signed, or an empty string if there is none.
     pub(crate) async fn highest_cosigned(self: &Arc<Self>, key: &PublicKey) -> String {
         let in_hand = {
             let inner = self.cosigning.inner.lock().await;
@@ -169,7 +172,7 @@ impl Checkpoints {
         in_hand.into_iter().chain(archived).max_by_key(|(size, _)| *size).map(|(_, note)| note).unwrap_or_default()
     }
 
-    /// The end of the ledger may be signed now, if a peer shows that it is a checkpoint candidate.
+    /// Takes over what peers have published, now that signing is allowed. Does nothing during a catch-up.
     async fn register_tail_again(self: &Arc<Self>) {
         if !self.context.catching_up.load(std::sync::atomic::Ordering::SeqCst) {
             self.take_over_published().await;

@@ -1,13 +1,16 @@
-//! Cosigning memory: the highest checkpoint this node's key has ever signed, durable before the signature leaves.
+//! The last-signed state ("memory") of a cosigner key: the highest checkpoint that it has ever signed. It is durable
+//! before the signature is released.
 //!
-//! Two slots of one file, written in turn, each with a checksum and a counter. A crash tears one slot at most; the other
-//! one still holds what was signed before, and the torn one's signature never left. The file comes into being whole, by a
-//! rename, with a first slot that says "nothing signed": so two unreadable slots are never the work of a crash.
+//! The file has two slots that are written alternately, each with a checksum and a counter. A crash tears at most one
+//! slot. The other still holds the previous checkpoint, and the signature for the torn one was never released. The file
+//! is created atomically by a rename, with a first slot that says "nothing signed", so a crash can never leave both
+//! slots unreadable.
 //!
-//! Each cosigner key has its own: `cosigning` is the one of the key that made it, `cosigning-<key id>` those of keys that came
-//! later. A memory that is behind what others have seen of its key takes that over before anything is signed (`confirm_last_signed`).
+//! Each cosigner key has its own file: `cosigning` for the key that created it, and `cosigning-<key id>` for later
+//! keys. If peers have seen a higher signature than the file records, it is adopted before anything is signed
+//! (`confirm_last_signed`).
 //!
-//! Invariants: a smaller size is never signed; the same size only with the same text.
+//! Invariant: a key never signs a smaller size, and only signs the same size again with the same text.
 
 use std::io;
 use std::path::Path;
@@ -21,11 +24,11 @@ use tamga_platform::planted;
 use crate::core::CoreError;
 
 const MAGIC: &[u8; 8] = b"TAMGACM1";
-/// Slots do not share a sector.
+/// The size of a slot, chosen so that the two slots never share a sector.
 const SLOT_BYTES: u64 = 4_096;
 const RECORD_BYTES: usize = 8 + 8 + 16 + 8 + 32 + 4;
 
-/// What was signed last.
+/// A summary of a signed checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Signed {
     pub(crate) size: u64,
@@ -40,7 +43,7 @@ impl Signed {
     }
 }
 
-/// What one cosigner key has signed last, on disk.
+/// The durable last-signed state of one cosigner key.
 #[derive(Debug)]
 pub(crate) struct Memory {
     file: Arc<dyn DiskFile>,
@@ -48,20 +51,21 @@ pub(crate) struct Memory {
     counter: u64,
     signed: Option<Signed>,
     floor: u64,
-    /// Signed before this process began, or shown by a peer, and not compared with this node's ledger yet.
+    /// A checkpoint signed before this process started, or shown by a peer, that has not been compared with this node's
+    /// ledger yet.
     unchecked: Option<Signed>,
-    /// Why this key signs nothing any more.
+    /// Why this key has stopped signing, if it has.
     silent: Option<String>,
 }
 
-/// What a checkpoint that the key has signed is to its memory.
+/// How a checkpoint that the key has signed relates to its last-signed state.
 #[derive(Debug)]
 pub(crate) enum Shown {
-    /// Remembered, or below what is.
+    /// It is the recorded checkpoint or a smaller one.
     Known,
-    /// Above: to be made durable before anything else is signed.
+    /// It is larger. The write must be performed before anything else is signed.
     Higher(Write),
-    /// Another text of the size that is remembered.
+    /// It has the recorded size but a different text.
     Contradicts,
 }
 
@@ -77,7 +81,7 @@ pub(crate) enum Forbidden {
 }
 
 impl Memory {
-    /// Opens a key's memory in a node's folder.
+    /// Opens the last-signed state of `key` in a node's folder.
     pub(crate) fn open_for(disk: &dyn Disk, folder: &Path, key: &PublicKey, floor: u64) -> Result<Self, CoreError> {
         let (id, first) = (key.id(), folder.join("cosigning"));
         let own = folder.join(format!("cosigning-{}", hex::encode(id.0)));
@@ -87,13 +91,15 @@ impl Memory {
         };
         let of_another = match owner(disk, &first).map_err(io("look into", &first))? {
             Some(owner) => owner != id,
-            // Damaged or not there: whose it is, is unknown; opening says so.
+            // The first file is damaged or missing, so its owner is unknown. Use the key's own file if there is one.
+            // Otherwise `open` handles the first.
             None => !is_absent(disk, &own).map_err(io("look for", &own))?,
         };
         Self::open(disk, if of_another { &own } else { &first }, id, floor)
     }
 
-    /// Opens the memory. A new one starts at `floor`, the size of the latest checkpoint this node knows to be published.
+    /// Opens or creates the state file. Nothing below `floor`, the latest size that this node knows to be published,
+    /// will be signed.
     pub(crate) fn open(disk: &dyn Disk, path: &Path, key: KeyId, floor: u64) -> Result<Self, CoreError> {
         let io = |action| move |source| CoreError::Io { action, path: path.to_owned(), source };
         let damaged = |what: &str| CoreError::Damaged { path: path.to_owned(), what: what.to_owned() };
@@ -101,7 +107,7 @@ impl Memory {
             if floor > 0 {
                 tracing::warn!(path = %path.display(), floor, "the cosigning memory is new although the ledger is not");
             }
-            // Crash within: no memory or a whole one, and nothing was signed yet.
+            // A crash here leaves either no file or a complete one, and nothing has been signed yet.
             disk.replace(path, &first_bytes(key)).map_err(io("create"))?;
         }
         // The process that created it may have crashed before the folder was synced. Without the sync a power loss could
@@ -130,7 +136,7 @@ impl Memory {
         self.signed.map_or(0, |signed| signed.size)
     }
 
-    /// Whether a checkpoint may be signed.
+    /// Checks whether a checkpoint may be signed.
     pub(crate) fn check(&self, checkpoint: &Checkpoint) -> Result<(), Forbidden> {
         if let Some(silent) = &self.silent {
             return Err(Forbidden::Silent(silent.clone()));
@@ -149,7 +155,7 @@ impl Memory {
         }
     }
 
-    /// Takes over a checkpoint that this key has signed, as a peer shows it.
+    /// Compares a checkpoint that a peer shows this key to have signed, and adopts it if it is larger.
     pub(crate) fn shown(&mut self, checkpoint: &Checkpoint) -> Shown {
         let shown = Signed::of(checkpoint);
         if shown.size < self.size() || self.signed == Some(shown) || shown.size == 0 {
@@ -167,22 +173,23 @@ impl Memory {
         }
     }
 
-    /// What the key has signed before and is still to be compared with this node's ledger.
+    /// Returns the earlier signed checkpoint that still has to be compared with this node's ledger.
     pub(crate) const fn unchecked(&self) -> Option<Signed> {
         self.unchecked
     }
 
-    /// The ledger has what was signed.
+    /// Records that the ledger matches the earlier signed checkpoint.
     pub(crate) fn agrees(&mut self) {
         self.unchecked = None;
     }
 
-    /// Nothing is signed with this key any more.
+    /// Stops this key from signing anything further.
     pub(crate) fn silence(&mut self, why: String) {
         self.silent.get_or_insert(why);
     }
 
-    /// What is to be written before `checkpoint` may be signed; none if it was signed before.
+    /// Records `checkpoint` as signed, and returns the write that must be performed before signing it. Returns `None`
+    /// if it is already recorded.
     pub(crate) fn remember(&mut self, checkpoint: &Checkpoint) -> Option<Write> {
         let signed = Signed::of(checkpoint);
         if self.signed == Some(signed) {
@@ -194,8 +201,7 @@ impl Memory {
     }
 }
 
-/// The highest size that each of these keys has signed, as the memories in a node's folder say; 0 for none. For a node that
-/// is not running; writes nothing.
+/// Reads the highest size that each key has signed from a stopped node's folder, with 0 for none. Writes nothing.
 pub(crate) fn cosigned_sizes(
     disk: &dyn Disk,
     folder: &Path,
@@ -252,7 +258,7 @@ pub(crate) struct Write {
 }
 
 impl Write {
-    /// Writes and syncs; blocks. After an error nothing may be signed any more.
+    /// Writes and syncs the slot. Blocks. After an error, nothing more may be signed.
     pub(crate) fn perform(&self) -> io::Result<()> {
         let offset = (self.slot.counter % 2) * SLOT_BYTES;
         let mut bytes = [0; SLOT_BYTES as usize];
@@ -296,7 +302,7 @@ impl Slot {
     }
 }
 
-/// Whether there is no memory yet. An empty file is one of version 0.1 that never signed.
+/// Returns whether the state does not exist yet. An empty file was left by version 0.1 for a key that never signed.
 fn is_absent(disk: &dyn Disk, path: &Path) -> io::Result<bool> {
     match disk.open(path, Open::Read) {
         Ok(file) => Ok(file.len()? == 0),
@@ -305,7 +311,7 @@ fn is_absent(disk: &dyn Disk, path: &Path) -> io::Result<bool> {
     }
 }
 
-/// The key that a memory belongs to, as far as it can be read.
+/// Returns the key that a state file belongs to, if any slot is readable.
 fn owner(disk: &dyn Disk, path: &Path) -> io::Result<Option<KeyId>> {
     if is_absent(disk, path)? {
         return Ok(None);
@@ -315,7 +321,7 @@ fn owner(disk: &dyn Disk, path: &Path) -> io::Result<Option<KeyId>> {
     Ok(slots.into_iter().filter_map(|slot| slot.ok().flatten()).map(|slot| slot.key).next())
 }
 
-/// A memory of nothing.
+/// Returns the contents of a new file, which records that nothing has been signed.
 fn first_bytes(key: KeyId) -> Vec<u8> {
     let nothing = Slot { counter: 0, key, signed: Signed { size: 0, text: [0; 32] } };
     let mut bytes = vec![0; 2 * SLOT_BYTES as usize];
@@ -323,7 +329,7 @@ fn first_bytes(key: KeyId) -> Vec<u8> {
     bytes
 }
 
-/// The slot's content; none if it is empty, torn or damaged.
+/// Reads a slot. Returns `None` if it is empty, torn or damaged.
 fn read_slot(file: &dyn DiskFile, slot: u64) -> io::Result<Option<Slot>> {
     let mut bytes = [0; RECORD_BYTES];
     file.read_exact_at(&mut bytes, slot * SLOT_BYTES)?;
@@ -444,7 +450,7 @@ mod tests {
         assert_eq!(open(2).size(), 0);
         sign(&mut open(2), &checkpoint(3, 1));
         assert_eq!((open(1).size(), open(2).size(), open(3).size()), (7, 3, 0));
-        // The first one's is lost: the others' are still their own.
+        // Losing the first key's file does not affect the other keys.
         disk.remove(&folder.join("cosigning")).unwrap();
         assert_eq!(open(2).size(), 3);
     }

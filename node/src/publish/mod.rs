@@ -1,27 +1,29 @@
-//! From a checkpoint candidate to a published checkpoint.
+//! Turns pending checkpoints into published ones.
 //!
-//! A *candidate* is a size at which all nodes sign: the leader ends a batch there, and apply computes the roots.
+//! A pending checkpoint (a "candidate" in the code) is a size at which all nodes sign. The leader ends a batch there,
+//! and apply computes the roots.
 //!
 //! ```text
-//! candidate ─► note ─► may this node sign? ─► memory durable ─► cosignature ─► offered to all peers
+//! pending ─► note ─► may this node sign? ─► last-signed state durable ─► cosignature ─► offered to all peers
 //!                                                                                    │ theirs, verified
 //!    published ◄── watch ◄── store synced, checkpoint archived ◄── log signature ◄── policy satisfied
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `memory` | what this key has signed, durable before a signature leaves |
-//! | `candidates` | the candidates and their notes, and notes of peers that are ahead |
-//! | `clocks` | whether a batch's time says that the leader's clock is wrong |
-//! | `backdating` | whether a candidate covers an entry that was dated back |
-//! | `sign` | whether to sign, and signing: as a cosigner, and as the log |
-//! | `confirm_last_signed` | what others have seen of this node's keys, asked before anything is signed |
-//! | `exchange` | offers to and from peers; divergence |
-//! | `publisher` | a satisfied policy becomes a published checkpoint; signatures that come after that, also of outside witnesses; receipts |
-//! | `missing` | whose signature the newest candidate lacks |
-//! | [`witnesses`] | outside witnesses, asked to cosign what is published |
+//! | `memory` | each key's last-signed state, which is durable before a signature is released |
+//! | `candidates` | pending checkpoints and their notes, and notes from peers that are ahead |
+//! | `clocks` | decides whether a batch's time shows that the leader's clock is wrong |
+//! | `backdating` | detects a checkpoint that covers a backdated entry |
+//! | `sign` | decides whether to sign, and signs as a cosigner and as the log |
+//! | `confirm_last_signed` | asks peers what this node's keys have signed, before signing anything |
+//! | `exchange` | exchanges signatures with peers, and detects divergence |
+//! | `publisher` | publishes once the policy is satisfied; adds late and outside signatures; builds receipts |
+//! | `missing` | tracks whose signature the newest pending checkpoint lacks |
+//! | [`witnesses`] | asks outside witnesses to cosign published checkpoints |
 //!
-//! All nodes have the same candidates, so all sign the same texts. If one is not published, a later one is.
+//! All nodes have the same pending checkpoints, so they all sign the same texts. If one is never published, a later one
+//! covers its entries.
 
 mod backdating;
 mod candidates;
@@ -63,28 +65,28 @@ use crate::leader::clocks::wait_for_peer_clock;
 use crate::roster::members::Members;
 use crate::view::View;
 
-/// A size to be published, as apply hands it over.
+/// A pending checkpoint, as produced by apply.
 #[derive(Debug, Clone)]
 pub(crate) struct CheckpointCandidate {
     pub(crate) head: TreeHead,
     /// The time of its last entry, ms UTC.
     pub(crate) time_ms: u64,
-    /// The public figures at that size. None far behind the end of the log: such candidates are not signed.
+    /// The public figures at that size. `None` if it is far behind the end of the log, in which case it is not signed.
     pub(crate) view: Option<Arc<View>>,
-    /// This clock less the batch's time.
+    /// This node's clock minus the batch's time.
     pub(crate) skew_ms: i64,
-    /// Whether that says something about the leader's clock ([`clocks`]).
+    /// Whether `skew_ms` reflects the leader's clock ([`clocks`]).
     pub(crate) comparable: bool,
 }
 
-/// This node's part in cosigning.
+/// This node's cosigning keys and state.
 #[derive(Debug)]
 pub(crate) struct Cosigning {
-    /// This node's cosigner keys, with their public halves. Which of them sign, the policies in force say.
+    /// This node's cosigner keys, with their public keys. The policies in force determine which of them sign.
     keys: Vec<(NodeSigner, PublicKey)>,
-    /// Its log keys.
+    /// This node's log keys.
     logs: Vec<NodeSigner>,
-    /// One thing at a time: signing and publishing write files in order.
+    /// Serialises signing and publishing, whose file writes must happen in order.
     inner: Mutex<Inner>,
     standing: Lock<CosigningStatus>,
     /// When this process first needed to know the cluster's time.
@@ -94,16 +96,16 @@ pub(crate) struct Cosigning {
 #[derive(Debug)]
 struct Inner {
     candidates: Candidates,
-    /// One a key, in their order.
+    /// The last-signed state of each key, in the order of `keys`.
     memories: Vec<Memory>,
     signed_time: SignedTime,
     /// Size of the latest published checkpoint.
     published: u64,
-    /// Why this node signs nothing any more.
+    /// Why this node has stopped signing, if it has.
     stopped: Option<String>,
 }
 
-/// For the status.
+/// The cosigning part of the node's status.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CosigningStatus {
     pub(crate) cosigned_size: u64,
@@ -111,13 +113,13 @@ pub(crate) struct CosigningStatus {
     pub(crate) diverged: bool,
     /// A peer has proven that the data folder is an older copy.
     pub(crate) rolled_back: bool,
-    /// Enough organisations have said what they remember of this node's keys; nothing is signed before.
+    /// Whether enough organisations have reported what this node's keys last signed. Nothing is signed until then.
     pub(crate) confirmed: bool,
-    /// Why a key signs nothing any more.
+    /// Why a key has stopped signing, if one has.
     pub(crate) silent: Option<String>,
-    /// The candidate that was looked at last was not signed: records that this node has promised come first.
+    /// Whether the last pending checkpoint was left unsigned because it lacks records that this node has promised.
     pub(crate) lacks_promised: bool,
-    /// Whose signature the newest candidate lacks.
+    /// The cosigners that have not signed the newest pending checkpoint.
     pub(crate) missing: Vec<MissingCosigner>,
 }
 
@@ -129,7 +131,8 @@ impl Inner {
 }
 
 impl Cosigning {
-    /// `confirmed`: sign without asking the other nodes what these keys have signed last.
+    /// Creates the cosigning state. If `confirmed` is true, signing starts without asking peers what these keys last
+    /// signed.
     pub(crate) fn new(
         cosigners: Vec<(NodeSigner, Memory)>,
         logs: Vec<NodeSigner>,
@@ -164,18 +167,18 @@ impl Cosigning {
         self.keys.iter().any(|(_, key)| policy.witnesses().iter().any(|one| *one.key.key_bytes() == key.0))
     }
 
-    /// The log keys of this node that a policy names; the registered one may not be here.
+    /// Returns this node's log keys that `policy` names. There may be none, if the node lacks its registered key.
     fn logs_under<'a>(&'a self, policy: &'a Policy) -> impl Iterator<Item = &'a NodeSigner> {
         self.logs.iter().filter(|key| policy.logs().iter().any(|log| *log.key.key_bytes() == key.public_key().0))
     }
 
-    /// For the status.
+    /// Returns the cosigning status.
     pub(crate) fn standing(&self) -> CosigningStatus {
         self.standing.read().clone()
     }
 }
 
-/// Brings checkpoint candidates of this node to publication, together with the other nodes. See the module.
+/// Works with the other nodes to publish pending checkpoints. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Checkpoints {
     pub(crate) context: Arc<Context>,
@@ -198,7 +201,7 @@ impl Checkpoints {
             tokio::select! {
                 candidate = candidates.recv() => {
                     let Some(mut newest) = candidate else { return };
-                    // Behind: register all, sign the newest only.
+                    // If there is a backlog, register every checkpoint but only sign the newest.
                     while let Ok(next) = candidates.try_recv() {
                         self.register(std::mem::replace(&mut newest, next)).await;
                     }
@@ -217,7 +220,7 @@ impl Checkpoints {
         }
     }
 
-    /// This node has caught up: from now on it signs.
+    /// Starts signing, now that this node has caught up.
     pub(crate) async fn caught_up(self: &Arc<Self>) {
         self.context.catching_up.store(false, Ordering::SeqCst);
         if self.catchup.is_catch_up_unfinished() {
@@ -233,11 +236,11 @@ impl Checkpoints {
         Checkpoint { origin: self.context.trust.origin().clone(), size: head.size, roots: head.roots }
     }
 
-    /// Registers a candidate.
+    /// Registers a pending checkpoint.
     pub(super) async fn register(self: &Arc<Self>, candidate: CheckpointCandidate) {
         let withheld = self.withheld(&candidate);
         self.cosigning.standing.write().withheld.clone_from(&withheld);
-        // Far behind the end of the log: a later candidate will be signed.
+        // A checkpoint without a view is far behind the end of the log. A later one will be signed instead.
         let Some(view) = candidate.view.clone() else { return };
         let permission = if withheld.is_none() { Permission::Granted } else { Permission::Withheld };
         self.add_candidate(&candidate, view, permission).await;
@@ -264,7 +267,7 @@ impl Checkpoints {
         }
     }
 
-    /// Why this candidate is not signed, if it is not: the clocks disagree too much.
+    /// Returns the reason for withholding this node's signature if the clocks disagree too much.
     fn withheld(&self, candidate: &CheckpointCandidate) -> Option<String> {
         let skew_ms = candidate.skew_ms.unsigned_abs();
         if !candidate.comparable || skew_ms < self.context.tuning.skew_warn_ms {
@@ -280,8 +283,8 @@ impl Checkpoints {
         Some(format!("clock skew of {skew} ms against sequenced time"))
     }
 
-    /// After a restart the end of the ledger may be a checkpoint candidate that was never published. It is registered, and
-    /// signed once a peer shows its own signature over it.
+    /// Registers the end of the ledger after a restart, because it may be a pending checkpoint that was never
+    /// published. It is only signed once a peer shows its own signature for it.
     pub(super) async fn register_tail(self: &Arc<Self>) {
         let this = Arc::clone(self);
         let (head, time_ms, view) = self
@@ -289,7 +292,7 @@ impl Checkpoints {
             .seams
             .blocking
             .run(move || {
-                // Apply waits meanwhile, so that head and view are of one size.
+                // Holding the lock blocks apply, so the head and the view have the same size.
                 let state = this.ledger.state.read();
                 (state.head(), state.time_ms(), this.ledger.views.compute(&state))
             })
@@ -301,7 +304,7 @@ impl Checkpoints {
         self.add_candidate(&candidate, view, Permission::WhenShown).await;
     }
 
-    /// Signs the newest candidate, if it may be signed, and offers it.
+    /// Signs the newest pending checkpoint if that is allowed, and offers the signature to the peers.
     pub(super) async fn sign_newest(self: &Arc<Self>) {
         if self.context.is_catching_up() {
             return;

@@ -1,8 +1,8 @@
-//! A note that satisfies the policy becomes the published checkpoint; the first one that covers a policy epoch has to satisfy
-//! the policies on both sides of it.
+//! Publishes a checkpoint once its note satisfies the trust policy. The first one that covers a policy epoch must
+//! satisfy both the old and the new policy.
 //!
-//! Crash before the archive is synced: the checkpoint is published by others or taken over from them after the restart.
-//! Crash after it: the restart serves it.
+//! After a crash before the archive is synced, the other nodes publish the checkpoint and this node takes it over from
+//! them. After a later crash, the restarted node serves it from its archive.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ use crate::leader::clocks::corrected_ms;
 use crate::roster::members::Members;
 use crate::view::View;
 
-/// Archives checkpoints that satisfy the policy, and shows them to readers. See the module.
+/// Archives checkpoints that satisfy the policy, and serves them to readers. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct Publisher {
     pub(crate) context: Arc<Context>,
@@ -37,8 +37,8 @@ pub(crate) struct Publisher {
 }
 
 impl Publisher {
-    /// Publishes the note of that size if the policy is satisfied; whether it did. Signatures that come later are
-    /// archived in rounds ([`complete`](Self::complete)).
+    /// Publishes the note of this size if it satisfies the policy, and returns whether it did. Later signatures are
+    /// archived periodically by [`complete`](Self::complete).
     pub(super) async fn publish_if_satisfied(self: &Arc<Self>, inner: &mut Inner, size: u64) -> bool {
         let Some(candidate) = inner.candidates.get(size).filter(|candidate| !candidate.published) else { return false };
         if size < inner.published {
@@ -47,7 +47,7 @@ impl Publisher {
         let trust = self.members.trust_now();
         let (published, at) = (inner.published.min(size), candidate.note.claimed().size);
         let mut due = trust.policies_due(TreeSize::new(published).unwrap_or(TreeSize::ZERO), at);
-        // A node whose log key readers do not know shows the note once another node has signed it as the log.
+        // If readers do not know this node's log key, wait until another node has signed the note as the log.
         let own_log = self.cosigning.logs_under(trust.policy_at(at)).next().is_some();
         let logged = |logs: &[_]| !logs.is_empty() || own_log || trust.policy().logs().is_empty();
         let satisfies = |policy: &Policy| {
@@ -61,7 +61,8 @@ impl Publisher {
         inner.candidates.get(size).is_some_and(|candidate| candidate.published)
     }
 
-    /// Archives and shows the note of that size, or archives it again with what has come since.
+    /// Archives and serves the note of this size. If it is already published, archives it again with any new
+    /// signatures.
     pub(super) async fn publish(self: &Arc<Self>, inner: &mut Inner, size: u64) {
         let Some(candidate) = inner.candidates.get(size).filter(|_| inner.stopped.is_none()) else { return };
         let Some(verified) = self.sealed(candidate.note.clone()).await else { return };
@@ -72,7 +73,7 @@ impl Publisher {
                 (Arc::clone(&latest.view), Some(latest.published_ms))
             }
             (Some(view), _) => (Arc::clone(view), None),
-            // Late signatures of an older one: archived, not shown.
+            // Late signatures for an older checkpoint are archived, but it does not become the latest again.
             (None, _) => {
                 self.archive(verified, None).await;
                 return inner.candidates.archived(size, &note);
@@ -91,8 +92,9 @@ impl Publisher {
         }
     }
 
-    /// Whether the newest candidate is held up by a policy epoch that others have got over: it satisfies the policy in force, and no
-    /// checkpoint known here joins that one to the policy before.
+    /// Returns whether the newest pending checkpoint is blocked by a policy change that other nodes have already
+    /// passed. It satisfies the current policy, but this node has no checkpoint that links that policy to the previous
+    /// one.
     pub(super) async fn lacks_crossing(&self) -> bool {
         let inner = self.cosigning.inner.lock().await;
         let trust = self.members.trust_now();
@@ -109,7 +111,7 @@ impl Publisher {
         trust.policies_due(before, at).count() > 1 && standing.is_ok_and(|standing| standing.evaluation.satisfied)
     }
 
-    /// Takes over from peers the checkpoints that satisfy the policies on both sides of an epoch.
+    /// Fetches from peers the checkpoints that satisfy both the old and the new policy at each policy change.
     pub(super) async fn cross(self: &Arc<Self>) {
         for peer in self.members.peers.ids() {
             let Some(history) = self.members.learn_history(peer).await else { continue };
@@ -139,7 +141,7 @@ impl Publisher {
         }
     }
 
-    /// Shows a checkpoint that others published and that this node's ledger was brought to.
+    /// Serves a checkpoint that other nodes published and to which this node has caught up.
     pub(crate) async fn adopt(self: &Arc<Self>, verified: VerifiedCheckpoint, view: Arc<View>) {
         let size = verified.checkpoint().size.get();
         let mut inner = self.cosigning.inner.lock().await;
@@ -152,7 +154,7 @@ impl Publisher {
         inner.candidates.published(size, &note);
     }
 
-    /// The note with this node's log signature, verified as any reader would.
+    /// Adds this node's log signature to the note, and verifies the result as a reader would.
     async fn sealed(&self, mut note: UnverifiedCheckpoint) -> Option<VerifiedCheckpoint> {
         let trust = self.members.trust_now();
         let size = note.claimed().size;
@@ -161,7 +163,7 @@ impl Publisher {
             tracing::debug!(%size, "this node publishes nothing that ends before its own registration");
             return None;
         }
-        // A device that does not sign: others publish, and this node takes over what they published.
+        // If the key's device does not sign, the other nodes publish and this node takes over their checkpoint.
         if !self.signer.sign_as_log(&mut note, signers).await {
             return None;
         }
@@ -174,12 +176,12 @@ impl Publisher {
         }
     }
 
-    /// What readers see of a verified checkpoint.
+    /// Builds the published form of a verified checkpoint.
     pub(crate) fn published_from(verified: &VerifiedCheckpoint, view: Arc<View>, published_ms: u64) -> Published {
         Published { published_ms, ..Published::new(verified, view) }
     }
 
-    /// Makes entries, tiles and the checkpoint durable, in this order, and then shows it.
+    /// Makes the entries, tiles and checkpoint durable, in that order, and then serves `published` if it is given.
     pub(super) async fn archive(self: &Arc<Self>, verified: VerifiedCheckpoint, published: Option<Published>) {
         self.cosigning.wait_for_clocks(&self.members).await;
         // Readers look checkpoints up by this time, so a wrong clock must not set it.
@@ -188,7 +190,7 @@ impl Publisher {
         let started = Instant::now();
         let archived = self.context.seams.blocking.run(move || {
             let size = verified.checkpoint().size;
-            // Of one size the first time stays: late cosignatures do not make it younger.
+            // Keep the first time recorded for a size, so that late cosignatures do not change it.
             let known = this.ledger.store.checkpoint_at(size)?;
             let note = with_outside_lines(verified.note(), known.as_ref().map(|known| known.note.as_str()));
             let time_ms = known.map_or(now_ms, |known| known.time_ms);
@@ -210,10 +212,12 @@ impl Publisher {
     }
 }
 
-/// The note with what is archived beside it: lines of outside witnesses are not in the notes that nodes assemble.
+/// Merges the note with its archived version, which may have outside witnesses' signatures that the nodes' own notes
+/// lack.
 fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
     let mut whole = note.clone();
-    // What is archived was verified when it was; another text is another checkpoint, which the caller finds.
+    // The archived note was verified when it was stored. A different text is a different checkpoint, which the caller
+    // detects.
     let archived = archived.and_then(|archived| SignedNote::from_bytes(archived.as_bytes()).ok());
     if let Some(archived) = archived.filter(|archived| archived.text() == note.text())
         && whole.merge(&archived).is_err()
@@ -223,14 +227,16 @@ fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
     whole.to_string()
 }
 
-// ---- Late signatures: of organisations that the quorum did not wait for, and of the log's other keys. They are joined in
-// memory as they come and archived once a round.
+// ---- Late signatures, from organisations that the quorum did not wait for and from the log's other keys. They are
+// merged in memory as they arrive, and archived once per round.
 
-/// Rounds after publication in which nodes are asked for their line: one that is away longer offers it when it is back.
+/// The number of rounds after publication in which nodes are asked for their signature. A node that is offline for
+/// longer offers it when it returns.
 const ASKED_MAX: u8 = 8;
 
 impl Publisher {
-    /// One round: archives what has come. Whom to ask for what is missing, and of which size.
+    /// Runs one round, archiving the signatures that have arrived. Returns the nodes to ask for missing ones, and the
+    /// checkpoint's size.
     pub(super) async fn complete(self: &Arc<Self>) -> Option<(Vec<u32>, u64)> {
         let mut inner = self.cosigning.inner.lock().await;
         for size in inner.candidates.grown() {
@@ -243,7 +249,7 @@ impl Publisher {
         (!missing.is_empty()).then_some((missing, size.get()))
     }
 
-    /// The other nodes whose line as the log is not under a note, though readers of that size know their key.
+    /// Returns the peers that have not signed the note as the log, although readers at that size know their log key.
     fn silent_logs(&self, note: &SignedNote, size: TreeSize) -> Vec<u32> {
         let trust = self.members.trust_now();
         let lacks = |key: &PublicKey| {
@@ -259,8 +265,11 @@ impl Publisher {
 // ---- Cosignatures of outside witnesses, added to a published note. They do not count for the quorum.
 
 impl Publisher {
-    /// Adds lines that the caller has verified to the archived note of that size, and to the one being assembled, so that
-    /// late cosignatures of organisations do not take them away again. The whole note afterwards; none if it is not archived.
+    /// Adds signature lines, which the caller must have verified, to the archived note of this size. Returns the
+    /// updated note, or `None` if that size is not archived.
+    ///
+    /// The lines are also added to the note being assembled, so that archiving the organisations' late cosignatures
+    /// does not remove them again.
     pub(crate) async fn add_outside(self: &Arc<Self>, size: TreeSize, lines: Vec<NoteSignature>) -> Option<SignedNote> {
         let mut inner = self.cosigning.inner.lock().await;
         if let Some(candidate) = inner.candidates.get_mut(size.get()) {
@@ -282,7 +291,7 @@ impl Publisher {
             tracing::warn!(%size, "the archived note and the one in hand cannot be joined");
         }
         join(&mut note, &lines);
-        // The log's keys and the cosigners are those of that size, not those of the genesis record.
+        // Verify with the log keys and cosigners in force at that size, not those of the genesis record.
         let trust = self.members.trust_now();
         let verified = note.verify(trust.policy_at(size), trust.origin());
         let verified =
@@ -298,7 +307,7 @@ impl Publisher {
 
 fn join(note: &mut UnverifiedCheckpoint, lines: &[NoteSignature]) {
     for line in lines {
-        // A note at its limits keeps what it has: the organisations' signatures come first.
+        // A full note keeps its existing lines, because the organisations' signatures take priority.
         if let Err(error) = note.add(line.clone()) {
             tracing::warn!(%error, "an outside cosignature could not be joined");
         }
@@ -308,7 +317,7 @@ fn join(note: &mut UnverifiedCheckpoint, lines: &[NoteSignature]) {
 // ---- Receipts: a leaf, its proofs in both trees, the latest published checkpoint.
 
 impl Ledger {
-    /// A receipt against the latest published checkpoint; waits until one covers the leaf.
+    /// Waits until a published checkpoint covers the leaf, and returns a receipt against the latest one.
     pub(crate) async fn receipt(self: &Arc<Self>, leaf: LeafIndex, wait: Duration) -> Result<Receipt, ReceiptError> {
         let Some(published) = self.covering(leaf, wait).await? else {
             let latest = self.published.borrow().as_ref().map_or(TreeSize::ZERO, |latest| latest.checkpoint.size);
@@ -319,7 +328,7 @@ impl Ledger {
         proven.await.map_err(ReceiptError::Store)
     }
 
-    /// The latest published checkpoint as soon as it covers a leaf; none if that takes too long.
+    /// Waits until the latest published checkpoint covers the leaf, and returns it, or `None` on timeout.
     pub(crate) async fn covering(
         &self,
         leaf: LeafIndex,
@@ -337,7 +346,7 @@ impl Ledger {
         }
     }
 
-    /// The receipt of a leaf that the checkpoint covers. Blocks.
+    /// Builds the receipt for a leaf that the checkpoint covers. Blocks.
     fn prove(&self, leaf: LeafIndex, published: &Published) -> Result<Receipt, StoreError> {
         let size = published.checkpoint.size;
         let proof = TwinInclusionProof {

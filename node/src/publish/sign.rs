@@ -1,4 +1,4 @@
-//! Whether this node signs a checkpoint candidate, and signing it: as a cosigner, and as the log.
+//! Decides whether this node signs a pending checkpoint, and signs it as a cosigner and as the log.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::intake::outbox::Outbox;
 use crate::leader::clocks::corrected_ms;
 use crate::roster::members::Members;
 
-/// Signs checkpoints with this node's keys, as a cosigner and as the log, and remembers it first. See the module.
+/// Signs checkpoints with this node's keys. A cosignature is recorded in the last-signed state before it is made.
 #[derive(Debug)]
 pub(crate) struct CheckpointSigner {
     pub(crate) context: Arc<Context>,
@@ -32,7 +32,8 @@ pub(crate) struct CheckpointSigner {
 }
 
 impl CheckpointSigner {
-    /// Adds this node's cosignature to the note of that size; false if it is not signed, or was before.
+    /// Adds this node's cosignature to the note of this size. Returns false if it declines to sign or has already
+    /// signed.
     pub(super) async fn sign(self: &Arc<Self>, inner: &mut Inner, size: u64) -> bool {
         let Some(checkpoint) = inner
             .candidates
@@ -49,7 +50,7 @@ impl CheckpointSigner {
             return false;
         }
         self.cosigning.wait_for_clocks(&self.members).await;
-        // One reading is checked and then signed, so that a clock that jumps in between dates no cosignature.
+        // Check and sign with the same clock reading, so that a clock jump in between cannot misdate the cosignature.
         let now_ms = self.context.now_ms();
         if !self.check_times(inner, size, now_ms).await {
             return false;
@@ -61,7 +62,7 @@ impl CheckpointSigner {
             metrics::counter!("tamga_cosignatures_withheld_total").increment(1);
             return false;
         }
-        // At a change of the policy a key of the old one and a key of the new one may both be this node's.
+        // During a policy change, this node may hold keys of both the old and the new policy.
         let trust = self.members.trust_now();
         let published = TreeSize::new(inner.published).unwrap_or(TreeSize::ZERO);
         let due: Vec<&Policy> = trust.policies_due(published, checkpoint.size).collect();
@@ -103,7 +104,8 @@ impl CheckpointSigner {
         false
     }
 
-    /// Signs with one key, under the names that the policies have for it; false if they have none, or it must not sign.
+    /// Signs with one key, under each name that the policies give it. Returns false if they do not list it or it must
+    /// not sign.
     async fn sign_with(
         self: &Arc<Self>,
         inner: &mut Inner,
@@ -121,7 +123,7 @@ impl CheckpointSigner {
         let size = checkpoint.size.get();
         let Some(memory) = inner.memories.get_mut(place) else { return false };
         if let Err(forbidden) = memory.check(checkpoint) {
-            // A larger size was signed already, perhaps before a restart: a later candidate will do.
+            // A larger size was already signed, perhaps before a restart. A later checkpoint will be signed instead.
             tracing::info!(size, %forbidden, "not cosigned");
             return false;
         }
@@ -133,7 +135,7 @@ impl CheckpointSigner {
             self.context.fail(&what);
             return false;
         }
-        // Crash here: the memory says signed, no signature left. The same text may be signed again.
+        // After a crash here, the state records a signature that was never released. The same text may be signed again.
         let Some(candidate) = inner.candidates.get_mut(size) else { return false };
         for name in names {
             let key = match CosignerKey::new(name.clone(), Arc::clone(signer)) {
@@ -155,7 +157,7 @@ impl CheckpointSigner {
         true
     }
 
-    /// What this key has signed before has to be a part of this node's ledger.
+    /// Checks that the checkpoint that this key last signed is part of this node's ledger, and disables the key if not.
     async fn agrees_with_signed(self: &Arc<Self>, inner: &mut Inner, place: usize, checkpoint: &Checkpoint) -> bool {
         let unchecked = inner.memories.get(place).and_then(Memory::unchecked);
         let Some(signed) = unchecked.filter(|signed| signed.size <= checkpoint.size.get()) else { return true };
@@ -183,7 +185,7 @@ impl CheckpointSigner {
         false
     }
 
-    /// A key never signs again in this process, and says why.
+    /// Disables a key for the rest of this process, reports the reason and saves the evidence.
     pub(super) async fn silence(self: &Arc<Self>, inner: &mut Inner, place: usize, what: String, evidence: String) {
         tracing::error!(what, "a cosigner key of this node is silent");
         metrics::counter!("tamga_cosigner_silenced_total").increment(1);
@@ -200,18 +202,19 @@ impl CheckpointSigner {
     }
 }
 
-// ---- Signing as the log. Clients of other projects are set up with one key of the log, and each node signs with its own.
-// So every node adds its log line when it publishes, and shows it to the others.
+// ---- Signing as the log. Third-party clients are configured with a single log key, but each node has its own. So
+// every node adds its log signature when it publishes, and shares it with the others.
 //
-// Not before: a candidate that no quorum has cosigned may be given up, and after a recovery its size gets other roots. A log key
-// has no memory, as cosigner keys do, that would keep it from signing these too, which would convict an honest node.
+// It must not sign earlier. A pending checkpoint without a quorum may be abandoned, and after a recovery the same size
+// can have other roots. Unlike a cosigner key, a log key has no last-signed state to stop it from signing both, which
+// would convict an honest node.
 
-/// Most log lines in a note that is assembled: cosignatures must have room beside them.
+/// The maximum number of log signatures in a note, which leaves space for the cosignatures.
 const LOG_LINES_MAX: usize = 24;
 
 impl CheckpointSigner {
-    /// This node's log keys with which readers of a checkpoint of that size verify. A node that joined behind it has
-    /// none: no reader could find its key below.
+    /// Returns this node's log keys that readers can use to verify a checkpoint of this size. A node that joined later
+    /// has none, because its key is not in the ledger at that size.
     pub(super) fn log_signers(&self, size: TreeSize) -> Vec<NodeSigner> {
         let trust = self.members.trust_now();
         let is_log =
@@ -219,8 +222,8 @@ impl CheckpointSigner {
         self.cosigning.logs_under(trust.policy_at(size)).filter(is_log).map(Arc::clone).collect()
     }
 
-    /// Adds the log's lines of these keys where they are missing; false if one could not be added. A device that does
-    /// not sign now may sign later.
+    /// Adds the missing log signatures of these keys. Returns false if one could not be added. That may be temporary,
+    /// if a device is not signing.
     pub(super) async fn sign_as_log(&self, note: &mut UnverifiedCheckpoint, signers: Vec<NodeSigner>) -> bool {
         for signer in signers {
             let Ok(key) = LogKey::new(self.context.trust.origin().clone(), Arc::clone(&signer)) else { return false };
@@ -238,11 +241,11 @@ impl CheckpointSigner {
     }
 }
 
-/// Joins lines that were verified with a note. True if it has more than before.
+/// Merges verified signature lines into a note, and returns whether any was new.
 pub(super) fn join(note: &mut UnverifiedCheckpoint, lines: &SignedNote, origin: &KeyName) -> bool {
     let before = note.note().signatures().len();
     for line in lines.signatures() {
-        // Of the log's keys only: cosigners have names of their own.
+        // Only log keys sign under the origin's name. Cosigners have their own names.
         let is_log = line.name() == origin;
         let logs = note.note().signatures().iter().filter(|line| line.name() == origin).count();
         if is_log && logs >= LOG_LINES_MAX {

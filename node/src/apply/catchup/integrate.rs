@@ -1,7 +1,8 @@
-//! What is proven becomes part of the ledger: judged like everything else, one frame a part, and at the end the position.
+//! Integrates verified parts into the ledger. Their entries are judged like any others and stored as one frame per
+//! part. The log position is only updated at the end.
 //!
-//! Crash in here, at any point: the ledger is a whole number of parts, each of them proven; the mark still stands, and
-//! the next start asks for what follows.
+//! After a crash at any point, the ledger holds a whole number of verified parts and the marker still exists, so the
+//! next start requests the rest.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,10 +18,10 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::{CatchUp, CatchUpError, marker};
 use crate::apply::rejudge::{Read, Verified};
 
-/// Entries after which what came is made durable: no more than these come again after a power cut.
+/// The number of entries between syncs, which bounds how many must be fetched again after a power cut.
 const SYNC_ENTRIES: u64 = 65_536;
 
-/// A proven part whose signatures were verified.
+/// A part that is proven to belong to the target, with the results of verifying its signatures.
 pub(super) struct Checked {
     pub(super) round: Vec<Verified>,
     pub(super) checkpoints: Vec<VerifiedCheckpoint>,
@@ -28,7 +29,7 @@ pub(super) struct Checked {
 }
 
 impl Checked {
-    /// Whether every record in it was authenticated: no key was missing.
+    /// Returns whether every record in the part was authenticated with no key missing.
     pub(super) fn is_whole(&self) -> bool {
         self.round.iter().all(|(_, result)| match result {
             Some(Ok(authentic)) => !authentic.wants_key(),
@@ -38,32 +39,33 @@ impl Checked {
     }
 }
 
-/// A leaf as it was taken in; a stub comes without a judged one.
+/// A received entry and the leaf that judging it produced. A stub has no such leaf.
 type Taken = (Read, Option<NewLeaf>);
 
 impl CatchUp {
-    /// Judges and stores a part whose frame says `position`.
+    /// Judges a part and stores it in a frame with `position`.
     pub(super) async fn take_in(self: &Arc<Self>, checked: Checked, position: LogPosition) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         self.write_part(move || this.take_in_now(checked, position)).await
     }
 
-    /// Sets the position behind which the log is to be applied; no entries.
+    /// Appends an empty frame that sets the position after which the log will be applied.
     pub(super) async fn move_to(self: &Arc<Self>, position: LogPosition) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         self.write_part(move || Ok(this.ledger.store.append(position, &[]).map(drop)?)).await
     }
 
-    /// The ledger is there: shows the target as the published checkpoint and removes the mark.
+    /// Finishes a transfer that has reached its target: publishes the target checkpoint and removes the marker.
     pub(super) async fn arrived(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let (this, checkpoint) = (Arc::clone(self), target.clone());
         self.write_part(move || {
             this.archive_published(&checkpoint)?;
-            // Crash before this returns: the last frame may be gone; the mark stands.
+            // A crash before this returns may lose the last frame, but the marker still exists.
             Ok(this.ledger.store.sync()?)
         })
         .await?;
-        // Durable now: ledger, target and position. Crash before the mark is gone: the next start comes here again.
+        // The ledger, target and position are now durable. If the node crashes before the marker is removed, the next
+        // start repeats this function.
         let this = Arc::clone(self);
         self.write_part(move || {
             marker::remove(this.context.seams.disk.as_ref(), &this.context.data_dir).map_err(CatchUpError::Mark)
@@ -83,7 +85,7 @@ impl CatchUp {
             this.ledger.last_batch_ms.fetch_max(state.time_ms(), Ordering::Relaxed);
             (state.head() == head).then(|| this.ledger.views.compute(&state))
         });
-        // A ledger that has gone beyond the target shows a later one.
+        // If the ledger has already passed the target, a later checkpoint is published instead.
         if let Some(view) = view.await {
             self.ledger.last_candidate.fetch_max(head.size.get(), Ordering::Relaxed);
             if let Some(position) = self.ledger.store.position() {
@@ -94,7 +96,7 @@ impl CatchUp {
         }
     }
 
-    /// Runs `work` unless the core was told to stop. The stop waits until work that has begun is done.
+    /// Runs `work` unless the core is stopping. Shutdown waits for work that has already started.
     async fn write_part<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce() -> Result<T, CatchUpError> + Send + 'static,
@@ -110,10 +112,10 @@ impl CatchUp {
     fn take_in_now(&self, checked: Checked, position: LogPosition) -> Result<(), CatchUpError> {
         let Checked { round, checkpoints, frontier } = checked;
         let taken = self.judge_part(round, &checkpoints);
-        // First, so that no entry is blamed for this node's own disk.
+        // Check this first, so that a failure of this node's own disk is not blamed on an entry.
         self.ledger.check_shelf().map_err(CatchUpError::Shelf)?;
         let taken = taken?;
-        // Crash here, or in the append: the part comes again.
+        // After a crash here or during the append, the part is fetched again.
         self.store_part(position, &taken, frontier.head())?;
         for checkpoint in &checkpoints {
             self.archive_published(checkpoint)?;
@@ -134,7 +136,8 @@ impl CatchUp {
         for verified in round {
             state.advance_time(verified.0.entry.time_ms);
             taken.push(rejudge.judge(&mut state, verified)?);
-            // Published sizes were checkpoint candidates, also those of idle times, which the times of leaves do not show.
+            // Every published size was a pending checkpoint, including those made while idle, which leaf times do not
+            // reveal.
             if due.next_if_eq(&state.size()).is_some() {
                 state.checkpoint_candidate();
             }
@@ -162,7 +165,7 @@ impl CatchUp {
         Ok(())
     }
 
-    /// Archives a checkpoint that is not there yet; its time is that of its middle cosignature, which one wrong
+    /// Archives a checkpoint unless it is already archived. It is dated by its median cosignature, which one wrong
     /// clock cannot move.
     fn archive_published(&self, verified: &VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let size = verified.checkpoint().size;
@@ -173,7 +176,7 @@ impl CatchUp {
         Ok(())
     }
 
-    /// Tells waiting callers the verdicts of these records, and removes the records from the outbox.
+    /// Sends these records' verdicts to waiting callers, and removes the records from the outbox.
     fn tell_taken(&self, taken: &[Taken]) {
         metrics::counter!("tamga_entries_caught_up_total").increment(taken.len() as u64);
         let ids: Vec<_> = taken.iter().map(|(read, _)| read.id()).collect();

@@ -1,10 +1,11 @@
-//! The mark of a transfer that has begun: what it leads to, durable before the first entry of it reaches the ledger.
+//! The marker file of an unfinished transfer. It records the target, and is durable before the first transferred entry
+//! reaches the ledger.
 //!
-//! While it stands, the ledger may hold entries beyond the position that its last frame names. The log must not be applied to
-//! such a ledger; a start finishes the transfer first.
+//! While it exists, the ledger may hold entries beyond the position in its last frame. The log must not be applied to
+//! such a ledger, so startup finishes the transfer first.
 //!
-//! File: magic, position (term, leader, index: u64 each), length of the note u32, note, CRC-32C of all before; integers
-//! little-endian.
+//! File format: magic, position (term, leader and index, each a u64), note length (u32), note, and a CRC-32C of all
+//! preceding bytes. Integers are little-endian.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -18,12 +19,12 @@ use crate::core::CoreError;
 const MAGIC: &[u8; 8] = b"TAMGACU1";
 const HEADER_BYTES: usize = 8 + 3 * 8 + 4;
 
-/// What a transfer leads to.
+/// The target of a transfer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Marked {
-    /// Where in the log the target stands.
+    /// The target's position in the Raft log.
     pub(super) position: LogPosition,
-    /// The target: a published checkpoint. Verified again whenever it is read.
+    /// The target's published checkpoint. It is verified again whenever it is read.
     pub(super) note: String,
 }
 
@@ -57,7 +58,7 @@ fn path(data_dir: &Path) -> PathBuf {
     data_dir.join("catchup")
 }
 
-/// The mark, if a transfer has begun and not ended.
+/// Reads the marker, which only exists while a transfer is unfinished.
 pub(super) fn read(disk: &dyn Disk, data_dir: &Path) -> Result<Option<Marked>, CoreError> {
     let path = path(data_dir);
     let bytes = match disk.read(&path, (HEADER_BYTES + NOTE_BYTES_MAX + 4) as u64) {
@@ -79,12 +80,12 @@ pub(crate) fn is_unfinished(disk: &dyn Disk, data_dir: &Path) -> Result<bool, Co
     Ok(read(disk, data_dir)?.is_some())
 }
 
-/// Sets the mark, durably.
+/// Durably writes the marker.
 pub(super) fn write(disk: &dyn Disk, data_dir: &Path, marked: &Marked) -> io::Result<()> {
     disk.replace(&path(data_dir), &marked.to_bytes())
 }
 
-/// Takes the mark away, durably.
+/// Durably removes the marker.
 pub(super) fn remove(disk: &dyn Disk, data_dir: &Path) -> io::Result<()> {
     match disk.remove(&path(data_dir)) {
         Ok(()) => disk.sync_dir(data_dir),

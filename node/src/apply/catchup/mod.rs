@@ -1,30 +1,30 @@
-//! Catch-up: a node that is new, or was away so long that the others' logs no longer reach back to it, takes the entries
-//! themselves from its peers.
+//! Catch-up: fetches ledger entries from peers when their Raft logs no longer reach back far enough, because this node
+//! is new or was offline for a long time.
 //!
 //! ```text
-//! snapshot (position, published checkpoint) ─► verified: the target ─► mark durable
+//! snapshot (position, published checkpoint) ─► verified: the target ─► marker durable
 //!        ┌───────────────────────────────────────────────────────────────┘
 //!        ▼
 //!  sources ─► part ─► proven a prefix of the target? ─► signatures ─► judged ─► bytes equal? ─► store: one frame
-//!   any peers           │ no: its sender put aside                                                    │
-//!                       └─ nothing changed                          last one: frame with the position ┘─► mark removed
+//!   any peers           │ no: its sender is excluded                                                │
+//!                       └─ nothing changed                      last part: frame with the position ─┴─► marker removed
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `marker` | the mark of a transfer that has begun |
-//! | `sources` | which peer is asked for what, ahead of its turn |
-//! | `part` | proving what came: nothing unproven goes further |
-//! | `integrate` | judging and storing what is proven |
-//! | `serve` | the other side |
+//! | `marker` | the marker file of an unfinished transfer |
+//! | `sources` | chooses the peer to ask for each part, and prefetches |
+//! | `part` | proves each received part before it is used |
+//! | `integrate` | judges and stores proven parts |
+//! | `serve` | serves entries to other nodes |
 //!
-//! The target is a checkpoint that a quorum of organisations cosigned. So neither the leader that names it nor the peers
-//! that send entries need to be trusted. What is believed of the leader is the place in the log that belongs to it, as everything
-//! about order is; were it wrong, this node's roots would differ from the others', and it would halt.
+//! The target is a checkpoint cosigned by a quorum of organisations, so neither the leader that names it nor the peers
+//! that send entries need to be trusted. Only the target's log position is taken on trust from the leader, like all
+//! ordering. If it were wrong, this node's roots would differ from the others' and it would halt.
 //!
-//! A transfer goes on where the ledger ends, whatever interrupted it: every part in the ledger is proven. Until it ends the
-//! ledger is ahead of the position that its frames name, so nothing of the log may be applied (the mark says so, also
-//! after a crash), and this node neither cosigns nor calls itself ready.
+//! Every part in the ledger is proven, so an interrupted transfer always resumes at the end of the ledger. Until it
+//! finishes, the ledger is ahead of the position in its frames and the log must not be applied. The marker enforces
+//! this across crashes. Meanwhile this node neither cosigns nor reports itself ready.
 
 mod integrate;
 mod marker;
@@ -69,20 +69,20 @@ use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::publish::Publisher;
 use crate::roster::members::Members;
 
-/// How often a long transfer says how far it is.
+/// How often a long transfer logs its progress.
 const PROGRESS: Duration = Duration::from_secs(5);
 
-/// What the two sides of catch-up keep.
+/// The state of incoming and outgoing transfers.
 #[derive(Debug)]
 pub(crate) struct Transfers {
-    /// Transfers that this node may serve, and those that it may serve to each node.
+    /// Limits the transfers served at once. `serving_each` limits them for each peer.
     serving: Arc<Semaphore>,
     serving_each: Mutex<BTreeMap<u32, Arc<Semaphore>>>,
     /// Held while a part is written. The core takes it when it stops, and so waits for the write.
     writing: Mutex<()>,
-    /// A transfer has begun and not ended. Set before the mark is written, cleared after it was removed.
+    /// Whether a transfer is unfinished. Set before the marker is written, and cleared after it is removed.
     unfinished: std::sync::atomic::AtomicBool,
-    /// A transfer has ended: this node must find out anew how far the others are.
+    /// Notified when a transfer ends, so that this node checks again how far ahead the others are.
     pub(crate) ended: Notify,
 }
 
@@ -98,7 +98,7 @@ impl Default for Transfers {
     }
 }
 
-/// Why a transfer did not end. What it brought so far is proven and stays.
+/// Why a transfer did not finish. The entries received so far are proven and are kept.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CatchUpError {
     #[error("this node was stopped while it caught up; it goes on at its next start")]
@@ -126,19 +126,19 @@ pub(crate) enum CatchUpError {
 }
 
 impl CatchUpError {
-    /// Whether the same may work later on this node, with nothing changed by now.
+    /// Returns whether a later retry on this node may succeed without any intervention.
     pub(crate) const fn is_interruption(&self) -> bool {
         matches!(self, Self::Stopping | Self::Target(_))
     }
 }
 
-/// What a part is refused for.
+/// Why a part was rejected.
 enum Refused {
     Poison(Poison),
     Error(CatchUpError),
 }
 
-/// Takes entries from peers, and gives them some. See the module.
+/// Fetches entries from peers and serves entries to them. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct CatchUp {
     pub(crate) context: Arc<Context>,
@@ -149,7 +149,7 @@ pub(crate) struct CatchUp {
     pub(crate) compaction: Arc<Compaction>,
     pub(crate) waiters: Arc<Waiters>,
     pub(crate) outbox: Arc<Outbox>,
-    /// The judging state, to be changed.
+    /// Write access to the judging state.
     pub(crate) state: Arc<Lock<State>>,
     pub(crate) transfers: Transfers,
 }
@@ -160,7 +160,7 @@ impl CatchUp {
         self.transfers.unfinished.load(Ordering::SeqCst)
     }
 
-    /// Brings ledger and state to a published checkpoint, and the position to the one that belongs to it.
+    /// Advances the ledger and state to the published checkpoint in `note`, and the log position to `position`.
     pub(crate) async fn catch_up_to(self: &Arc<Self>, position: LogPosition, note: &[u8]) -> Result<(), CatchUpError> {
         let target = self.members.verify_ahead(note).await.map_err(|error| CatchUpError::Target(error.to_string()))?;
         let (size, wanted) = (self.ledger.store.size(), target.checkpoint().size);
@@ -172,11 +172,12 @@ impl CatchUp {
         self.transfers.unfinished.store(true, Ordering::SeqCst);
         self.context.catching_up.store(true, Ordering::SeqCst);
         self.mark(Marked { position, note: target.note().to_string() }).await?;
-        // Crash from here on: the next start finds the mark and finishes the transfer before consensus starts.
+        // After a crash from here on, the next start finds the marker and finishes the transfer before starting
+        // consensus.
         self.transfer(position, target).await
     }
 
-    /// Finishes a transfer that a crash or a stop interrupted. Before consensus starts.
+    /// Finishes a transfer that a crash or shutdown interrupted. Call this before starting consensus.
     pub(crate) async fn finish_catch_up(self: &Arc<Self>) -> Result<(), CoreError> {
         let (this, failed) = (Arc::clone(self), |error: CatchUpError| CoreError::CatchUp(error.to_string()));
         let read = self
@@ -190,14 +191,14 @@ impl CatchUp {
         let target = verified.map_err(|error| failed(CatchUpError::Target(error.to_string())))?;
         self.transfers.unfinished.store(true, Ordering::SeqCst);
         if self.ledger.store.position().is_some_and(|here| here.index >= position.index) {
-            // Crash between the last frame and the removal of the mark.
+            // The node crashed between writing the last frame and removing the marker.
             return self.arrived(target).await.map_err(failed);
         }
         tracing::info!(size = %self.ledger.store.size(), target = %target.checkpoint().size, "finishing an interrupted catch-up");
         self.transfer(position, target).await.map_err(failed)
     }
 
-    /// Waits for a write under way. After that no more parts are written, if the core was told to stop before.
+    /// Waits for any write in progress. If the core is already stopping, no further parts are written afterwards.
     pub(crate) async fn catch_up_has_stopped(self: &Arc<Self>) {
         let this = Arc::clone(self);
         self.context.seams.blocking.run(move || drop(this.transfers.writing.lock())).await;
@@ -215,7 +216,8 @@ impl CatchUp {
 
     async fn transfer(self: &Arc<Self>, position: LogPosition, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let wanted = target.checkpoint().size;
-        // Parts before the last one keep the position that the ledger has: it stays true of what was applied.
+        // All parts but the last keep the ledger's current position, which still describes what was applied from the
+        // log.
         let before = self.ledger.store.position().unwrap_or_default();
         let mut frontier = self.ledger.state.read().frontier().clone();
         let mut sources = Sources::new(&self.members, frontier.size().get(), wanted.get());
@@ -229,7 +231,7 @@ impl CatchUp {
                 let last = part.frontier.size() == wanted;
                 self.take_in(part, if last { position } else { before }).await
             };
-            // A write that fails ends the transfer at once, also while no peer sends.
+            // A failed write ends the transfer immediately, even while no peer is sending.
             let next = async { Ok(self.next_part(&mut sources, &frontier, &target).await) };
             let ((), next) = futures::try_join!(write, next)?;
             progress.at(self.ledger.store.size().get());
@@ -237,7 +239,7 @@ impl CatchUp {
             let (peer, at) = (arrived.peer, frontier.size().get());
             if is_ahead && !matches!(&result, Ok(part) if part.is_whole()) && !matches!(result, Err(Refused::Error(_)))
             {
-                // Checked without the keys and decisions in the part before it, which is in the ledger now.
+                // The first check lacked the keys and decisions from the previous part, which is now in the ledger.
                 result = self.check_part(&arrived, &frontier, &target).await;
             }
             match result {
@@ -254,14 +256,14 @@ impl CatchUp {
             }
         }
         if self.ledger.store.position().is_none_or(|here| here.index < position.index) {
-            // Nothing was missing but empty batches.
+            // Only empty batches were missing.
             self.move_to(position).await?;
         }
         progress.end();
         self.arrived(target).await
     }
 
-    /// The part that goes on from `frontier`, and what checking it gave. None at the target.
+    /// Fetches and checks the part that continues from `frontier`. Returns `None` once the target is reached.
     async fn next_part(
         self: &Arc<Self>,
         sources: &mut Sources,
@@ -289,7 +291,7 @@ impl CatchUp {
         let (peer, from) = (arrived.peer, arrived.part.first_leaf);
         let mut proven = self.prove_part(arrived, frontier, checkpoint).await;
         if matches!(proven, Err(Poison::Checkpoint(_))) && self.members.learn_history(peer).await.is_some() {
-            // The target may satisfy an old policy as well as its own. Those on the way to it need not.
+            // The target may satisfy an old policy as well as its own, but the checkpoints before it may not.
             proven = self.prove_part(arrived, frontier, checkpoint).await;
         }
         let proven = proven.map_err(Refused::Poison)?;
@@ -300,7 +302,7 @@ impl CatchUp {
         }
         let round = self.rejudge().verify(proven.round, &self.ledger.keys_known()).await;
         for (read, result) in &round {
-            // The body is all that the tree does not prove; its digest stands in the record, which the tree does.
+            // The tree proves everything except the body, which is checked against its digest in the proven record.
             let body = matches!(result, Some(Err(Rejection::ConfidentialDigest)));
             let stub = matches!(read.entry.payload, Payload::Stub(_)) && !read.body.is_empty();
             if body || stub {
@@ -310,7 +312,7 @@ impl CatchUp {
         Ok(Checked { round, checkpoints: proven.checkpoints, frontier: proven.frontier })
     }
 
-    /// Proves a part by the trust policies that are known now.
+    /// Proves a part using the trust policies known so far.
     async fn prove_part(
         &self,
         arrived: &Arrived,
@@ -322,8 +324,8 @@ impl CatchUp {
         self.context.seams.blocking.run(move || prove(part, frontier, upto, &target, &trust)).await
     }
 
-    /// Two published checkpoints contradict each other: keeps them, with the proof from the smaller size to the larger one
-    /// that the sender of the entries has as well.
+    /// Saves two contradictory published checkpoints as evidence, along with the sending peer's proof from the smaller
+    /// size to the larger.
     async fn keep_contradiction(
         self: &Arc<Self>,
         contradiction: Contradiction,
@@ -352,9 +354,9 @@ impl CatchUp {
         }
     }
 
-    /// A peer has sent what is not the published ledger.
+    /// Reports a peer that sent entries that are not in the published ledger.
     fn put_aside(&self, peer: u32, at: u64, poison: &Poison) {
-        // Added nodes too, and those removed meanwhile.
+        // Include nodes that have been added or removed since.
         let roster = self.members.roster.now();
         let node = roster.get(peer).or_else(|| roster.ledger().get(peer));
         let organisation = node.map_or("unknown", |node| node.organisation.as_str());
@@ -366,7 +368,7 @@ impl CatchUp {
     }
 }
 
-/// How far a transfer is, told now and then.
+/// Tracks a transfer's progress and logs it periodically.
 struct Progress {
     begun: u64,
     at: u64,

@@ -1,18 +1,19 @@
-//! The durable outbox: records this node has promised and not yet applied.
+//! The durable outbox, which holds the records that this node has promised and not yet applied.
 //!
 //! ```text
-//! put ──► live (memory) ──► writer: frames + one fdatasync for all that wait ──► durable ──► the promise may leave
-//!            │   └─► ready ──► handed to the leader ──► (too long unapplied: ready again)
+//! put ──► live (memory) ──► writer: frames + one fdatasync for all waiters ──► durable ──► the promise may be sent
+//!            │   └─► ready ──► sent to the leader ──► (unapplied for too long: ready again)
 //!            └─ applied: removed; a segment whose records are all applied is deleted
 //! ```
-//! Most records are applied within milliseconds and are answered with their verdict: they never touch this disk. One is
-//! written when a promise without a verdict is to leave, or once it has waited for [`WRITE_AFTER`].
+//! Most records are applied within milliseconds and answered with their verdict, so they never reach the outbox's
+//! files. A record is only written before a promise without a verdict is sent, or once it has waited for
+//! [`WRITE_AFTER`].
 //!
 //! Invariants:
-//! - a promise leaves only after the record is durable here or applied;
-//! - a record leaves only when it is in the ledger (or can never be);
-//! - removing needs no sync: what a restart finds again is filtered by the ledger;
-//! - a promised record is never passed over: damage keeps the outbox from opening, a tear in the last write does not.
+//! - A promise is only sent once the record is durable here or applied.
+//! - A record is only removed once it is in the ledger, or can never be.
+//! - Removal needs no sync, because records found after a restart are checked against the ledger.
+//! - A promised record is never skipped. Damage prevents the outbox from opening, but a torn last write does not.
 
 mod inventory;
 mod overdue;
@@ -42,14 +43,15 @@ pub(crate) use self::repair::{Mended, add, count, examine, mend};
 pub(crate) use self::segment::Damage;
 use self::segment::{FRAME_BYTES, SEGMENT_BYTES, Segment, Stored};
 
-/// Most segment files: bounds what a record that is never applied can hold on disk.
+/// The maximum number of segment files. It bounds the disk space that records that are never applied can pin.
 const SEGMENTS_MAX: usize = 64;
-/// A record that is not applied by then is written, though no promise waits for it: a restart hands it on then.
+/// A record that is still unapplied after this long is written even if no promise needs it, so that it is forwarded
+/// after a restart.
 const WRITE_AFTER: Duration = Duration::from_millis(500);
-/// Most bytes one write takes.
+/// The maximum size of one write.
 const WRITE_BYTES_MAX: usize = 1 << 20;
 
-/// Records that this node has promised and not applied yet, on disk.
+/// Durable storage for the records that this node has promised and not yet applied.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     disk: Arc<dyn Disk>,
@@ -61,7 +63,7 @@ pub(crate) struct Outbox {
     /// Every record numbered below this is durable or applied.
     durable: watch::Sender<u64>,
     write: Notify,
-    /// There is something to hand over.
+    /// Notified when a record is ready to be forwarded.
     pub(crate) ready: Notify,
 }
 
@@ -76,7 +78,7 @@ struct Inner {
     wanted: u64,
     ready: VecDeque<u64>,
     handed: VecDeque<(Instant, u64)>,
-    /// Live records by segment.
+    /// The number of live records in each segment.
     segments: BTreeMap<u64, usize>,
     overdue: Overdue,
 }
@@ -88,7 +90,7 @@ struct Record {
     segment: Option<u64>,
 }
 
-/// Why an outbox does not open.
+/// Why an outbox cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OpenError {
     #[error(transparent)]
@@ -97,16 +99,16 @@ pub(crate) enum OpenError {
     Damaged(Damage),
 }
 
-/// What became of [`Outbox::put`].
+/// The result of [`Outbox::put`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Put {
-    /// Taken, or there already, under this number and since this time.
+    /// The record was added or was already present. The fields give its number and when it was first accepted.
     Kept { number: u64, accepted_ms: u64 },
-    /// No room.
+    /// The outbox is full.
     Full,
 }
 
-/// Figures for the status.
+/// Usage figures for the node's status.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Usage {
     pub(crate) records: u64,
@@ -115,10 +117,10 @@ pub(crate) struct Usage {
 }
 
 impl Outbox {
-    /// Opens the outbox and takes over what an earlier process left, except for what `is_applied` knows.
+    /// Opens the outbox and recovers the records left by an earlier process, except those for which `is_applied` is
+    /// true. `patience` is the time from a promise to its deadline.
     ///
-    /// What was promised and cannot be read is not passed over: then it does not open ([`repair`]). `patience`: the time until
-    /// a promise's deadline.
+    /// Opening fails if a promised record is unreadable, rather than skipping it. See [`repair`].
     pub(crate) fn open(
         disk: Arc<dyn Disk>,
         blocking: Arc<dyn Blocking>,
@@ -149,7 +151,7 @@ impl Outbox {
                 let Ok(submission) = Submission::from_bytes(&stored.bytes) else { continue };
                 let id = submission.signed.id();
                 if !is_applied(&id) {
-                    // A copy, so that the whole segment does not stay in memory.
+                    // Copy the bytes, so that they do not keep the whole segment in memory.
                     let record = inner.insert(id, Stored { bytes: Bytes::copy_from_slice(&stored.bytes), ..stored });
                     places.entry(record).or_insert(*number);
                 }
@@ -175,7 +177,7 @@ impl Outbox {
             }
             Err(error) => return Err(error.into()),
         };
-        // Crash here: old and new segments hold the same records, which is no harm.
+        // A crash here leaves the same records in old and new segments, which is harmless.
         for number in old {
             segment::remove(outbox.disk.as_ref(), folder, number)?;
         }
@@ -183,7 +185,7 @@ impl Outbox {
         Ok((outbox, writer))
     }
 
-    /// Writes all records into new segments, from that number on.
+    /// Writes all records to new segments, numbered from `number`.
     fn write_anew(&self, number: u64) -> io::Result<Writer> {
         let mut writer = Writer { segment: None, number };
         while let Some(due) = self.next_write(u64::MAX) {
@@ -192,7 +194,8 @@ impl Outbox {
         Ok(writer)
     }
 
-    /// Without room for new segments the records stay in the old ones, and are durable there. `places`: the segment of each.
+    /// Keeps the records in their old segments and syncs those, for when there is no space for new ones. `places` maps
+    /// each record to its segment.
     fn leave_in(&self, old: &[u64], places: BTreeMap<u64, u64>) -> io::Result<()> {
         tracing::warn!(records = places.len(), "the disk is full: the outbox stays in its old files");
         for number in segment::numbers(self.disk.as_ref(), &self.folder)? {
@@ -221,12 +224,12 @@ impl Outbox {
         self.remove_dead(u64::MAX)
     }
 
-    /// Whether a record is here already.
+    /// Returns whether the record is in the outbox.
     pub(crate) fn holds(&self, id: &RecordId) -> bool {
         self.inner.lock().numbers.contains_key(id)
     }
 
-    /// Takes a record; not durable yet ([`Outbox::wait_durable`]).
+    /// Adds a record in memory. Call [`Outbox::wait_durable`] to make it durable.
     pub(crate) fn put(&self, id: RecordId, bytes: Bytes, now_ms: u64) -> Put {
         let mut inner = self.inner.lock();
         if let Some(number) = inner.numbers.get(&id).copied() {
@@ -241,14 +244,15 @@ impl Outbox {
         let first = inner.unwritten.len() == 1;
         drop(inner);
         if first {
-            // The writer begins to count how long it waits.
+            // Wake the writer so that it starts its timer.
             self.write.notify_one();
         }
         self.ready.notify_one();
         Put::Kept { number, accepted_ms: now_ms }
     }
 
-    /// Has the record of that number written and waits until it is durable (or applied); false if that will never be.
+    /// Requests a write of this record and waits until it is durable or applied. Returns false if that can never
+    /// happen.
     pub(crate) async fn wait_durable(&self, number: u64) -> bool {
         {
             let mut inner = self.inner.lock();
@@ -268,16 +272,18 @@ impl Outbox {
         }
     }
 
-    /// Whether a checkpoint of that size lacks a record that this node has promised to have there by now: cosigning it
-    /// would break the promise. `applied`: the ledger's size, asked for while no record can leave.
+    /// Returns whether a checkpoint of `size` lacks a record whose promised deadline has come, so that cosigning it
+    /// would break the promise. `applied` returns the ledger's size, and is called while no record can be removed.
     pub(crate) fn is_missed_by(&self, size: TreeSize, applied: impl FnOnce() -> TreeSize, now_ms: u64) -> bool {
         let mut inner = self.inner.lock();
         let oldest_ms = inner.live.values().next().map(|record| record.stored.accepted_ms);
         inner.overdue.is_lacking(size.get(), applied().get(), oldest_ms, now_ms)
     }
 
-    /// Removes a record that can never be in the ledger, if it has exactly these bytes. Its id does not cover signatures and
-    /// confidential body: a leader could put other ones beside it, and a record that this node has promised would be lost.
+    /// Removes a record that can never be in the ledger, but only if its bytes match exactly.
+    ///
+    /// The id does not cover the signatures or the confidential body. If only ids were compared, a leader could tamper
+    /// with those and make this node drop a promised record.
     pub(crate) fn remove_exactly(&self, id: &RecordId, bytes: &[u8]) {
         let mut inner = self.inner.lock();
         let kept = inner.numbers.get(id).and_then(|number| inner.live.get(number));
@@ -286,14 +292,14 @@ impl Outbox {
         }
     }
 
-    /// Makes every record ready to be handed over: the leader is another one.
+    /// Marks every record for forwarding again, after a change of leader.
     pub(crate) fn ready_all(&self) {
         let mut inner = self.inner.lock();
         inner.handed.clear();
         inner.ready = inner.live.keys().copied().collect();
     }
 
-    /// Makes records ready again that were handed over before `before` and are not applied.
+    /// Marks unapplied records that were forwarded before `before` for forwarding again, and returns how many.
     pub(crate) fn ready_stale(&self, before: Instant) -> usize {
         let mut inner = self.inner.lock();
         let mut count = 0;
@@ -309,12 +315,12 @@ impl Outbox {
         count
     }
 
-    /// How many records wait to be handed over, or a few more: some may be applied already.
+    /// Returns the number of records waiting to be forwarded. It may include some that are already applied.
     pub(crate) fn ready_count(&self) -> usize {
         self.inner.lock().ready.len()
     }
 
-    /// The next records to hand over, in order of arrival; at least one if any is ready.
+    /// Returns the next records to forward, in order of arrival. If any is ready, at least one is returned.
     pub(crate) fn peek(&self, records_max: usize, bytes_max: usize) -> Vec<(u64, RecordId, Bytes)> {
         let mut inner = self.inner.lock();
         let Inner { live, ready, .. } = &mut *inner;
@@ -333,12 +339,12 @@ impl Outbox {
         taken
     }
 
-    /// Marks the first `count` ready records as handed over.
+    /// Marks the records with these numbers as forwarded at `now`.
     pub(crate) fn mark_handed(&self, numbers: impl Iterator<Item = u64>, now: Instant) {
         let mut inner = self.inner.lock();
         let Inner { live, ready, handed, .. } = &mut *inner;
         for number in numbers {
-            // They are handed over in order, so the search ends at once but for records that were applied meanwhile.
+            // Records are forwarded in order, so this one is at the front once the applied ones are skipped.
             while ready.front().is_some_and(|first| *first != number && !live.contains_key(first)) {
                 ready.pop_front();
             }
@@ -351,20 +357,20 @@ impl Outbox {
         }
     }
 
-    /// The oldest record that is not applied.
+    /// Returns the oldest unapplied record.
     pub(crate) fn oldest(&self) -> Option<RecordId> {
         self.inner.lock().live.values().next().map(|record| record.id)
     }
 
-    /// Figures for the status.
+    /// Returns usage figures for the node's status.
     pub(crate) fn usage(&self) -> Usage {
         let inner = self.inner.lock();
         let oldest_ms = inner.live.values().next().map(|record| record.stored.accepted_ms);
         Usage { records: inner.live.len() as u64, bytes: inner.bytes, oldest_ms }
     }
 
-    /// What is to be written next of the records numbered below `end`, and of those that a promise waits for: as many as
-    /// one write takes; none if nothing is due.
+    /// Takes the records for the next write, up to its size limit, or returns `None` if none is due. A record is due if
+    /// its number is below `end` or a promise is waiting for it.
     fn next_write(&self, end: u64) -> Option<Due> {
         let mut inner = self.inner.lock();
         let end = end.max(inner.wanted).min(inner.next);
@@ -406,7 +412,7 @@ impl Outbox {
                 segment.sync()?;
             }
         }
-        // Crash here: the records are durable and not promised yet; they are sequenced after the restart.
+        // After a crash here, the records are durable but were not promised. They are sequenced after the restart.
         self.inner.lock().written(&due.records, writer.number);
         self.durable.send_if_modified(|durable| {
             let moved = due.upto > *durable;
@@ -431,13 +437,14 @@ impl Outbox {
         dead.iter().try_for_each(|number| segment::remove(self.disk.as_ref(), &self.folder, *number))
     }
 
-    /// Writes until `stop` what a promise waits for, and what has waited long; an error is final.
+    /// Runs the writer until `stop`. It writes records that a promise needs or that have waited too long. Any error is
+    /// fatal.
     pub(crate) async fn write_all(
         self: Arc<Self>,
         mut writer: Writer,
         mut stop: watch::Receiver<bool>,
     ) -> io::Result<()> {
-        // Records numbered below this had come by the last look.
+        // Records numbered below `seen` had arrived by the previous timer tick.
         let (mut seen, mut look) = (0, Instant::now() + WRITE_AFTER);
         loop {
             let waits = !self.inner.lock().unwritten.is_empty();
@@ -456,7 +463,8 @@ impl Outbox {
                         let more = due.more;
                         (outbox.write_due(writer, due), more)
                     }
-                    // The first segment is laid out with the first record: later the disk may be full.
+                    // Allocate the first segment as soon as the first record arrives, because the disk may be full
+                    // later.
                     None if writer.segment.is_none() && !outbox.inner.lock().unwritten.is_empty() => {
                         let nothing = Due { upto: 0, records: Vec::new(), more: false };
                         (outbox.write_due(writer, nothing), false)
@@ -472,13 +480,13 @@ impl Outbox {
         }
     }
 
-    /// How long records wait before they are handed over again, from `now`.
+    /// Returns the cutoff for resending: records forwarded before this instant are stale.
     pub(crate) fn stale_limit(now: Instant, after: Duration) -> Instant {
         now.checked_sub(after).unwrap_or(now)
     }
 }
 
-/// The segment in hand. Only one writer exists.
+/// The writer's current segment. There is only one writer.
 #[derive(Debug)]
 pub(crate) struct Writer {
     segment: Option<Segment>,
@@ -509,7 +517,8 @@ impl Inner {
         }
     }
 
-    /// Segments with a live record. The others are deleted by the next write, which there is only once a record was taken.
+    /// Counts the segments that have a live record. Empty ones must not count, because only a write deletes them, and a
+    /// write only happens after a record is accepted.
     fn segments_in_use(&self) -> usize {
         self.segments.values().filter(|live| **live > 0).count()
     }

@@ -1,7 +1,7 @@
-//! Repairing an outbox offline: whole records are kept, what has rotted among them is put aside.
+//! Repairs an outbox offline, keeping the intact records and quarantining damaged segments.
 //!
-//! No other node knows what stood there. An author who has a promise and no receipt keeps the record and submits it again, so
-//! a lost record is a delay for its author. The operator must be told.
+//! No other node can supply the lost records. An author who has a promise but no receipt keeps the record and submits
+//! it again, so a loss only delays that author. It must still be reported to the operator.
 
 use std::collections::HashSet;
 use std::io;
@@ -13,18 +13,18 @@ use tamga_platform::entropy::{Entropy, random_bytes};
 
 use super::segment::{self, Damage, SEGMENT_BYTES, Segment, Stored};
 
-/// What was done to one segment.
+/// The result of repairing one segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Mended {
-    /// The damaged file, which is in the quarantine now.
+    /// The name of the damaged file, which is now in quarantine.
     pub(crate) name: String,
-    /// Records that it still held.
+    /// The number of intact records that were recovered.
     pub(crate) kept: usize,
-    /// Places in it that held others.
+    /// The number of damaged regions, whose records are lost.
     pub(crate) lost: usize,
 }
 
-/// What has rotted; changes nothing.
+/// Returns the damaged regions of all segments, without changing anything.
 pub(crate) fn examine(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<Damage>> {
     let mut damages = Vec::new();
     for number in numbers(disk, folder)? {
@@ -33,7 +33,7 @@ pub(crate) fn examine(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<Damage>>
     Ok(damages)
 }
 
-/// Writes the whole records of each damaged segment into a new one and moves the damaged one into `quarantine`.
+/// Copies the intact records of each damaged segment to a new one, and moves the damaged segment to `quarantine`.
 pub(crate) fn mend(
     disk: &dyn Disk,
     folder: &Path,
@@ -56,7 +56,7 @@ pub(crate) fn mend(
         let mut new = Segment::create(disk, folder, next, salt)?;
         new.append(&contents.records)?;
         new.sync()?;
-        // Crash here: the next repair does it again; records that are there twice are one.
+        // After a crash here, the next repair repeats this. Duplicate records are merged when the outbox opens.
         segment::remove(disk, folder, number)?;
         disk.sync_dir(folder)?;
         mended.push(Mended { name, kept: contents.records.len(), lost: contents.damages.len() });
@@ -72,8 +72,8 @@ fn numbers(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<u64>> {
     }
 }
 
-/// Adds records to the outbox of a node that is not running, durably; how many. What is there already, for example from a call
-/// that was interrupted, is not written again.
+/// Durably adds records to the outbox of a stopped node, and returns the length of `records`. Records that are already
+/// present, for example from an interrupted call, are not written again.
 pub(crate) fn add(
     disk: &dyn Disk,
     folder: &Path,
@@ -85,7 +85,7 @@ pub(crate) fn add(
     let old = numbers(disk, folder)?;
     let mut there = HashSet::new();
     for path in old.iter().map(|number| segment::path(folder, *number)) {
-        // One that the disk does not give back is for the repair. What it has held is written again.
+        // Leave an unreadable segment to the repair. Any of `records` that it held are written again.
         let Ok(contents) = segment::read(disk, &path) else { continue };
         segment::settle(disk, &path)?;
         there.extend(contents.records.iter().map(|stored| blake3::hash(&stored.bytes)));
@@ -95,7 +95,7 @@ pub(crate) fn add(
     let mut rest = &new[..];
     while !rest.is_empty() {
         let mut bytes = 0;
-        // Half a segment a file: whatever a frame takes besides has room.
+        // Fill only half of each segment, which leaves ample space for frame overhead.
         let fits = rest.iter().take_while(|record| {
             bytes += record.len() as u64 + 64;
             bytes < SEGMENT_BYTES / 2
@@ -113,7 +113,7 @@ pub(crate) fn add(
     Ok(records.len() as u64)
 }
 
-/// Records in the outbox of a node that is not running, applied ones included.
+/// Counts the records in the outbox of a stopped node, including applied ones.
 pub(crate) fn count(disk: &dyn Disk, folder: &Path) -> io::Result<u64> {
     let mut records = 0;
     for number in numbers(disk, folder)? {

@@ -1,18 +1,23 @@
-//! Bytes of an outbox segment: a header with a salt, then frames
-//! `[length u32][checksum u32][accepted at, ms u64][durable u32][submission]`, big-endian, in zeros.
+//! The file format of an outbox segment: a header with a salt, then frames, then zeros. Each frame is `[length
+//! u32][checksum u32][accepted at, ms u64][durable u32][submission]`, big-endian.
 //!
-//! Segments are written with zeros first, so that a sync later has no new blocks to record. The checksum covers salt,
-//! length, time, `durable` and bytes: what an earlier file left in recycled blocks never passes for a frame.
+//! A segment is filled with zeros first, so that later syncs need not record new blocks. The checksum covers the salt,
+//! length, time, `durable` and the submission, so stale data in recycled blocks is never mistaken for a frame.
 //!
-//! Frames are written in groups, each with one sync, and a crash may leave any sectors of the last group (512 bytes, whole
-//! or not at all). So a whole frame may stand behind a torn one, and is kept: it may have been promised by a process that
-//! died later. What tells a tear from damage is `durable`: everything below that place was synced before the frame was
-//! written. A bad place below it was promised, and has rotted. The same goes for a bad place that lacks nothing: a torn
-//! frame lacks its end, or a sector, which are still zero. (What remains undecidable is a last frame that has rotted and
-//! seems to lack something: by its length, or because it was written with zeros where a sector or the frame ends.)
-//! A frame may end with zeros itself, so the last byte that is not zero says where to stop looking, not where a frame ends.
+//! Frames are written in groups with one sync each. A crash may persist any subset of the last group's 512-byte
+//! sectors, each one whole or not at all. An intact frame may therefore follow a torn one. It is kept, because a
+//! process that died later may have promised it.
 //!
-//! Segments of version 1 (`TAMGAOB1`, frames without `durable`) are read, and never written.
+//! The `durable` field distinguishes a torn write from damage: everything below that offset was synced before the frame
+//! was written. A bad region below it held promised records and is corrupt. So is a bad region with nothing missing,
+//! because a torn frame always has zeros in place of its end or of a sector. One case is undecidable: a corrupt last
+//! frame that looks incomplete, because of its length field or because it was written with zeros at the end of a sector
+//! or of the frame.
+//!
+//! A frame may itself end with zeros, so the last non-zero byte only marks where to stop searching, not where a frame
+//! ends.
+//!
+//! Version 1 segments (`TAMGAOB1`, whose frames lack `durable`) can be read but are never written.
 
 use std::fmt;
 use std::io;
@@ -28,7 +33,7 @@ use super::inventory;
 const MAGIC: &[u8; 8] = b"TAMGAOB2";
 const MAGIC_1: &[u8; 8] = b"TAMGAOB1";
 const HEADER_BYTES: usize = 24;
-/// What stands before a submission.
+/// The size of a frame's header, which precedes the submission.
 pub(super) const FRAME_BYTES: usize = 20;
 const FRAME_BYTES_1: usize = 16;
 const SECTOR_BYTES: usize = 512;
@@ -48,7 +53,7 @@ pub(super) struct Segment {
     file: Box<dyn DiskFile>,
     salt: u64,
     end: u64,
-    /// Everything below is durable.
+    /// The offset below which everything is durable.
     durable: u32,
 }
 
@@ -93,12 +98,12 @@ impl Segment {
         Ok(Self { file, salt, end: HEADER_BYTES as u64, durable: HEADER_BYTES as u32 })
     }
 
-    /// Whether so many more bytes of frames fit.
+    /// Returns whether `bytes` more bytes of frames fit.
     pub(super) const fn fits(&self, bytes: usize) -> bool {
         self.end + bytes as u64 <= SEGMENT_BYTES
     }
 
-    /// Appends records; durable after [`sync`](Self::sync). All must fit.
+    /// Appends records, which must all fit. They are durable after [`sync`](Self::sync).
     pub(super) fn append(&mut self, records: &[Stored]) -> io::Result<()> {
         let mut frames = Vec::with_capacity(records.iter().map(|record| FRAME_BYTES + record.bytes.len()).sum());
         for record in records {
@@ -129,14 +134,14 @@ pub(super) fn remove(disk: &dyn Disk, folder: &Path, number: u64) -> io::Result<
     disk.remove(&path(folder, number))
 }
 
-/// Makes a segment of an earlier process durable as it is.
+/// Makes a segment left by an earlier process durable, without changing its contents.
 pub(super) fn settle(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     let file = disk.open(path, Open::ReadWrite)?;
     file.write_again(0, file.len()?)?;
     file.sync_data()
 }
 
-/// A place of a segment that was promised and cannot be read.
+/// An unreadable region of a segment that held promised records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Damage {
     pub(crate) path: PathBuf,
@@ -150,16 +155,16 @@ impl fmt::Display for Damage {
     }
 }
 
-/// What a segment holds.
+/// The result of reading a segment.
 #[derive(Debug, Default)]
 pub(super) struct Contents {
-    /// Every whole frame.
+    /// The records of all intact frames.
     pub(super) records: Vec<Stored>,
     pub(super) damages: Vec<Damage>,
 }
 
-/// Reads a segment: every whole frame, also behind one that is not; and what has rotted. A torn last group is not
-/// damage: its records were not promised yet.
+/// Reads all intact frames of a segment, including those after a bad one, and reports damaged regions. A torn last
+/// group is not damage, because its records had not been promised yet.
 pub(super) fn read(disk: &dyn Disk, path: &Path) -> io::Result<Contents> {
     let bytes = Bytes::from(disk.read(path, SEGMENT_BYTES)?);
     let written = written_bytes(&bytes);
@@ -168,7 +173,7 @@ pub(super) fn read(disk: &dyn Disk, path: &Path) -> io::Result<Contents> {
     let format = Format::of(&bytes);
     if !format.is_whole {
         if written <= HEADER_BYTES {
-            // Crash while the segment was created: nothing was ever acknowledged from it.
+            // The node crashed while creating the segment, so nothing in it was ever acknowledged.
             tracing::warn!(path = %path.display(), "an outbox segment without a header is dropped");
             return Ok(contents);
         }
@@ -199,7 +204,7 @@ pub(super) fn read(disk: &dyn Disk, path: &Path) -> io::Result<Contents> {
     Ok(contents)
 }
 
-/// Without the zeros at the end.
+/// Returns the length of `bytes` without trailing zeros.
 fn written_bytes(bytes: &[u8]) -> usize {
     const ZEROS: [u8; 4_096] = [0; 4_096];
     let is_zero = |chunk: &[u8]| *chunk == ZEROS[..chunk.len()];
@@ -208,11 +213,11 @@ fn written_bytes(bytes: &[u8]) -> usize {
     bytes[..end].iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)
 }
 
-/// How the frames of a segment are written.
+/// The frame format of a segment, as read from its header.
 struct Format {
     salt: u64,
     has_durable: bool,
-    /// Whether the header is what was written. If not, its salt may still be, as whole frames show.
+    /// Whether the header is intact. If not, its salt may still be, which any valid frame confirms.
     is_whole: bool,
 }
 
@@ -237,7 +242,7 @@ impl Format {
         if self.has_durable { FRAME_BYTES } else { FRAME_BYTES_1 }
     }
 
-    /// The length that a frame at `at` states, if a frame can be so long.
+    /// Returns the length stated by the frame at `at`, if it is in the valid range.
     fn length(&self, bytes: &[u8], at: usize) -> Option<usize> {
         let length = u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?) as usize;
         (1..=SUBMISSION_BYTES_MAX).contains(&length).then_some(length)
@@ -256,8 +261,8 @@ impl Format {
         whole.then_some(Frame { stored, durable: durable.unwrap_or(0), end })
     }
 
-    /// Whether a place that is no whole frame lacks its end or a sector, as one that a crash tore does. `bytes` end with
-    /// the last one that is not zero.
+    /// Returns whether a bad region lacks its end or a sector, as a write torn by a crash does. `bytes` must end at the
+    /// last non-zero byte.
     fn is_torn(&self, bytes: &[u8], gap: &Range<usize>) -> bool {
         let lacks_end = self.length(bytes, gap.start).map_or(gap.start + self.head_bytes() > bytes.len(), |length| {
             gap.start + self.head_bytes() + length > bytes.len()
@@ -283,7 +288,7 @@ mod tests {
 
     const FOLDER: &str = "/outbox";
 
-    /// Groups of records of so many bytes, each group synced.
+    /// Writes and syncs groups of records with the given lengths, and returns the start of the segment.
     fn written(groups: &[&[usize]]) -> Vec<u8> {
         let disk = MemDisk::default();
         let mut segment = Segment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
@@ -293,7 +298,7 @@ mod tests {
             segment.sync().unwrap();
         }
         let bytes = disk.read(&path(Path::new(FOLDER), 0), SEGMENT_BYTES).unwrap();
-        // Zeros at the end say nothing.
+        // Trailing zeros carry no information.
         bytes[..8_192].to_vec()
     }
 
@@ -316,7 +321,7 @@ mod tests {
                 harmed[place] ^= mask;
                 let (found, damages) = look(&harmed);
                 if place < 20 && !(8..16).contains(&place) {
-                    // The header; the frames vouch for its salt. An unknown version is damage too.
+                    // The header is damaged, but the frames confirm its salt. An unknown version also counts as damage.
                     assert!(!damages.is_empty() && found.len() == 4, "byte {place}: {found:?}, {damages:?}");
                 } else if (20..24).contains(&place) {
                     assert_eq!(damages, [], "padding");

@@ -1,4 +1,4 @@
-//! The outbox by hazard: power loss, torn frames, segments, handing over again.
+//! Tests of the outbox under power loss, torn frames, segment rollover and resending.
 
 use crate::intake::outbox::*;
 use tamga_ledger::ids::{ElectionId, Nonce};
@@ -76,7 +76,7 @@ fn a_torn_frame_ends_the_segment_and_keeps_what_came_before() {
     }
     write(&outbox, writer);
     let path = segment::path(Path::new(FOLDER), 0);
-    // Nothing behind the middle of the second one has reached the disk.
+    // Simulate that nothing after the middle of the second record reached the disk.
     let mut torn = disk.read(&path, SEGMENT_BYTES).unwrap();
     let second = 24 + FRAME_BYTES + records[0].1.len();
     torn[second + 60..].fill(0);
@@ -175,7 +175,7 @@ fn a_segment_whose_records_are_applied_is_deleted() {
     let (outbox, mut writer) = open(&disk, |_| false);
     let mut number = 0;
     for _ in 0..20 {
-        // More than a segment in all, applied as they come.
+        // Write more than one segment in total, applying records as they arrive.
         let records: Vec<_> = (0..1_500)
             .map(|_| {
                 number += 1;
@@ -192,13 +192,13 @@ fn a_segment_whose_records_are_applied_is_deleted() {
     assert!(disk.list(Path::new(FOLDER)).unwrap().len() <= 2);
 }
 
-/// As `tamga-node recover` does, which is run again after an interruption.
+/// `tamga-node recover` adds records again when it is rerun after an interruption.
 #[test]
 fn records_that_are_added_again_are_written_once() {
     let (disk, folder, entropy) = (MemDisk::default(), Path::new(FOLDER), SeededEntropy::new(5));
     let records: Vec<Vec<u8>> = (1..=3).map(|number| submission(number).1.to_vec()).collect();
     let add = |records: &[Vec<u8>]| add(&disk, folder, &entropy, records, 7).unwrap();
-    // The first time it dies before the sync.
+    // The first attempt dies before the sync.
     let stored = Stored { accepted_ms: 7, bytes: records[0].clone().into() };
     Segment::create(&disk, folder, 0, 77).unwrap().append(&[stored]).unwrap();
     assert_eq!(add(&records[..2]), 2);
@@ -219,7 +219,7 @@ fn after_a_long_outage_the_segments_of_applied_records_leave_room() {
     assert_ne!(outbox.put(id, bytes, 7), Put::Full);
 }
 
-/// What was put and what was answered, by operations of the journal.
+/// The times at which a record was added, made durable and applied, counted in disk journal operations.
 struct Told {
     id: RecordId,
     put: usize,
@@ -227,7 +227,7 @@ struct Told {
     applied: usize,
 }
 
-/// Two lives: records come alone and in groups, some are applied, a segment is given up at the restart.
+/// Runs the outbox twice. Records arrive singly and in groups, some are applied, and the restart replaces a segment.
 fn life(disk: &SimDisk) -> Vec<Told> {
     let mut told: Vec<Told> = Vec::new();
     for life in 0..2 {
@@ -268,7 +268,7 @@ fn every_crash_keeps_what_was_durable_and_not_applied() {
         for id in &found {
             assert!(told.iter().any(|one| one.id == *id && one.put <= crash.operations), "{crash}: never put");
         }
-        // What was taken over is durable again, whatever the crash had left in the page cache.
+        // The recovered records are durable again, whatever the crash left in the page cache.
         drop((outbox, writer));
         disk.power_loss();
         assert_eq!(ids(&open(&disk, applied).0), found, "{crash}, and power lost after it");
@@ -297,7 +297,7 @@ async fn only_what_waits_for_long_or_is_promised_is_written() {
     put(1);
     tokio::time::sleep(WRITE_AFTER / 4).await;
     assert_eq!(after_a_power_loss(), []);
-    // Not applied, and no promise wanted: written all the same, also when nothing comes after it.
+    // An unapplied record is written even if no promise needs it and no other record follows.
     tokio::time::sleep(WRITE_AFTER * 2).await;
     assert_eq!(after_a_power_loss(), [records[1].0]);
     // A promise waits for the third, not for the fourth.
@@ -325,7 +325,7 @@ async fn on_a_full_disk_promised_records_stay_where_they_are() {
     assert_eq!(ids(&outbox), [records[1].0, records[2].0]);
     assert_eq!(disk.list(Path::new(FOLDER)).unwrap().len(), 1);
 
-    // Who asks again is promised the same, and that takes no room.
+    // A repeated submission gets the same promise, which needs no disk space.
     let outbox = Arc::new(outbox);
     let (_stop, stopped) = watch::channel(false);
     let writing = tokio::spawn(Arc::clone(&outbox).write_all(writer, stopped));

@@ -1,21 +1,21 @@
-//! A leader that keeps this node's records out of the ledger is alarmed on, and then shunned.
+//! Detects a leader that keeps this node's records out of the ledger, raises an alarm and blocks ("shuns") it.
 //!
 //! ```text
 //! oldest record not in the ledger for `starve_after`, although the leader could have sequenced it ([`suspicion`])
-//!     ─► everything committed is applied here, and it still is not there ─► alarm ─► shun for `shun_for`
+//!     ─► everything committed is applied here, and the record is still missing ─► alarm ─► shun for `shun_for`
 //! ```
 //!
-//! What the leader answers when records are forwarded makes no difference. Time counts only while a quorum answers and
-//! this node itself takes entries: a lost quorum that returns accuses no leader.
+//! The leader's replies to forwarded records are ignored. Time only counts while a quorum responds and this node can
+//! accept entries, so the leader is not blamed for a temporary loss of quorum.
 //!
-//! Shunning drops the leader's messages, so that this node counts as one that hears no leader. Alone that changes
-//! nothing but this node's own reads; when a majority is starved the leader loses its quorum, and another one is
-//! elected. Below a majority censorship stays evident: the promise has a deadline.
+//! Shunning drops the leader's messages, so this node behaves as if it had no leader. If it does so alone, only its own
+//! reads are affected. If a majority is starved, the leader loses its quorum and another is elected. Censorship of a
+//! minority can still be proven, because each promise has a deadline.
 //!
-//! A record that no leader takes (by a fault of software, say) must not turn leader after leader out: it accuses two at
-//! most.
+//! A record that no leader accepts, for example because of a bug, must not depose one leader after another. Each record
+//! can therefore accuse at most two leaders.
 //!
-//! The same task compares the clocks ([`super::clocks`]): both are about who should not lead.
+//! The same task also compares the clocks ([`super::clocks`]), because both checks decide who should not lead.
 
 mod suspicion;
 
@@ -38,33 +38,34 @@ use crate::intake::outbox::Outbox;
 use crate::intake::space::Room;
 use crate::roster::members::Members;
 
-/// How often the outbox is looked at.
+/// How often the outbox is checked.
 const TICK: Duration = Duration::from_millis(250);
-/// Leaders that one record may accuse.
+/// The maximum number of leaders that one record may accuse.
 const LEADERS_MAX: usize = 2;
-/// Records remembered as accusers.
+/// The maximum number of accusing records that are remembered.
 const ACCUSERS_MAX: usize = 1_024;
-/// Leader's queues that may be sequenced before a record: one that finds no room in the first finds it in the second.
+/// How many full leader queues may be sequenced ahead of a record. One that does not fit into the first queue fits into
+/// the second.
 const QUEUES: u64 = 2;
-/// A leader that goes on after it was shunned is shunned again this much sooner, so that the times of several nodes
-/// overlap.
+/// Divides the timeout for a leader that is still in place after being shunned, so that the periods in which different
+/// nodes shun it overlap.
 const SOONER: u32 = 4;
-/// This node is so many times more patient where it cannot see what is in the way: the leader does not say how far the
-/// log goes, or its last batch is not applied yet.
+/// Multiplies the timeout when this node cannot see the cause of a delay: the leader does not report its commit
+/// position, or its last batch is not applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
 /// Starvation figures for `/status`, and how much the log has grown.
 #[derive(Debug, Default)]
 pub(crate) struct Starvation {
-    /// How long the oldest record has waited, ms; 0 while that is usual.
+    /// How long the oldest record has waited, in ms, or 0 if the wait is still normal.
     pub(crate) starved_ms: AtomicU64,
-    /// Which leader this node shuns; 0 for none.
+    /// The id of the leader that this node is shunning, or 0 for none.
     pub(crate) shunned: AtomicU32,
     log: Mutex<LogGrowth>,
 }
 
 impl Starvation {
-    /// A batch of this length is in this node's log.
+    /// Records that a batch of this size was appended to this node's log.
     pub(crate) fn logged(&self, batch_bytes: usize) {
         self.log.lock().add(batch_bytes);
     }
@@ -79,12 +80,12 @@ impl Starvation {
 #[derive(Debug, Default)]
 struct Accused {
     by_record: BTreeMap<RecordId, Vec<u64>>,
-    /// The last one, the term in which it led, and until when it is shunned.
+    /// The most recently shunned leader, its term, and when the shunning ends.
     last: Option<(u64, u64, Instant)>,
 }
 
 impl Accused {
-    /// Whether this record may accuse this leader.
+    /// Records that this record accuses this leader. Returns false if it has already accused too many others.
     fn add(&mut self, one: &Waiting) -> bool {
         if self.by_record.len() >= ACCUSERS_MAX {
             self.by_record.pop_first();
@@ -100,7 +101,7 @@ impl Accused {
     }
 }
 
-/// Watches over the leader: whether it sequences what this node hands to it. See the module.
+/// Checks that the leader sequences the records that this node forwards. See the module documentation.
 #[derive(Debug)]
 pub(crate) struct LeaderWatch {
     pub(crate) context: Arc<Context>,
@@ -113,7 +114,7 @@ pub(crate) struct LeaderWatch {
 }
 
 impl LeaderWatch {
-    /// Watches over this node's outbox, and over the clocks, until this node stops.
+    /// Monitors this node's outbox and the clocks until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut waiting: Option<Waiting> = None;
         let mut accused = Accused::default();
@@ -124,7 +125,7 @@ impl LeaderWatch {
             }
             self.time.compare_clocks(&consensus);
             if accused.last.is_some_and(|(_, _, until)| until > Instant::now()) {
-                // Judged anew afterwards.
+                // Start the evaluation again once the shunning ends.
                 waiting = None;
                 continue;
             }
@@ -143,7 +144,7 @@ impl LeaderWatch {
                     }
                 }
                 Step::Suspect(why) => {
-                    // Perhaps it is in the log already, and this node is slow.
+                    // The record may already be in the log, with this node merely slow to apply it.
                     if self.has_applied_all(&consensus, one, limits).await && self.outbox.oldest() == Some(one.record) {
                         self.shun(&consensus, one, why, &mut accused);
                         waiting = None;
@@ -157,7 +158,7 @@ impl LeaderWatch {
         Growth { leaves: self.ledger.store.size().get(), log: *self.starvation.log.lock() }
     }
 
-    /// The oldest record of the outbox, if another node leads that could sequence it.
+    /// Returns the outbox's oldest record, provided that another node is the leader and could sequence it.
     fn oldest_waiting(&self, status: &Status, before: Option<Waiting>) -> Option<Waiting> {
         let leader = status.leader.as_ref()?.id;
         let hangs = self.context.stall().is_some_and(Stall::is_storage);
@@ -180,8 +181,8 @@ impl LeaderWatch {
         }
     }
 
-    /// Whether everything that was committed until now is applied here. If the leader does not say how far that goes,
-    /// what this node knows to be committed is enough after a long time.
+    /// Returns whether everything committed so far is applied here. If the leader does not report its commit position,
+    /// then after a long wait this node's own commit position is used instead.
     async fn has_applied_all(&self, consensus: &Consensus, one: &Waiting, limits: Limits) -> bool {
         let read = tokio::select! {
             read = consensus.read_barrier() => read,

@@ -1,9 +1,10 @@
-//! When a leader is suspected of keeping a record out of the ledger: a function of how its ledger and log have grown.
+//! Decides from the growth of the ledger and the log whether a leader is keeping a record out.
 //!
-//! An honest leader's batch takes everything that waits, or is full. So batches with room to spare show that the record
-//! is not in the leader's queue, whether the leader said that it took the record or that it did not. Behind more bytes
-//! than a queue holds it cannot be waiting either. And a leader that adds no new leaf at all is suspected too, unless
-//! its last batch is still on its way to the disks. A burst, slow disks or a long way to the leader give no such sign.
+//! An honest leader's batch either contains everything that is queued or is full. Batches with spare capacity therefore
+//! show that the record is not in the leader's queue, whatever the leader replied when it was forwarded. Nor can the
+//! record still be queued once more bytes have been sequenced than a queue holds. A leader that adds no new leaf at all
+//! is also suspected, unless its last batch is still being written. A burst of records, slow disks or high latency to
+//! the leader produce none of these signs.
 
 use std::time::Duration;
 
@@ -11,11 +12,12 @@ use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tokio::time::Instant;
 
-/// So many batches with room to spare must have left a record out: one may have been under way, one may only end a checkpoint candidate.
+/// The number of non-full batches that must omit a record. One may already have been in flight, and one may only create
+/// a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
-/// A batch up to this length has room to spare: its records are too few and too short to fill it.
+/// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
 const ROOMY_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
-/// More than this part of the patience a record seldom waits: this node looks closer from then on.
+/// Records rarely wait longer than the timeout divided by this, so closer monitoring starts at that point.
 const CLOSER_AFTER: u32 = 2;
 
 /// How far this node's ledger and log have grown.
@@ -26,10 +28,10 @@ pub(super) struct Growth {
     pub(super) log: LogGrowth,
 }
 
-/// The batches that this node's log has received since the start.
+/// Counts of the batches appended to this node's log since startup.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct LogGrowth {
-    /// Batches with room for more.
+    /// The number of batches with spare capacity.
     roomy: u64,
     bytes: u64,
 }
@@ -41,18 +43,18 @@ impl LogGrowth {
     }
 }
 
-/// What a leader may do without being suspected.
+/// The limits within which a leader is not suspected.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
-    /// How long a record may wait although the leader could have sequenced it,
+    /// How long a record may wait although the leader could have sequenced it.
     pub(super) patience: Duration,
-    /// and how long if something may be in the way that this node cannot see: a disk, or a leader that says nothing.
+    /// How long it may wait if there may be a cause that this node cannot see, such as a slow disk or a silent leader.
     pub(super) patience_max: Duration,
-    /// What may be sequenced before a record that waits.
+    /// The number of bytes that may be sequenced ahead of a waiting record.
     pub(super) queue_bytes: u64,
 }
 
-/// This node's oldest record, under one leader.
+/// Tracks the wait of this node's oldest record under one leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Waiting {
     pub(super) leader: u64,
@@ -61,14 +63,14 @@ pub(super) struct Waiting {
     pub(super) since: Instant,
     /// The size of the ledger, and since when it has had that size.
     leaves: (u64, Instant),
-    /// The growth once this node had applied everything that was committed before it looked closer.
+    /// The growth at the start of closer monitoring, when this node had applied everything committed.
     closer: Option<Growth>,
 }
 
-/// What to do about a record that waits.
+/// The next action for a waiting record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Nothing speaks against the leader.
+    /// There is no reason to suspect the leader.
     Wait,
     /// Find out whether this node has applied everything, then call [`Waiting::look_closer`].
     LookCloser,
@@ -81,18 +83,19 @@ impl Waiting {
         Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
-    /// This node has applied everything: from now on what comes has left the record out.
+    /// Starts closer monitoring. This node has applied everything, so any further batch counts as omitting the record.
     pub(super) const fn look_closer(&mut self, now: Growth) {
         self.closer = Some(now);
     }
 
-    /// For the status: how long it has waited, if that is longer than usual.
+    /// Returns how long the record has waited, or zero if the wait is still normal.
     pub(super) fn unusual(&self, limits: Limits) -> Duration {
         let waited = self.since.elapsed();
         if waited < limits.patience / CLOSER_AFTER { Duration::ZERO } else { waited }
     }
 
-    /// `unsettled`: the end of this node's log is not applied yet, so it waits for disks or for a quorum.
+    /// Decides the next action. `unsettled` means that the end of this node's log is not applied yet, because it is
+    /// waiting for disks or a quorum.
     pub(super) fn step(&mut self, now: Growth, unsettled: bool, limits: Limits) -> Step {
         if now.leaves != self.leaves.0 {
             self.leaves = (now.leaves, Instant::now());
@@ -126,13 +129,13 @@ mod tests {
     const LIMITS: Limits =
         Limits { patience: Duration::from_secs(20), patience_max: Duration::from_secs(60), queue_bytes: 64 << 20 };
     const FULL: usize = BATCH_ITEM_BYTES_MAX;
-    /// The batches of this leader never come.
+    /// A batch size that means that the leader sends no batches.
     const NONE: usize = 0;
-    /// A batch without records is not longer.
+    /// The maximum size of a batch without records.
     const EMPTY_BYTES_MAX: usize = 192;
 
-    /// When and why a leader is suspected that sequences a batch of `bytes` every `every`, each of which the disks hold
-    /// up for `held_up`. This node looks four times a second, for two minutes.
+    /// Simulates a leader that sequences a batch of `bytes` at intervals of `every`, each delayed on disk by `held_up`.
+    /// Polls four times a second for two minutes, and returns when and why the leader is suspected.
     async fn suspected(every: Duration, held_up: Duration, bytes: usize) -> Option<(u64, &'static str)> {
         suspected_with_leaves(every, held_up, bytes, u64::from(bytes > EMPTY_BYTES_MAX)).await
     }
@@ -173,9 +176,9 @@ mod tests {
         assert!(cuts.0 == 20 && cuts.1.contains("nothing"), "cuts alone are no growth: {cuts:?}");
         let silent = suspected(SECOND, Duration::ZERO, NONE).await.unwrap();
         assert!(silent.0 == 20 && silent.1.contains("nothing"), "{silent:?}");
-        // It says that its last batch is on its way, for ever.
+        // The leader's last batch stays in flight forever.
         assert_eq!(suspected(SECOND, 120 * SECOND, NONE).await.unwrap().0, 60);
-        // Always full, for longer than any queue is.
+        // Batches are always full, and add up to more than any queue holds.
         assert!(suspected(SECOND / 4, SECOND / 8, FULL).await.unwrap().0 > 20);
     }
 
@@ -210,7 +213,8 @@ mod tests {
         let batches = u32::try_from(RECORDS * RECORD_BYTES / FULL).unwrap();
         assert!(batches > 20);
         assert_eq!(suspected(120 * SECOND / batches, SECOND, FULL).await, None);
-        // A batch takes as long as a record may wait, and longer: the third one at the latest has the record.
+        // Each batch takes about as long as a record may wait, or longer. The third one at the latest contains the
+        // record.
         for held_up in [15, 25, 50] {
             let suspected = suspected(held_up * SECOND, held_up * SECOND, 600).await;
             assert!(suspected.is_none_or(|(after_s, _)| after_s >= 3 * u64::from(held_up)), "{held_up}: {suspected:?}");

@@ -1,20 +1,20 @@
-//! Outside witnesses: strangers who cosign what a quorum has published, under a policy of their own.
+//! Outside witnesses: independent parties that cosign published checkpoints, under a separate policy.
 //!
 //! ```text
 //! published ─► due? (interval, a seal, an official hour, all units closed) ─► consistency proof ─► POST add-checkpoint
 //!                                                                                   │ 200, verified
-//!                         archived note, again ◄── joined with the note ◄───────────┘ 409: once more from the size it knows
+//!                         note archived again ◄── merged into the note ◄────────────┘ 409: retry from the size it knows
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `protocol` | requests and answers (C2SP tlog-witness), pure |
-//! | `http` | one bounded POST |
+//! | `protocol` | requests and responses (C2SP tlog-witness), without I/O |
+//! | `http` | a single bounded POST |
 //!
 //! Architecture invariants:
-//! - publication never waits for a witness: it begins when a checkpoint is published, and nothing depends on its outcome;
-//! - a witness's signature is kept only if it verifies under the key that the operator configured, over the very text published;
-//! - nothing is remembered on disk: a witness that knows another size says so (409).
+//! - Publication never waits for a witness. Witnesses are only asked afterwards, and nothing depends on the outcome.
+//! - A witness's signature is only kept if it verifies with the configured key over exactly the published text.
+//! - No witness state is stored on disk. A witness that knows a different size reports it with a 409.
 
 mod http;
 mod protocol;
@@ -44,52 +44,53 @@ use crate::core::{Core, Published};
 use crate::server::Stop;
 use crate::view::View;
 
-/// Longest policy file, bytes.
+/// The maximum size of the policy file.
 const POLICY_BYTES_MAX: u64 = 64 * 1024;
-/// Longest file of certificate authorities, bytes.
+/// The maximum size of the file of certificate authorities.
 const AUTHORITIES_BYTES_MAX: u64 = 4 << 20;
-/// Most witnesses: their lines must leave the note room for the organisations'.
+/// The maximum number of witnesses. Their signatures must leave space in the note for the organisations'.
 const WITNESSES_MAX: usize = 16;
-/// After a failure, first; doubled each time, up to the interval.
+/// The first retry delay after a failure. It doubles each time, up to the configured interval.
 const RETRY: Duration = Duration::from_secs(15);
-/// How long a witness is not asked while one of the log's keys has not signed.
+/// How long to wait for all of the log's keys to sign before asking a witness anyway.
 const LOG_SIGNED_WITHIN: Duration = Duration::from_secs(2);
-/// How often a 409 is followed in one go: a second one means that somebody else asks for this log at the same time.
+/// The maximum number of requests in one attempt when following 409s. A second 409 means that another node is
+/// submitting for this log at the same time.
 const FOLLOWED_MAX: usize = 3;
 
-/// Why witnesses cannot be asked as configured.
+/// An error in the configuration of witnesses.
 #[derive(Debug, thiserror::Error)]
 #[error("witnesses: {path}: {what}")]
 pub struct WitnessesError {
-    /// Which file.
+    /// The file that has the error.
     path: PathBuf,
-    /// What is wrong.
+    /// A description of the error.
     what: String,
 }
 
-/// One witness, for the operator.
+/// The status of one witness.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct WitnessStanding {
-    /// Name in the policy.
+    /// The witness's name in the policy.
     pub name: String,
-    /// The size it cosigned last for this node; 0 for none.
+    /// The size that it last cosigned for this node, or 0 for none.
     pub cosigned_size: u64,
-    /// When, ms UTC.
+    /// When it last cosigned, ms UTC.
     pub cosigned_ms: u64,
-    /// What went wrong last, if that was after the last success.
+    /// The latest error, if there has been one since the last success.
     pub hindrance: Option<String>,
-    /// It says that there is another history.
+    /// Whether the witness has reported a conflicting history of this log.
     pub contradiction: bool,
 }
 
-/// All witnesses, for the operator.
+/// The status of all witnesses.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct WitnessesStanding {
     /// The log's keys in the notation of C2SP, for the operators of witnesses.
     pub log_keys: Vec<String>,
-    /// The largest size that the witnesses' own policy is satisfied for; 0 for none.
+    /// The largest size for which the witnesses' policy is satisfied, or 0 for none.
     pub satisfied_size: u64,
-    /// Each.
+    /// The status of each witness.
     pub witnesses: Vec<WitnessStanding>,
 }
 
@@ -99,7 +100,7 @@ struct Witness {
     place: SubmissionPrefix,
 }
 
-/// The witnesses of a configuration, read and checked. Clones share their standing.
+/// The configured witnesses, loaded and validated. Clones share their status.
 #[derive(Clone)]
 pub struct Witnesses {
     inner: Arc<Inner>,
@@ -119,7 +120,7 @@ impl std::fmt::Debug for Witnesses {
     }
 }
 
-/// What makes a checkpoint due before the interval is over.
+/// The events that make a checkpoint due before the interval has passed.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 struct Milestones {
     seals: u64,
@@ -139,10 +140,10 @@ impl Milestones {
 }
 
 impl Witnesses {
-    /// Reads and checks the witnesses' own policy: C2SP tlog-policy with a URL for each witness.
+    /// Reads and validates the witnesses' policy, which is a C2SP tlog-policy with a URL for each witness.
     ///
     /// # Errors
-    /// [`WitnessesError`], naming the file.
+    /// Returns a [`WitnessesError`] with the path if the policy or the certificate file is unreadable or invalid.
     pub fn open(disk: &dyn Disk, config: &config::Witnesses, dialer: Arc<dyn Dialer>) -> Result<Self, WitnessesError> {
         let fault = |path: &PathBuf, what: String| WitnessesError { path: path.clone(), what };
         let in_policy = |what: String| fault(&config.policy, what);
@@ -174,13 +175,13 @@ impl Witnesses {
         Ok(Self { inner: Arc::new(Inner { policy, list, caller, interval, standing: RwLock::new(standing) }) })
     }
 
-    /// For the operator.
+    /// Returns the status of the witnesses.
     #[must_use]
     pub fn standing(&self) -> WitnessesStanding {
         self.inner.standing.read().clone()
     }
 
-    /// Asks until the signal, each witness at its own pace.
+    /// Asks each witness for cosignatures, independently of the others, until `stop`.
     pub async fn ask(self, core: Arc<Core>, stop: Stop) {
         let origin = core.trust().origin().clone();
         tracing::info!(witnesses = self.inner.list.len(), %origin, "outside witnesses are asked");
@@ -192,12 +193,12 @@ impl Witnesses {
         }
     }
 
-    /// Keeps the log's keys as they are in force: operators of witnesses take them from there after every change.
+    /// Keeps the log's current keys in the status, where witness operators look them up after every change.
     async fn show_log_keys(&self, core: &Core) {
         let mut published = core.published();
         loop {
             let size = published.borrow_and_update().as_ref().map(|latest| latest.checkpoint.size);
-            // Before anything is published: those that the first checkpoint will have.
+            // Before anything is published, show the keys that the first checkpoint will have.
             let keys =
                 core.log_keys(size.unwrap_or(LeafIndex::ZERO.size_after())).iter().map(ToString::to_string).collect();
             self.inner.change(|standing| standing.log_keys = keys);
@@ -224,7 +225,7 @@ impl Witnesses {
                     let wait = if cosigned { self.inner.interval } else { pause.min(self.inner.interval) };
                     pause = if cosigned { RETRY } else { longer(pause, self.inner.interval) };
                     due = Instant::now() + wait;
-                    // After a failure the same checkpoint may be asked for again.
+                    // After a failure, the same checkpoint may be submitted again.
                     asked = Some((milestones, if cosigned { size.get() } else { 0 }));
                 }
             }
@@ -241,7 +242,7 @@ impl Inner {
         change(&mut self.standing.write());
     }
 
-    /// Asks one witness for one checkpoint and keeps what it says.
+    /// Submits one checkpoint to one witness, records the outcome, and returns whether it cosigned.
     async fn cosigned_by(&self, core: &Arc<Core>, place: usize, latest: &Published, known: &mut TreeSize) -> bool {
         let Some(witness) = self.list.get(place) else { return false };
         let size = latest.checkpoint.size;
@@ -254,7 +255,8 @@ impl Inner {
                 ("cosigned", false, None)
             }
             Ok(Answer::Knows(other)) if other > size => {
-                // Another node of this log was there with a newer checkpoint: nothing is wrong, the next one will do.
+                // Another node has already submitted a newer checkpoint. That is harmless, and a later one will
+                // succeed.
                 (
                     "ahead",
                     false,
@@ -306,7 +308,7 @@ impl Inner {
         self.standing.read().satisfied_size
     }
 
-    /// Request and answer, following a 409 to the size that the witness knows.
+    /// Submits the checkpoint, retrying after a 409 with a proof from the size that the witness knows.
     async fn exchange(
         &self,
         core: &Arc<Core>,
@@ -334,13 +336,13 @@ impl Inner {
     }
 }
 
-/// The pause after one more failure.
+/// Returns the retry delay after one more failure.
 fn longer(pause: Duration, interval: Duration) -> Duration {
     pause.saturating_mul(2).min(interval)
 }
 
-/// The latest checkpoint under which all of the log's keys stand, or as it is if that takes too long: a witness may
-/// know any one of the keys only.
+/// Waits briefly for all of the log's keys to sign the latest checkpoint, then returns it either way. A witness may
+/// know only one of those keys.
 async fn signed_by_all(core: &Core, published: &mut watch::Receiver<Option<Arc<Published>>>) -> Option<Arc<Published>> {
     let whole = |latest: &Published| {
         let note = SignedNote::from_bytes(latest.note.as_bytes());
@@ -348,7 +350,7 @@ async fn signed_by_all(core: &Core, published: &mut watch::Receiver<Option<Arc<P
         core.log_keys(latest.checkpoint.size).iter().all(signed)
     };
     let waiting = published.wait_for(|latest| latest.as_deref().is_some_and(whole));
-    // What is waited for holds the channel's lock: it is gone before the next look.
+    // The result holds the channel's lock, so it must be dropped before the borrow below.
     let _ready = timeout(LOG_SIGNED_WITHIN, waiting).await.is_ok();
     published.borrow_and_update().clone()
 }
