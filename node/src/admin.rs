@@ -1,15 +1,16 @@
-//! What the operator asks, on loopback: is the process alive, does it serve, what does it measure.
+//! The operator's HTTP endpoints on loopback: liveness, readiness, status and metrics.
 //!
-//! | route | says |
+//! | route | response |
 //! |---|---|
-//! | `/healthz` | 200 while the process should go on, 503 once it must stop |
-//! | `/readyz` | 200 while it takes records: caught up, in contact with a leader, a working disk with room; else 503 with the reason. Then whose signature is missing |
-//! | `/status` | everything the core says about itself, JSON |
-//! | `/witnesses` | which outside witnesses cosigned what, and what hinders them, JSON |
-//! | `/certificates` | which TLS certificates are shown, until when they hold, JSON |
-//! | `/metrics` | Prometheus; no label ever names a voter, a tag or a record |
+//! | `/healthz` | 200 while the process should keep running, 503 once it must stop |
+//! | `/readyz` | 200 while the node accepts records, otherwise 503 with the reason; also lists missing signatures |
+//! | `/status` | the core's full status, as JSON |
+//! | `/witnesses` | what each outside witness has cosigned, and its latest error, as JSON |
+//! | `/certificates` | the TLS certificates being served and their expiry, as JSON |
+//! | `/metrics` | Prometheus metrics; no label ever names a voter, a tag or a record |
 //!
-//! Answers from the start of the process on, also while the ledger is still being replayed.
+//! A node is ready once it has caught up, is in contact with a leader, and has a working disk with free space. The
+//! endpoints respond from the start of the process, even while the ledger is being replayed.
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
@@ -35,10 +36,10 @@ use crate::witnesses::Witnesses;
 
 /// How often histograms are drained.
 const METRICS_UPKEEP: Duration = Duration::from_secs(5);
-/// An organisation is named as missing once it takes longer than this to sign.
+/// An organisation is reported as missing once it takes longer than this to sign.
 const SIGNED_WITHIN_MS: u64 = 2_000;
 
-/// The admin side of a node whose core may still be starting.
+/// The state behind the admin endpoints. The node's core may still be starting.
 #[derive(Clone, Default)]
 pub struct Admin {
     core: Arc<OnceLock<Arc<Core>>>,
@@ -55,34 +56,35 @@ impl std::fmt::Debug for Admin {
 }
 
 impl Admin {
-    /// `metrics` renders what the process measures; without it `/metrics` is empty.
+    /// Creates the admin state. `metrics` renders the process's metrics, and without it `/metrics` is empty.
     #[must_use]
     pub fn new(metrics: Option<PrometheusHandle>) -> Self {
         if metrics.is_some() {
             measures::describe();
             gauge!("tamga_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
-            // As /readyz says while the ledger is replayed. Without it no alert tells of a node that never gets beyond that.
+            // Match `/readyz` during replay. Without this gauge, no alert would fire for a node that never finishes
+            // starting.
             gauge!("tamga_ready").set(0.0);
         }
         Self { metrics, ..Self::default() }
     }
 
-    /// From now on the core is there. Later calls change nothing.
+    /// Attaches the core once it has started. Later calls have no effect.
     pub fn started(&self, core: &Arc<Core>) {
         let _only_the_first_counts = self.core.set(Arc::clone(core));
     }
 
-    /// Outside witnesses are asked. Later calls change nothing.
+    /// Attaches the outside witnesses. Later calls have no effect.
     pub fn witnessed(&self, witnesses: &Witnesses) {
         let _only_the_first_counts = self.witnesses.set(witnesses.clone());
     }
 
-    /// TLS certificates are shown. Later calls change nothing.
+    /// Attaches the TLS certificates. Later calls have no effect.
     pub fn certified(&self, certificates: &Certificates) {
         let _only_the_first_counts = self.certificates.set(certificates.clone());
     }
 
-    /// The routes.
+    /// Returns the router for the admin endpoints.
     pub fn router(&self) -> Router {
         Router::new()
             .route("/healthz", get(healthz))
@@ -94,13 +96,13 @@ impl Admin {
             .with_state(self.clone())
     }
 
-    /// Whether there are metrics to keep.
+    /// Returns whether a metrics recorder is installed.
     pub(crate) const fn measures(&self) -> bool {
         self.metrics.is_some()
     }
 
-    /// Drains histograms now and then, so that they do not grow while nobody asks, and remembers how the disk fills; until
-    /// the signal.
+    /// Periodically drains histograms, which would grow if nobody scraped them, and samples free disk space. Runs until
+    /// `stop`.
     pub async fn keep_metrics(self, stop: Stop) {
         let Some(metrics) = &self.metrics else { return };
         let stopped = stop.stopped();
@@ -161,7 +163,7 @@ async fn readyz(State(admin): State<Admin>) -> (StatusCode, String) {
     }
 }
 
-/// A line for each organisation whose signature the newest cut waits for.
+/// Returns one line for each organisation whose signature on the newest pending checkpoint is overdue.
 fn missing(status: &NodeStatus, now_ms: u64) -> String {
     let overdue = |one: &&MissingCosigner| now_ms.saturating_sub(one.since_ms) >= SIGNED_WITHIN_MS;
     let line =
@@ -169,7 +171,7 @@ fn missing(status: &NodeStatus, now_ms: u64) -> String {
     status.missing_cosigners.iter().filter(overdue).map(line).collect()
 }
 
-/// What the commission still has to do, whatever state the node is in.
+/// Returns a reminder if the commission still has to seal the roll, regardless of the node's state.
 const fn roll(status: &NodeStatus) -> &'static str {
     if status.roll_not_sealed { "roll not sealed: no polling station can open before it is\n" } else { "" }
 }
@@ -240,7 +242,7 @@ async fn metrics_text(State(admin): State<Admin>) -> Response {
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text).into_response()
 }
 
-/// Sets the gauges that are a state, so that a scrape sees them as they are.
+/// Updates the gauges that mirror the status, so that a scrape sees current values.
 #[expect(clippy::cast_precision_loss, reason = "gauges are floats; 2^53 is far beyond every size here")]
 fn record(report: &StatusReport) {
     let status = &report.status;
@@ -273,7 +275,7 @@ fn record(report: &StatusReport) {
 /// Serves the admin routes.
 #[derive(Debug)]
 pub struct AdminListener {
-    /// With [`Admin::router`].
+    /// The HTTP server, built from [`Admin::router`].
     pub server: HttpServer,
 }
 
@@ -284,7 +286,7 @@ impl Handler for AdminListener {
     }
 
     async fn serve(&self, stream: Box<dyn Stream>, from: std::net::SocketAddr, stop: &Stop) {
-        // The listener is bound to loopback; this holds even if the system routes otherwise.
+        // The listener is bound to loopback, but check anyway in case the system routes other traffic to it.
         if from.ip().to_canonical().is_loopback() {
             self.server.serve_http1(stream, stop).await;
         }

@@ -1,7 +1,7 @@
-//! The configuration file of a node: TOML, read once at start-up, every field named in what is said about it.
+//! A node's TOML configuration file, which is read once at startup. Every error names the field concerned.
 //!
-//! Relative paths are meant from the folder of the file itself, so that a node's folder can be moved as a whole. Unknown
-//! fields are refused: a misspelt limit must not silently be the default.
+//! Relative paths are resolved from the file's own folder, so that a node's folder can be moved as a whole. Unknown
+//! fields are rejected, so that a misspelt limit does not silently fall back to its default.
 
 mod address;
 
@@ -18,18 +18,19 @@ use tamga_platform::disk::Disk;
 pub use self::address::PublicAddress;
 use crate::core::Tuning;
 
-/// Longest configuration file.
+/// The maximum size of the configuration file.
 const CONFIG_BYTES_MAX: u64 = 1 << 20;
-/// Most nodes of a cluster that a file may name.
+/// The maximum number of peers that the file may list.
 const PEERS_MAX: usize = 64;
 
-/// Everything an operator decides about one node.
+/// The configuration of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
     /// Id of this node in the genesis record, or in the organisations' decision that adds it.
     pub node: u32,
-    /// Folder of the ledger, the Raft log, the outbox and the cosigning memory. One process at a time.
+    /// The folder for the ledger, the Raft log, the outbox and the last-signed state. Only one process may use it at a
+    /// time.
     pub data_dir: PathBuf,
     /// The signed genesis record (canonical bytes of a submission). The operator vouches for it.
     pub genesis: PathBuf,
@@ -37,33 +38,35 @@ pub struct Config {
     pub keys_dir: PathBuf,
     /// Where the node listens.
     pub listen: Listen,
-    /// What the public listener does.
+    /// Settings of the public listener.
     #[serde(default)]
     pub public: Public,
-    /// Bounds on what others may cost.
+    /// Limits on the resources that clients may use.
     #[serde(default)]
     pub limits: Limits,
-    /// Times and sizes of the core; what is not stated keeps its default.
+    /// Timeouts and sizes for the core. Omitted values keep their defaults.
     #[serde(default)]
     pub tuning: CoreTuning,
-    /// The cluster epoch, for a node that joins a cluster that the organisations have recovered (docs/OPERATIONS.md); nodes that
-    /// were there know it.
+    /// The cluster epoch. Only a node that joins a recovered cluster needs it (docs/OPERATIONS.md), because existing
+    /// nodes already know it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_epoch: Option<u32>,
     /// How the node logs.
     #[serde(default)]
     pub log: Log,
-    /// Outside witnesses that are asked to cosign what is published; none if this is not there.
+    /// The outside witnesses to ask for cosignatures on published checkpoints, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub witnesses: Option<Witnesses>,
-    /// Where other nodes are reached, and this one if others reach it under another address than `listen.peer`. A node of
-    /// the genesis record that starts a cluster needs all others of it; a node that joins later needs one that is there.
-    /// Nodes that join later need not be listed: they say where they are.
+    /// The addresses of other nodes, and of this node if others reach it at an address other than `listen.peer`.
+    ///
+    /// A founding node that starts a cluster needs the addresses of all other founding nodes. A node that joins later
+    /// needs one running node, and does not have to be listed itself, because it announces its address.
     #[serde(default)]
     pub peers: Vec<Peer>,
 }
 
-/// The three listeners. Port 0 lets the system choose; `data_dir/addresses.json` tells which it was.
+/// The addresses of the three listeners. With port 0 the system picks one, which is written to
+/// `data_dir/addresses.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listen {
@@ -79,50 +82,52 @@ pub struct Listen {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "address::PublicTable")]
 pub struct Public {
-    /// Also answer without TLS: for tests, and behind a proxy that speaks TLS. What is served is verifiable either way,
-    /// but confidential bodies on their way in are then readable on the wire.
+    /// Whether to also accept connections without TLS, for tests or behind a TLS-terminating proxy. Responses are
+    /// verifiable either way, but submitted confidential bodies are then readable on the wire.
     pub plaintext: bool,
-    /// PEM file of the certificate that readers see, with the intermediate ones after it; without it the node's own. Read
-    /// again when it changes.
+    /// The PEM file of the certificate shown to readers, followed by any intermediate certificates. It is reloaded when
+    /// it changes. Defaults to the node's own certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate: Option<PathBuf>,
     /// PEM file of its private key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<PathBuf>,
-    /// How often the files are looked at, in milliseconds; 60,000 if not stated.
+    /// How often the certificate files are checked for changes, in milliseconds. Defaults to 60,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_check_ms: Option<u64>,
 }
 
-/// Bounds on what others may cost.
+/// Limits on the resources that clients may use.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// Most connections of the public listener at once; further ones are closed unanswered.
+    /// The maximum number of concurrent public connections. Further ones are closed without a response.
     pub public_connections_max: u32,
-    /// Most public connections from one address.
+    /// The maximum number of public connections from one address.
     pub public_connections_per_address_max: u32,
-    /// Most connections of the peer listener at once.
+    /// The maximum number of concurrent connections to the peer listener.
     pub peer_connections_max: u32,
-    /// Most requests at once on one HTTP/2 connection.
+    /// The maximum number of concurrent requests on one HTTP/2 connection.
     pub concurrent_streams_max: u32,
-    /// Most submissions of one stream that are being answered at once.
+    /// The maximum number of submissions from one stream that are processed at once.
     pub stream_submissions_max: u32,
-    /// How long a connection may take for its TLS handshake, and for the head of each request, in milliseconds.
+    /// The timeout for the TLS handshake and for the headers of each request, in milliseconds.
     pub header_timeout_ms: u64,
-    /// How long a connection may refuse to take our bytes, in milliseconds.
+    /// How long a client may stall without reading the response, in milliseconds.
     pub write_stall_ms_max: u64,
-    /// How long one request may take until its answer begins, in milliseconds.
+    /// How long a request may take until its response starts, in milliseconds.
     pub request_timeout_ms: u64,
-    /// Longest wait for a verdict or a receipt that a caller may ask for, in milliseconds.
+    /// The longest wait for a verdict or a receipt that a caller may request, in milliseconds.
     pub wait_ms_max: u32,
-    /// How long requests in flight may go on when the node shuts down, in milliseconds.
+    /// How long requests in flight may continue during shutdown, in milliseconds.
     pub drain_ms: u64,
-    /// What one address (of IPv6, one /64) may cost the public HTTP side in a second: 1 for a tile or a checkpoint, 5 for a proof,
-    /// 10 for a page. Use 0 behind a proxy, whose address all readers share: it switches off this limit and the
-    /// per-address shares of the node's memory for readers.
+    /// The rate limit for public HTTP requests from one address (for IPv6, one /64), in cost units per second. A tile
+    /// or a checkpoint costs 1, a proof 5 and a page 10.
+    ///
+    /// Use 0 behind a proxy, where all readers share one address. That disables this limit and the per-address shares
+    /// of the memory for readers.
     pub cost_per_second: u32,
-    /// How much of it one address may save up.
+    /// The number of cost units that one address may accumulate for a burst.
     pub cost_burst: u32,
 }
 
@@ -145,13 +150,13 @@ impl Default for Limits {
     }
 }
 
-/// Files that a node may have open beside its listeners' connections: ledger, log and index, its own calls to other nodes,
-/// and one for each request that is just reading.
+/// The file descriptors reserved for the node itself: its ledger, log and index, its calls to other nodes, and one for
+/// each request that is currently reading.
 const OWN_FILES_MAX: u64 = 512;
 
 impl Limits {
-    /// How many public connections there may be if the system lets this node have so many files and connections open. If
-    /// a crowd took them all, the next file that cannot be opened would stop the node.
+    /// Returns the number of public connections that fit within the system's limit of `open_files`. If clients used up
+    /// all descriptors, the next failure to open a file would stop the node.
     #[must_use]
     pub fn public_connections_within(&self, open_files: u64) -> u32 {
         let others = OWN_FILES_MAX + u64::from(self.peer_connections_max);
@@ -160,51 +165,55 @@ impl Limits {
     }
 }
 
-/// Times and sizes of the core; what is not stated keeps the default of [`Tuning`].
+/// Timeouts and sizes for the core. Omitted values keep the defaults of [`Tuning`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CoreTuning {
     /// A promise says that a published checkpoint covers the record within this time, in milliseconds.
     pub promise_deadline_ms: Option<u64>,
-    /// How long a submission waits for its verdict if the caller does not say, in milliseconds.
+    /// How long a submission waits for its verdict unless the caller specifies a time, in milliseconds.
     pub wait_default_ms: Option<u64>,
-    /// How often refusals at admission are summarised in the ledger, if there were any, in milliseconds; an hour if not stated.
+    /// How often admission refusals, if there were any, are summarised in the ledger, in milliseconds. Defaults to an
+    /// hour.
     pub refusals_every_ms: Option<u64>,
-    /// Most bytes of records in the outbox.
+    /// The maximum total size of the records in the outbox, in bytes.
     pub outbox_bytes_max: Option<u64>,
-    /// Raft: how often the leader shows that it lives, in milliseconds.
+    /// Raft: the interval between the leader's heartbeats, in milliseconds.
     pub heartbeat_ms: Option<u64>,
-    /// Raft: shortest silence of the leader after which a follower stands for election, in milliseconds.
+    /// Raft: the minimum election timeout, in milliseconds.
     pub election_ms_min: Option<u64>,
-    /// Raft: longest such silence, in milliseconds.
+    /// Raft: the maximum election timeout, in milliseconds.
     pub election_ms_max: Option<u64>,
     /// Raft: size of a log segment, in bytes.
     pub raft_segment_bytes: Option<u64>,
     /// Raft: free disk space below which proposals are refused, in bytes.
     pub disk_reserve_bytes: Option<u64>,
-    /// The judging state is saved whenever the ledger has grown by so many entries: what a start has to judge again at most.
+    /// The number of new entries after which the judging state is saved. It bounds how many must be judged again at
+    /// startup.
     pub save_entries: Option<u64>,
-    /// Raft: the log is compacted below a published checkpoint once it has grown by so many entries since the last time.
+    /// Raft: the number of new log entries after which the log is compacted up to a published checkpoint.
     pub compact_entries: Option<u64>,
-    /// Raft: the same in bytes; whichever comes first.
+    /// Raft: the same threshold in bytes. Whichever is reached first applies.
     pub compact_bytes: Option<u64>,
-    /// Raft: entries that a compacted log keeps, so that a node that was away for a short time needs no catch-up.
+    /// Raft: the number of entries kept after compaction, so that a node that was briefly offline needs no catch-up.
     pub log_entries_kept: Option<u64>,
-    /// Raft: the same in bytes; whichever is reached first.
+    /// Raft: the same limit in bytes. Whichever is reached first applies.
     pub log_bytes_kept: Option<u64>,
-    /// Free disk space of ledger and outbox below which no submissions are taken, in bytes; at half of it no entries.
+    /// The free disk space to keep for the ledger and outbox, in bytes. Below it, submissions are refused. Below half
+    /// of it, so are the leader's entries.
     pub ledger_reserve_bytes: Option<u64>,
-    /// The version that the node says it runs, for rehearsals of an upgrade; its real one if not stated.
+    /// The software version that the node announces, for rehearsing an upgrade. Defaults to the real version.
     pub announced_software: Option<String>,
-    /// SHA-256 of the executable that the node states in the ledger, in hexadecimal; the running one's if not stated.
+    /// The executable's SHA-256 that the node records in the ledger, in hexadecimal. Defaults to that of the running
+    /// executable.
     pub executable_sha256: Option<Digest>,
-    /// By how much the leader's time may differ from this node's clock before this node signs no checkpoint, in
+    /// The largest difference between the leader's time and this node's clock at which it still signs checkpoints, in
     /// milliseconds.
     pub skew_withhold_ms: Option<u64>,
 }
 
 impl CoreTuning {
-    /// The defaults with what is stated here.
+    /// Returns the default tuning with these overrides applied.
     #[must_use]
     pub fn apply(&self) -> Tuning {
         let default = Tuning::default();
@@ -235,19 +244,23 @@ impl CoreTuning {
     }
 }
 
-/// Outside witnesses (C2SP tlog-witness), under a policy of their own: publication never waits for them.
+/// Settings for outside witnesses (C2SP tlog-witness). They have their own policy, and publication never waits for
+/// them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Witnesses {
-    /// C2SP tlog-policy text: `witness NAME VKEY URL` lines, groups, `quorum`. The quorum is only reported on.
+    /// The path of a C2SP tlog-policy file, with `witness NAME VKEY URL` lines, groups and `quorum`. The quorum is only
+    /// used for reporting.
     pub policy: PathBuf,
-    /// How often each witness is asked at least, in seconds; besides, at seals, official hours and when all units are closed.
+    /// The regular interval at which each witness is asked, in seconds. Witnesses are also asked at seals, at official
+    /// hours and when all units have closed.
     #[serde(default = "witness_interval_s")]
     pub interval_s: u64,
     /// How long one request may take, in milliseconds.
     #[serde(default = "witness_timeout_ms")]
     pub timeout_ms: u64,
-    /// Certificate authorities (PEM) for witnesses under https, for example `/etc/ssl/certs/ca-certificates.crt`.
+    /// The certificate authorities (PEM) for witnesses that use HTTPS, for example
+    /// `/etc/ssl/certs/ca-certificates.crt`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca_file: Option<PathBuf>,
 }
@@ -260,47 +273,47 @@ const fn witness_timeout_ms() -> u64 {
     10_000
 }
 
-/// How the node logs, to standard error.
+/// Settings for logging to standard error.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Log {
-    /// Lines for people or for programs.
+    /// The format of log lines.
     pub format: LogFormat,
-    /// What is logged, in the notation of `tracing`; the environment variable `TAMGA_LOG` comes first.
+    /// The log filter, in the syntax of `tracing`. The environment variable `TAMGA_LOG` overrides it.
     pub filter: String,
 }
 
 impl Default for Log {
     fn default() -> Self {
-        // openraft tells each of its steps at level info.
+        // openraft logs every step at the info level, so its output is filtered separately.
         Self { format: LogFormat::Text, filter: format!("info,{}", tamga_consensus::LOG_DIRECTIVES) }
     }
 }
 
-/// The shape of log lines.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// One line an event, for people.
+    /// One human-readable line per event.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
-/// Something in a configuration that works and is not what anybody wants.
+/// A warning about a configuration that is valid but almost certainly unintended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remark {
-    /// What is so.
+    /// A description of the problem.
     pub found: String,
-    /// What to do about it.
+    /// The suggested fix.
     pub todo: String,
 }
 
-/// Where a node is reached by the others.
+/// The address at which other nodes reach a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Peer {
-    /// Its id.
+    /// The node's id.
     pub id: u32,
     /// `host:port` of its peer listener.
     pub address: String,
@@ -313,27 +326,27 @@ pub enum ConfigError {
     /// The file cannot be read.
     #[error("cannot read the configuration {path}: {source}")]
     Read {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Not TOML, or not of this shape; the text names line and field.
+    /// The file is not valid TOML or has the wrong structure.
     #[error("{path}: {what}")]
     Parse {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
-        /// Line, column, field.
+        /// The parser's message, with the line, column and field.
         what: String,
     },
-    /// A value that cannot be.
+    /// A field has an invalid value.
     #[error("{path}: {field}: {what}")]
     Field {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
         /// The field's full name.
         field: String,
-        /// What is wrong and what would be right.
+        /// The problem and how to fix it.
         what: String,
     },
 }
@@ -346,18 +359,18 @@ fn read_text(disk: &dyn Disk, path: &Path) -> Result<String, ConfigError> {
 }
 
 impl Config {
-    /// Reads, completes and checks a configuration file.
+    /// Reads and validates a configuration file, and resolves its relative paths.
     ///
     /// # Errors
-    /// [`ConfigError`], naming the field.
+    /// Returns a [`ConfigError`] if the file is unreadable or invalid.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self, ConfigError> {
         Self::from_toml(&read_text(disk, path)?, path)
     }
 
-    /// As [`Config::load`], for a text that was read from `path` (or would be).
+    /// Like [`Config::load`], for `text` as the contents of `path`.
     ///
     /// # Errors
-    /// [`ConfigError`], naming the field.
+    /// Returns a [`ConfigError`] that names the field if the text is invalid.
     pub fn from_toml(text: &str, path: &Path) -> Result<Self, ConfigError> {
         let parse = |error: toml::de::Error| ConfigError::Parse { path: path.to_owned(), what: error.to_string() };
         let mut config: Self = toml::from_str(text).map_err(parse)?;
@@ -376,15 +389,16 @@ impl Config {
         Ok(config)
     }
 
-    /// The file's text.
+    /// Serialises the configuration as TOML.
     ///
     /// # Errors
-    /// If a path is not UTF-8.
+    /// Fails if a path is not UTF-8.
     pub fn to_toml(&self) -> Result<String, toml::ser::Error> {
         toml::to_string_pretty(self)
     }
 
-    /// Whether this node would tell the others an address that means "every address of this machine", so that they cannot call it.
+    /// Returns a warning if this node would announce a wildcard address such as `0.0.0.0`, which other nodes cannot
+    /// call.
     #[must_use]
     pub fn unreachable_address(&self) -> Option<Remark> {
         let own = self.peers.iter().find(|peer| peer.id == self.node);
@@ -401,7 +415,8 @@ impl Config {
         })
     }
 
-    /// Whether the system lets this node have too few files and connections open for all of its public connections.
+    /// Returns a warning if the system's limit of `open_files` is too low for the configured number of public
+    /// connections.
     #[must_use]
     pub fn short_of_files(&self, open_files: u64) -> Option<Remark> {
         let (stated, within) = (self.limits.public_connections_max, self.limits.public_connections_within(open_files));

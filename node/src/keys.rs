@@ -1,17 +1,17 @@
-//! A node's folder of keys, one key and one purpose each, and their public half for the ceremony.
+//! A node's key folder, with one key per purpose, and the public keys that it contributes to the ceremony.
 //!
-//! | file | holds |
+//! | file | contents |
 //! |---|---|
-//! | `cosigner.key`, `log.key`, `promise.key`, `batch.key` | encrypted, in a device, or in the clear: see [`tamga_keys`] |
-//! | `tls.key`, `tls.crt` | P-256 key (PKCS #8, encrypted or in the clear) and certificate, PEM |
-//! | `public.json` | what the organisations exchange: public keys and the certificate's pin |
+//! | `cosigner.key`, `log.key`, `promise.key`, `batch.key` | encrypted, in a device, or unencrypted: see [`tamga_keys`] |
+//! | `tls.key`, `tls.crt` | P-256 key (PKCS #8, optionally encrypted) and certificate, PEM |
+//! | `public.json` | the public keys and the certificate's pin, which the organisations exchange |
 //!
-//! Two folders beside them may hold single keys (`cosigner.key`, `standby.key`, `log.key`, `promise.key`): `next/` those that a
-//! decision of the organisations is to put in force, `previous/` those that one has replaced. Which of them sign, the ledger
-//! says, so that no operator has to change files at one certain moment.
+//! Two subfolders may hold individual keys (`cosigner.key`, `standby.key`, `log.key`, `promise.key`). `next/` has keys
+//! that a decision of the organisations will activate, and `previous/` has keys that one has replaced. The ledger
+//! determines which of them sign, so no operator has to swap files at a precise moment.
 //!
-//! The purpose stands in the file so that a key copied to the wrong name is refused instead of used for two things.
-//! Secret files are made with mode 0600; [`check_modes`] refuses wider ones.
+//! Each file states its purpose, so that a key copied to the wrong name is rejected instead of being used for two
+//! things. Secret files are created with mode 0600, and [`check_modes`] rejects wider permissions.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -41,47 +41,47 @@ const SECRET_FILES: [&str; 5] = ["cosigner.key", "log.key", "promise.key", "batc
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// A key file.
+    /// A key file cannot be used.
     #[error(transparent)]
     File(#[from] KeyFileError),
-    /// A file beside the key files.
+    /// An operation on the folder or one of its other files failed.
     #[error("cannot {action} {path}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that was attempted.
         action: &'static str,
-        /// On what.
+        /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Keys in the clear, and votes that count.
+    /// A key is unencrypted although the election is a real one.
     #[error(
         "{path} is in the clear, and this election is a real one: encrypt it with `tamga-node protect-keys {}`; keys in the \
          clear are for tests and rehearsals", .path.parent().unwrap_or(.path).display()
     )]
     Clear {
-        /// Which file.
+        /// The unencrypted file.
         path: PathBuf,
     },
-    /// The TLS key or certificate.
+    /// The TLS key or certificate cannot be used.
     #[error("{path}: {what}")]
     Tls {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// The genesis record registers other keys.
+    /// The key differs from the one that the genesis record registers.
     #[error(
         "the {what} in {folder} is not the one that the genesis record registers for node {node} ({registered}); this is \
          another node's folder, or another election's genesis file"
     )]
     NotRegistered {
-        /// Which key.
+        /// The name of the key.
         what: &'static str,
-        /// Where it was found.
+        /// The folder that contains it.
         folder: PathBuf,
-        /// The node.
+        /// The node's id.
         node: u32,
         /// The registered public key or pin.
         registered: String,
@@ -91,9 +91,9 @@ pub enum KeyError {
 /// How new key files are protected.
 #[derive(Clone, Copy, Default)]
 pub struct Protection<'a> {
-    /// The passphrase, and where salts come from; none for files in the clear.
+    /// The passphrase and the source of salts, or `None` to leave the files unencrypted.
     pub passphrase: Option<(&'a Passphrase, &'a dyn Entropy)>,
-    /// Keys that devices hold, with their public halves: their files name the device.
+    /// The keys held by devices, with their public keys. Their files only refer to the device.
     pub devices: &'a [(Purpose, TokenUri, PublicKey)],
 }
 
@@ -116,7 +116,7 @@ impl Protection<'_> {
     }
 }
 
-/// A node's keys as they are made, all in memory.
+/// A node's newly generated keys, all in memory.
 #[derive(Debug, Clone)]
 pub struct NodeIdentity {
     /// The four signing keys.
@@ -126,10 +126,10 @@ pub struct NodeIdentity {
 }
 
 impl NodeIdentity {
-    /// Writes a node's folder. Existing files are never replaced.
+    /// Writes a node's key folder. Existing files are never replaced.
     ///
     /// # Errors
-    /// [`KeyError`]; an I/O error of kind `AlreadyExists` when there are keys already.
+    /// Returns a [`KeyError`] if a write fails, with an I/O error of kind `AlreadyExists` if there are keys already.
     pub fn write(&self, disk: &dyn Disk, folder: &Path, protection: Protection<'_>) -> Result<(), KeyError> {
         disk.create_dir_all(folder).map_err(io_error("create", folder))?;
         let NodeSecrets { cosigner, log, promise, batch } = &self.secrets;
@@ -150,7 +150,7 @@ impl NodeIdentity {
         disk.sync_dir(folder).map_err(io_error("sync", folder))
     }
 
-    /// The public half, as the genesis record lists it.
+    /// Returns the public keys in the form that the genesis record lists.
     #[must_use]
     pub fn public(&self, id: u32, cosigner_name: &str) -> NodeKeys {
         NodeKeys {
@@ -165,22 +165,22 @@ impl NodeIdentity {
     }
 }
 
-/// A node's keys as a node runs with them: in memory, or in devices.
+/// The unlocked keys of a running node, in memory or in devices.
 #[derive(Debug, Clone)]
 pub struct LoadedIdentity {
     /// The four signing keys.
     pub signers: NodeSigners,
     /// TLS certificate with its key.
     pub tls: TlsIdentity,
-    /// Key files in the clear.
+    /// The key files that are unencrypted.
     pub clear: Vec<PathBuf>,
 }
 
 impl LoadedIdentity {
-    /// Reads and unlocks a node's folder.
+    /// Reads and unlocks a node's key folder.
     ///
     /// # Errors
-    /// [`KeyError`], naming the file.
+    /// Returns a [`KeyError`] with the path if a file cannot be read or unlocked.
     pub fn load(disk: &dyn Disk, folder: &Path, passphrases: &Passphrases) -> Result<Self, KeyError> {
         let mut clear = Vec::new();
         let mut key = |purpose: Purpose| -> Result<_, KeyFileError> {
@@ -205,7 +205,7 @@ impl LoadedIdentity {
         Ok(Self { signers, tls, clear })
     }
 
-    /// The public half, as the genesis record lists it.
+    /// Returns the public keys in the form that the genesis record lists.
     #[must_use]
     pub fn public(&self, id: u32, cosigner_name: &str) -> NodeKeys {
         let [cosigner_key, log_key, promise_key, batch_key] = self.signers.public();
@@ -213,10 +213,10 @@ impl LoadedIdentity {
         NodeKeys { id, cosigner_name, cosigner_key, log_key, promise_key, batch_key, tls_spki_sha256 }
     }
 
-    /// Refuses keys in the clear where votes count, and warns of them elsewhere.
+    /// Rejects unencrypted keys in a real election, and otherwise warns about them.
     ///
     /// # Errors
-    /// [`KeyError::Clear`].
+    /// Returns [`KeyError::Clear`] if `real` is true and any key is unencrypted.
     pub fn check_clear(&self, real: bool) -> Result<(), KeyError> {
         metrics::gauge!("tamga_keys_in_the_clear").set(self.clear.len() as f64);
         match self.clear.first() {
@@ -234,17 +234,18 @@ impl LoadedIdentity {
         }
     }
 
-    /// Checks that these are the keys that the organisations registered, in the genesis record or later.
+    /// Checks that the batch key is the one that the organisations registered for this node.
     ///
     /// # Errors
-    /// [`KeyError::NotRegistered`], naming the key.
+    /// Returns [`KeyError::NotRegistered`] if it differs.
     pub fn check(&self, registered: &NodeKeys, folder: &Path) -> Result<(), KeyError> {
         let own = self.public(registered.id, &registered.cosigner_name);
         let refuse = |what, registered_key: String| {
             let (folder, node) = (folder.to_owned(), registered.id);
             Err(KeyError::NotRegistered { what, folder, node, registered: registered_key })
         };
-        // The batch key never changes. The others may have been replaced by a decision: of those the ledger tells.
+        // The batch key never changes. The other keys may have been replaced by a decision, so the ledger decides
+        // those.
         if own.batch_key != registered.batch_key {
             return refuse("batch key", registered.batch_key.to_string());
         }
@@ -252,10 +253,10 @@ impl LoadedIdentity {
     }
 }
 
-/// The folders beside a node's keys that hold further ones: those to come, and those that were replaced.
+/// The subfolders that hold future and replaced keys.
 const OTHER_FOLDERS: [&str; 2] = ["next", "previous"];
 
-/// Keys to come or replaced, as far as there are any; each file by itself is optional.
+/// Loads any future and replaced keys. Every file is optional.
 fn other_keys_in(
     disk: &dyn Disk,
     folder: &Path,
@@ -284,7 +285,7 @@ fn other_keys_in(
     Ok(other)
 }
 
-/// TLS key and certificate of a folder, and whether the key is in the clear.
+/// Loads a folder's TLS key and certificate, and returns whether the key is unencrypted.
 pub(crate) fn load_tls(
     disk: &dyn Disk,
     folder: &Path,
@@ -305,11 +306,12 @@ pub(crate) fn load_tls(
     Ok((tls, clear))
 }
 
-/// Encrypts every key of a folder that is in the clear or under an older passphrase. A device's stored PIN is
-/// encrypted again too. Returns the names of the rewritten files.
+/// Encrypts every key in a folder with a new passphrase, including a device's stored PIN. Returns the names of the
+/// rewritten files.
 ///
 /// # Errors
-/// [`KeyError`]; what was rewritten before stays so, and can be read with the new passphrase.
+/// Returns a [`KeyError`] if a file cannot be unlocked or replaced. Files that were already rewritten keep the new
+/// passphrase.
 pub fn protect_folder(
     disk: &dyn Disk,
     folder: &Path,
@@ -319,7 +321,7 @@ pub fn protect_folder(
     use Purpose::{Batch, Cosigner, Log, Promise, Record, Standby};
     let mut done = Vec::new();
     let names = disk.list(folder).map_err(io_error("list", folder))?;
-    // What an interrupted run has rewritten opens with the new one already.
+    // Files that an interrupted run rewrote already use the new passphrase.
     let renewed = Passphrases::fixed(passphrase.as_str());
     for purpose in [Cosigner, Log, Promise, Batch, Record, Standby] {
         if !names.contains(&purpose.file()) {
@@ -347,7 +349,7 @@ pub fn protect_folder(
     Ok(done)
 }
 
-/// What a node's operator hands to the others before the genesis record is made: `public.json`.
+/// The contents of `public.json`, which a node's operator gives to the others before the genesis record is made.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PublicNode {
@@ -370,7 +372,7 @@ pub struct PublicNode {
 }
 
 impl PublicNode {
-    /// Of keys that are at hand.
+    /// Builds the public description from keys that are already loaded.
     #[must_use]
     pub fn new(keys: &NodeKeys, tls: &TlsIdentity) -> Self {
         Self {
@@ -385,10 +387,11 @@ impl PublicNode {
         }
     }
 
-    /// Of a node's folder: id and name from its `public.json`, every key from the secrets themselves.
+    /// Builds the public description from a node's folder. The id and name come from `public.json`, and each key is
+    /// derived from its secret.
     ///
     /// # Errors
-    /// [`KeyError`], also if `public.json` is not one, or speaks of other keys than are there.
+    /// Returns a [`KeyError`] if the keys cannot be loaded, or if `public.json` is invalid or lists different keys.
     pub fn of_folder(disk: &dyn Disk, folder: &Path, passphrases: &Passphrases) -> Result<Self, KeyError> {
         let path = folder.join("public.json");
         let text = read_text(disk, &path)?;
@@ -398,10 +401,10 @@ impl PublicNode {
         if found == stated { Ok(found) } else { Err(other_keys(&path, "it speaks of other keys than are beside it")) }
     }
 
-    /// The node's card for the ceremony: the same with a proof by each key.
+    /// Creates the node's card for the ceremony: its public description, with a proof of possession for each key.
     ///
     /// # Errors
-    /// [`KeyError`], as [`of_folder`](Self::of_folder); a device that does not sign.
+    /// Returns a [`KeyError`] in the same cases as [`of_folder`](Self::of_folder), or if a device fails to sign.
     pub fn card_of_folder(disk: &dyn Disk, folder: &Path, passphrases: &Passphrases) -> Result<NodeCard, KeyError> {
         Self::card_of_folder_at(disk, folder, passphrases, None)
     }
@@ -429,7 +432,7 @@ impl PublicNode {
         Ok(card)
     }
 
-    /// As the genesis record lists it.
+    /// Returns the public keys in the form that the genesis record lists.
     #[must_use]
     pub fn keys(&self) -> NodeKeys {
         NodeKeys {
@@ -448,15 +451,15 @@ fn other_keys(path: &Path, what: &str) -> KeyError {
     io_error("use", path)(io::Error::new(io::ErrorKind::InvalidData, what.to_owned()))
 }
 
-/// Refuses secret files that others on the machine could read. For `main`: see [`tamga_keys::check_mode`].
+/// Rejects secret files that other users of the machine could read. Meant for `main`: see [`tamga_keys::check_mode`].
 ///
 /// # Errors
-/// [`KeyFileError`].
+/// Returns a [`KeyFileError`] if a file's permissions are too wide.
 pub fn check_modes(folder: &Path) -> Result<(), KeyFileError> {
     SECRET_FILES.iter().try_for_each(|name| check_mode(&folder.join(name)))
 }
 
-/// SHA-256 of a certificate's SubjectPublicKeyInfo: what the genesis record pins.
+/// Returns the SHA-256 of a certificate's SubjectPublicKeyInfo, which the genesis record pins.
 #[must_use]
 pub fn spki_pin(spki: &[u8]) -> Digest {
     Digest(Sha256::digest(spki).into())

@@ -1,7 +1,8 @@
-//! Every metric of a node, with its unit and its help text; and how long the disk lasts.
+//! The unit and help text of every metric, and an estimate of when the disk will be full.
 //!
-//! Names keep to Prometheus' conventions: base units at the end, `_total` for counters. Names of earlier versions stay, and
-//! their help text says what came after them. `packaging/prometheus/tamga.rules.yml` has alerts on these names.
+//! Names follow Prometheus conventions: base units as a suffix, and `_total` for counters. Names from earlier versions
+//! are kept, and their help text names the replacement. `packaging/prometheus/tamga.rules.yml` has alerts that use
+//! these names.
 
 use std::collections::VecDeque;
 
@@ -121,14 +122,14 @@ const HISTOGRAMS: &Described = &[
     ("tamga_submit_seconds", Unit::Seconds, "Time from a submission to its answer."),
 ];
 
-/// Gives the recorder every help text.
+/// Registers every help text with the recorder.
 pub(crate) fn describe() {
     GAUGES.iter().for_each(|(name, unit, help)| describe_gauge!(*name, *unit, *help));
     COUNTERS.iter().for_each(|(name, unit, help)| describe_counter!(*name, *unit, *help));
     HISTOGRAMS.iter().for_each(|(name, unit, help)| describe_histogram!(*name, *unit, *help));
 }
 
-/// Free space of the last hour, one value a minute: how long the rest lasts.
+/// Samples of free disk space over the last hour, one per minute, for estimating when it will run out.
 #[derive(Debug, Default)]
 pub(crate) struct DiskUse {
     /// Time in milliseconds, free bytes.
@@ -138,14 +139,14 @@ pub(crate) struct DiskUse {
 impl DiskUse {
     const EVERY_MS: u64 = 60_000;
     const KEPT: usize = 61;
-    /// Shorter spans say little: the Raft log takes whole files at once.
+    /// The minimum span for an estimate. Shorter ones mislead, because the Raft log allocates whole files at once.
     const SPAN_MS_MIN: u64 = 20 * 60_000;
 
-    /// Remembers a value, at most one a minute.
+    /// Records a sample, at most once per minute.
     pub(crate) fn see(&mut self, now_ms: u64, free: u64) {
         match self.seen.back() {
             Some((last_ms, _)) if now_ms < last_ms.saturating_add(Self::EVERY_MS) && now_ms >= *last_ms => return,
-            // The clock was set back: the old values say nothing any more.
+            // The clock was set back, so the old samples are meaningless.
             Some((last_ms, _)) if now_ms < *last_ms => self.seen.clear(),
             _ => {}
         }
@@ -155,7 +156,8 @@ impl DiskUse {
         }
     }
 
-    /// Seconds until nothing is free; infinite if the space does not shrink; nothing while too little was seen.
+    /// Estimates the seconds until the disk is full. Returns infinity if free space is not shrinking, and `None` until
+    /// there are enough samples.
     #[expect(clippy::cast_precision_loss, reason = "an estimate")]
     pub(crate) fn full_in_s(&self) -> Option<f64> {
         let ((first_ms, first), (last_ms, last)) = (*self.seen.front()?, *self.seen.back()?);
@@ -218,7 +220,7 @@ mod tests {
             disk.see(minute * 60_000 + 5_000, 0);
             assert_eq!(disk.full_in_s().is_some(), minute >= 20, "{minute}");
         }
-        // 910,000 bytes are left, and 1,000 go each minute.
+        // 910,000 bytes are left, and 1,000 are used each minute.
         assert_eq!(disk.full_in_s().unwrap().round(), 910.0 * 60.0);
         disk.see(1, 7);
         assert_eq!(disk.full_in_s(), None, "the clock was set back");

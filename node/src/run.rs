@@ -1,10 +1,10 @@
-//! The whole node from a configuration: start-up in order, serving, and an orderly end.
+//! Runs a whole node from its configuration: startup, serving and graceful shutdown.
 //!
 //! ```text
 //!   keys, genesis ─► checked against each other ─► sockets bound ─► admin answers ─► core (replays its ledger)
-//!     ─► peers' listener ─► public listener ─► addresses.json ─► … ─► signal or fatal
-//!     ─► leadership handed over ─► public listener drained ─► promises settled ─► core stopped, everything durable
-//!     ─► peers' listener, admin ─► end
+//!     ─► peer listener ─► public listener ─► addresses.json ─► … ─► signal or fatal error
+//!     ─► leadership transferred ─► public listener drained ─► promises kept ─► core stopped, everything durable
+//!     ─► peer listener, admin ─► end
 //! ```
 
 mod prepare;
@@ -42,33 +42,33 @@ use crate::server::tls::{LivePins, Pins, TlsError};
 use crate::server::{Network, Stop, Stopper};
 use crate::supervisor::Supervisor;
 
-/// Name of the file in the data folder that tells where the node listens.
+/// The name of the file in the data folder that lists the node's listening addresses.
 pub const ADDRESSES_FILE: &str = "addresses.json";
 /// How long connecting to a peer may take, handshake included.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long handing leadership over may take at a planned stop.
+/// The timeout for transferring leadership during a planned shutdown.
 const HAND_OVER: Duration = Duration::from_secs(10);
 
-/// What a node takes from outside, so that a simulation can replace it.
+/// A node's injected dependencies, which a simulation can replace.
 #[derive(Clone)]
 pub struct Seams {
-    /// Files.
+    /// The file system.
     pub disk: Arc<dyn Disk>,
     /// Wall clock.
     pub clock: Arc<dyn Clock>,
     /// Randomness.
     pub entropy: Arc<dyn Entropy>,
-    /// Work that blocks or computes for long.
+    /// The executor for blocking or long-running work.
     pub blocking: Arc<dyn Blocking>,
-    /// Plain connections to peers; TLS is put on top here.
+    /// Opens plain connections to peers. The node adds TLS on top.
     pub dialer: Arc<dyn Dialer>,
     /// Listening sockets.
     pub network: Arc<dyn Network>,
-    /// What opens the node's keys.
+    /// The source of the passphrase that unlocks the node's keys.
     pub passphrases: Passphrases,
     /// Renders the process's metrics, if it has a recorder.
     pub metrics: Option<PrometheusHandle>,
-    /// Where the public listener's connections are served; nothing for the runtime that runs the node.
+    /// The runtime that serves public connections. `None` uses the node's own runtime.
     pub readers: Option<Handle>,
 }
 
@@ -78,10 +78,10 @@ impl std::fmt::Debug for Seams {
     }
 }
 
-/// Where a node listens, as `addresses.json` in its data folder says while it runs.
+/// A node's listening addresses, as written to `addresses.json` in its data folder while it runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Addresses {
-    /// This node.
+    /// The node's id.
     pub node: u32,
     /// For other nodes.
     pub peer: SocketAddr,
@@ -95,52 +95,52 @@ pub struct Addresses {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunError {
-    /// The genesis file.
+    /// The genesis file cannot be read.
     #[error(transparent)]
     Genesis(#[from] ProvisionError),
-    /// The genesis record.
+    /// The genesis record is invalid.
     #[error("genesis file {path}: {source}")]
     Trust {
-        /// Which file.
+        /// The path of the genesis file.
         path: PathBuf,
-        /// What is wrong.
+        /// The underlying error.
         source: TrustError,
     },
-    /// The keys.
+    /// The node's keys cannot be used.
     #[error(transparent)]
     Keys(#[from] KeyError),
-    /// TLS.
+    /// TLS cannot be set up.
     #[error(transparent)]
     Tls(#[from] TlsError),
     /// The configuration contradicts the genesis record.
     #[error("configuration: {field}: {what}")]
     Config {
-        /// The field.
+        /// The configuration field.
         field: &'static str,
-        /// What is wrong and what would be right.
+        /// The problem and how to fix it.
         what: String,
     },
-    /// A socket.
+    /// A socket cannot be bound.
     #[error("cannot listen on {address} ({field}): {source}")]
     Listen {
-        /// The field.
+        /// The configuration field that has the address.
         field: &'static str,
-        /// Which address.
+        /// The address.
         address: SocketAddr,
-        /// What the system said.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// The data folder.
+    /// An operation in the data folder failed.
     #[error("cannot {action} {path}: {source}")]
     Disk {
-        /// What was tried.
+        /// The operation that was attempted.
         action: &'static str,
-        /// On what.
+        /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// The witnesses' policy.
+    /// The witnesses' configuration is invalid.
     #[error(transparent)]
     Witnesses(#[from] WitnessesError),
     /// The core did not start.
@@ -149,7 +149,7 @@ pub enum RunError {
     /// The node must never take part under its id again.
     #[error("the node had to stop: {0}")]
     LivedBefore(String),
-    /// The node must not go on: its storage failed, or it differs from a quorum.
+    /// The node had to stop, because its storage failed or it diverged from a quorum.
     #[error("the node had to stop: {0}")]
     Fatal(String),
 }
@@ -157,7 +157,7 @@ pub enum RunError {
 /// Runs a node until `shutdown` resolves.
 ///
 /// # Errors
-/// [`RunError`]: it did not start, or had to stop. The process should then exit with a non-zero code.
+/// Returns a [`RunError`] if the node did not start or had to stop. The process should then exit with a non-zero code.
 pub async fn run(config: Config, seams: Seams, shutdown: impl Future<Output = ()> + Send) -> Result<(), RunError> {
     run_with_address(config, None, seams, shutdown).await
 }
@@ -182,7 +182,7 @@ pub async fn run_with_address(
     tokio::pin!(shutdown);
     let setup = prepared.setup(&config, addresses.peer);
     let core_seams = prepared.core_seams(&seams)?;
-    // Replaying may take long: a signal ends it too. Nothing is half-done then: replay only reads.
+    // Replay can take a long time, so a signal cancels it. That is safe, because replay only reads.
     let core = tokio::select! {
         biased;
         () = &mut shutdown => return Ok(()),
@@ -206,7 +206,8 @@ pub async fn run_with_address(
         reason = fatal(core.watch_fatal()) => tracing::error!(reason, "stopping"),
         () = &mut shutdown => {
             tracing::info!("shutting down");
-            // While everything still runs: requests in flight then wait for the new leader, not until this node is gone.
+            // Transfer leadership while everything is still running, so that requests in flight only wait for the new
+            // leader and not for this node to exit.
             core.leave(HAND_OVER).await;
         }
     }
@@ -218,7 +219,7 @@ pub async fn run_with_address(
     if core.watch_fatal().borrow().is_none() && !core.settle_promises(drain).await {
         tracing::warn!("records that this node promised are not sequenced yet; it takes them up again when it starts");
     }
-    // Crash before this point: like a power cut; everything acknowledged is durable already.
+    // A crash before this point is like a power cut: everything acknowledged is already durable.
     core.shutdown().await;
     peer_stopper.stop();
     ended([peer_task]).await;
@@ -226,7 +227,7 @@ pub async fn run_with_address(
     admin_stopper.stop();
     ended([admin_task]).await;
     tracing::info!("stopped");
-    // Also what failed on the way down: then not everything is durable, or not everything is known.
+    // Also report failures during shutdown, after which some data may not be durable or its state may be unknown.
     let fatal = core.watch_fatal().borrow().clone();
     match fatal {
         None => Ok(()),
@@ -235,7 +236,7 @@ pub async fn run_with_address(
     }
 }
 
-/// Which keys are let in, and which certificates are shown: the ledger says so from here on, as it changes.
+/// Starts the tasks that keep the accepted peer keys and the served certificates in line with the ledger.
 fn follow_keys(supervisor: &Supervisor, prepared: &Prepared, core: &Arc<Core>, stop: &Stop) -> [JoinHandle<()>; 2] {
     let (nodes, pins, until) = (core.nodes(), prepared.pins.clone(), stop.clone());
     let follow = move || follow_nodes(nodes.clone(), pins.clone(), until.clone());
@@ -257,7 +258,7 @@ fn ask_witnesses(
     Some(supervisor.side("witnesses", stop, move || witnesses.clone().ask(Arc::clone(&core), until.clone())))
 }
 
-/// TLS lets in whom the roster has in force, until the signal.
+/// Keeps the TLS pins in line with the roster until `stop`.
 async fn follow_nodes(mut nodes: watch::Receiver<Arc<Roster>>, pins: LivePins, stop: Stop) {
     loop {
         let now = nodes.borrow_and_update().pins().collect::<Pins>();
@@ -269,14 +270,14 @@ async fn follow_nodes(mut nodes: watch::Receiver<Arc<Roster>>, pins: LivePins, s
     }
 }
 
-/// Waits for the end of tasks. If one failed, the supervisor has said so.
+/// Waits for tasks to finish. The supervisor has already reported any failure.
 async fn ended(tasks: impl IntoIterator<Item = JoinHandle<()>>) {
     for task in tasks {
         let _ = task.await;
     }
 }
 
-/// Resolves when the core says that the node must not go on.
+/// Resolves with the reason when the core reports a fatal error.
 async fn fatal(mut receiver: watch::Receiver<Option<String>>) -> String {
     match receiver.wait_for(Option::is_some).await {
         Ok(reason) => reason.clone().unwrap_or_default(),

@@ -1,4 +1,4 @@
-//! The site (the crate `tamga-site`) over HTTP: its addresses, languages and "not modified".
+//! Serves the site (the crate `tamga-site`) over HTTP: routes, language negotiation and conditional requests.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ const TABLES: &str = "/{lang}/tables/{file}";
 const CHARTS: &str = "/{lang}/chart/{file}";
 const CHANGES: &str = "/{lang}/changes";
 
-/// Every address of the site, with its handler.
+/// Returns every route of the site with its handler.
 pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     let pages = PAGES.into_iter().map(|(path, page)| {
         (
@@ -38,12 +38,12 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     others.into_iter().chain(pages).collect()
 }
 
-/// What a refusal means, in the language that the caller asks for; in English if it asks for none.
+/// Returns the explanation of a refusal in the caller's language, which defaults to English.
 pub(crate) fn refusal_text(headers: &HeaderMap, refusal: Refusal) -> &'static str {
     tamga_site::refusal_text(asked(headers), refusal)
 }
 
-/// What a flag means, likewise.
+/// Returns the explanation of a flag in the caller's language, which defaults to English.
 pub(crate) fn flag_text(headers: &HeaderMap, code: FlagCode) -> &'static str {
     tamga_site::flag_text(asked(headers), code)
 }
@@ -52,17 +52,17 @@ fn asked(headers: &HeaderMap) -> Lang {
     if headers.contains_key(header::ACCEPT_LANGUAGE) { Lang::accepted(headers) } else { Lang::En }
 }
 
-/// `GET /`: the caller's language.
+/// `GET /`: redirects to the home page in the caller's language.
 async fn choose(headers: HeaderMap) -> Response {
     in_own_language(&headers, "")
 }
 
-/// `GET /p/{code}`, as the QR code on the paper says: in the caller's language.
+/// `GET /p/{code}`, the address in a printed QR code: redirects to that page in the caller's language.
 async fn short(Path(code): Path<String>, headers: HeaderMap) -> Response {
     in_own_language(&headers, &format!("p/{}", encoded(&code)))
 }
 
-/// The same address in the language that the caller reads.
+/// Redirects to `rest` in the caller's language.
 fn in_own_language(headers: &HeaderMap, rest: &str) -> Response {
     let place = format!("/{}/{rest}", Lang::accepted(headers).code());
     let fields = [
@@ -73,7 +73,7 @@ fn in_own_language(headers: &HeaderMap, rest: &str) -> Response {
     (StatusCode::FOUND, fields).into_response()
 }
 
-/// `GET /ru` is `/ru/`.
+/// `GET /ru`: redirects to `/ru/`.
 async fn home(State(site): SiteState, Path(lang): Path<String>, headers: HeaderMap) -> Response {
     match Lang::parse(&lang) {
         Some(lang) => {
@@ -91,13 +91,13 @@ async fn asset(Path(file): Path<String>, uri: Uri, headers: HeaderMap) -> Respon
     }
 }
 
-/// Nothing is at this address: a page for a browser, a problem document for a program.
+/// Responds to an unknown path, with a page for a browser or a problem document for a program.
 pub(crate) fn lost(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Response {
     let wants = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     if !wants.contains("text/html") {
         return Problem::no_such_route(path).into_response();
     }
-    // Somebody shares what a mirror shows.
+    // Someone may have shared a mirror's path, so redirect to the node's equivalent.
     if let Some(place) =
         tamga_site::files::at_node(path).filter(|_| Lang::parse(path.get(1..3).unwrap_or_default()).is_some())
     {

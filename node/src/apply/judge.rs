@@ -156,7 +156,7 @@ struct Outcome {
     duplicates: Vec<RecordId>,
 }
 
-/// Judges and stores committed batches. See the module documentation.
+/// Judges and stores committed batches.
 #[derive(Debug)]
 pub(crate) struct Apply {
     pub(crate) context: Arc<Context>,

@@ -122,7 +122,7 @@ impl Prepared {
     }
 }
 
-/// Checks signatures in parallel, ahead of apply. See the module documentation.
+/// Checks signatures in parallel, ahead of apply.
 #[derive(Debug)]
 pub(crate) struct Verifier {
     pub(crate) context: Arc<Context>,

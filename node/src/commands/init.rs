@@ -1,10 +1,10 @@
-//! `tamga-node init`: keys, a commented `node.toml` and the card to hand out, in one step.
+//! `tamga-node init`: creates the keys, a commented `node.toml` and the card to hand out, in one step.
 //!
-//! Everything is asked and checked before anything is written. Crash after the keys: the next run finds them complete and
-//! goes on with them, or names the folder that has to be deleted.
+//! All input is collected and validated before anything is written. After a crash, the next run either reuses the
+//! complete keys or names the incomplete folder to delete.
 //!
-//! `--rehearsal` does this for three organisations at once. Their nodes know each other's addresses from the start, so they
-//! need no `tamga-node join`.
+//! `--rehearsal` does this for three organisations at once. Their nodes know each other's addresses from the start, so
+//! they do not need `tamga-node join`.
 
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -22,20 +22,20 @@ use crate::arguments::{InitArguments, PassphraseArguments, ProtectionArguments, 
 use crate::commands::protection::KeyProtection;
 use crate::{FAILED, Failure, MISUSED, cosigner_name_of, failure, make_node_keys, make_organisation_keys, standby_key};
 
-/// Port for readers and polling devices if none is stated.
+/// The default port for readers and polling devices.
 const PUBLIC_PORT: u16 = 8443;
-/// The folder that goes round among the organisations of a rehearsal.
+/// The folder that the organisations of a rehearsal share.
 const FOUNDING: &str = "founding";
-/// What something is called in each language.
+/// A function that returns a title in the given language.
 type Called = fn(Language) -> &'static str;
-/// The organisations of a rehearsal, by the ids of their nodes: short name, and what it is called.
+/// The short name and title of each organisation in a rehearsal, in order of node id.
 const REHEARSAL: [(&str, Called); 3] = [
     ("cec", |language| language.say("Central Election Commission")),
     ("university", |language| language.say("University")),
     ("observers", |language| language.say_as("organisation", "Observers")),
 ];
 
-/// A node as it was asked for.
+/// The validated settings of the node to set up.
 struct Plan {
     node: u32,
     organisation: String,
@@ -43,7 +43,7 @@ struct Plan {
     peer: SocketAddr,
     public: SocketAddr,
     admin: SocketAddr,
-    /// Where the genesis record lies, from the node's folder.
+    /// The path of the genesis record, relative to the node's folder.
     genesis: String,
     /// Nodes whose addresses are known already.
     others: Vec<(u32, String)>,
@@ -55,7 +55,7 @@ pub(crate) fn run(arguments: &InitArguments) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Three organisations with a node each, on loopback: node N has the ports 700N, 800N and 900N.
+/// Sets up three organisations with one node each, on loopback. Node N uses the ports 700N, 800N and 900N.
 pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
     let dir = &arguments.dir;
     let founding = dir.join(FOUNDING);
@@ -94,12 +94,12 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Without the `./` of the current folder.
+/// Displays a path without a leading `./`.
 fn shown(path: &Path) -> std::path::Display<'_> {
     path.strip_prefix(".").unwrap_or(path).display()
 }
 
-/// Writes a node's folder. `others`: all nodes of a rehearsal but this one.
+/// Writes a node's folder. For a rehearsal, `others` lists all the other nodes.
 fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Result<(Plan, Card), Failure> {
     let dir = &arguments.dir;
     let (keys, config) = (dir.join("keys"), dir.join("node.toml"));
@@ -116,7 +116,7 @@ fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Resu
         (plan.genesis, plan.others) = (format!("../{FOUNDING}/genesis.cbor"), others);
     }
     let text = plan.configuration();
-    // What is written has to load. A path or an address that does not is found before there are keys.
+    // Check that the configuration loads, so that a bad path or address is caught before any keys are created.
     Config::from_toml(&text, &config).map_err(|error| failure(MISUSED)(&error))?;
 
     let passphrases = arguments.protection.passphrase.source();
@@ -141,7 +141,7 @@ fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Resu
     Ok((plan, card))
 }
 
-/// The public half of keys that an earlier run or `keygen` has written.
+/// Reads the public keys that an earlier run or `keygen` wrote, if there are any.
 fn keys_that_are_there(folder: &Path) -> Result<Option<PublicNode>, Failure> {
     let public = folder.join("public.json");
     match std::fs::read(&public) {
@@ -204,7 +204,7 @@ impl Plan {
             );
             return Err((MISUSED, what));
         }
-        // On loopback a rehearsal: nothing of it needs to be seen from outside.
+        // A loopback address means a rehearsal, which need not be reachable from outside.
         let listen = host.filter(IpAddr::is_loopback).unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
         let public = arguments.public.unwrap_or_else(|| SocketAddr::new(listen, PUBLIC_PORT));
         let (peer, admin) = (SocketAddr::new(listen, port), arguments.admin);
@@ -255,7 +255,7 @@ address = {address}
         )
     }
 
-    /// Writes the card that is handed out. Returns its place and, of an organisation's card, the fingerprint.
+    /// Writes the card to hand out. Returns its path and, for an organisation's card, its fingerprint.
     fn card(&self, arguments: &InitArguments, keys: &Path, passphrases: &Passphrases) -> Result<Card, Failure> {
         let failed = |error: &dyn std::fmt::Display| failure(FAILED)(error);
         let node = PublicNode::card_of_folder_at(&OsDisk, keys, passphrases, Some(&self.address));
@@ -316,7 +316,7 @@ struct Card {
 }
 
 fn write_card(path: PathBuf, card: &impl serde::Serialize, fingerprint: Option<String>) -> Result<Card, Failure> {
-    // Plain strings and numbers always become JSON.
+    // Serialising plain strings and numbers cannot fail.
     let text = serde_json::to_string_pretty(card).unwrap_or_default() + "\n";
     OsDisk
         .replace(&path, text.as_bytes())
@@ -324,7 +324,7 @@ fn write_card(path: PathBuf, card: &impl serde::Serialize, fingerprint: Option<S
     Ok(Card { path, fingerprint })
 }
 
-/// What was stated, or what somebody at the terminal types. Without a terminal the flag is added to `missing`.
+/// Returns the value from the command line, or prompts for it. Without a terminal, adds the flag to `missing` instead.
 fn asked(
     stated: Option<String>,
     flag: &'static str,

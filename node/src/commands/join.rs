@@ -1,7 +1,7 @@
-//! `tamga-node join`: the genesis record is there, and `node.toml` is completed without anybody editing it.
+//! `tamga-node join`: installs the genesis record and completes `node.toml`, so that nobody has to edit it.
 //!
-//! The record has no addresses. They stand on the cards that the organisations exchanged, and each card has to be of keys
-//! that the record registers.
+//! The record contains no addresses. They come from the cards that the organisations exchanged, and each card's keys
+//! must match those that the record registers.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,10 +17,10 @@ use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
 use crate::{FAILED, Failure, MISUSED, failure};
 
-/// Longest card.
+/// The maximum size of a card file.
 const CARD_BYTES_MAX: u64 = 256 * 1024;
 
-/// What the command line says.
+/// The command-line arguments of `join`.
 pub(crate) struct Joining<'a> {
     pub(crate) genesis: &'a Path,
     pub(crate) config: &'a Path,
@@ -88,7 +88,7 @@ pub(crate) fn run(joining: &Joining<'_>, passphrases: &Passphrases) -> Result<()
     Ok(())
 }
 
-/// Where the nodes of a card are reached. The keys on it have to be those of the record.
+/// Reads the node addresses from a card, checking its keys against the genesis record.
 fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
     let shown = path.display();
     let bytes =
@@ -104,7 +104,8 @@ fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
     let mut found = Vec::new();
     for node in nodes {
         let keys = node.check().map_err(|error| (FAILED, format!("{shown}: {error}")))?;
-        // Of a node that joined later the record knows nothing. Its address does no harm: who is there proves itself.
+        // The genesis record does not list a node that joined later. Accepting its address is harmless, because whoever
+        // answers there must authenticate.
         if trust.node(node.id).is_some_and(|registered| registered.keys != keys) {
             let what = "are not those that the genesis record registers: the card is of another election, or of an earlier draft";
             return Err((FAILED, format!("{shown}: the keys of node {} {what}", node.id)));
@@ -114,7 +115,7 @@ fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
     Ok(found)
 }
 
-/// Puts addresses into the file and leaves everything else in it, comments included.
+/// Writes the addresses to the configuration file, preserving everything else, including comments.
 fn write_peers(path: &Path, known: &BTreeMap<u32, String>) -> Result<(), Failure> {
     let failed = |error: &dyn std::fmt::Display| (FAILED, format!("{}: {error}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| failed(&error))?;

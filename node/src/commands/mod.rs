@@ -1,4 +1,4 @@
-//! What `tamga-node` does besides running a node: set one up, look at it.
+//! The subcommands of `tamga-node` that set up and inspect a node.
 
 pub(crate) mod doctor;
 pub(crate) mod init;

@@ -1,4 +1,4 @@
-//! What a core tells its callers: answers to submissions, published checkpoints, status, errors.
+//! The types that a core returns: answers to submissions, published checkpoints, status and errors.
 
 use std::path::PathBuf;
 
@@ -19,33 +19,33 @@ use crate::supervisor::FailedTask;
 pub enum Answer {
     /// A signed promise, pending or with the verdict.
     Promise(Vec<u8>),
-    /// Not taken, and it will not be in the ledger.
+    /// The submission was refused and will not enter the ledger.
     Refusal {
         /// The signed refusal.
         signed: Vec<u8>,
-        /// Its code, a name for programs.
+        /// A machine-readable code for the reason.
         code: String,
-        /// Its text: what the author can do.
+        /// A message that tells the author what to do.
         text: String,
     },
-    /// This node cannot take anything now; nothing is known about the record.
+    /// This node cannot accept submissions now. This says nothing about the record itself.
     Unavailable {
-        /// Why, a name for programs: `disk-full`, `catching-up`, `stopping`, `removed`, `damaged`, `busy`, `failed`,
+        /// A machine-readable reason: `disk-full`, `catching-up`, `stopping`, `removed`, `damaged`, `busy`, `failed` or
         /// `stalled`.
         code: &'static str,
-        /// What the caller can do.
+        /// A message that tells the caller what to do.
         text: String,
-        /// When it makes sense to ask this node again, ms; 0 if not.
+        /// How long to wait before retrying this node, in ms, or 0 if a retry is pointless.
         retry_after_ms: u32,
     },
 }
 
-/// An organisation whose signature is not under the newest checkpoint candidate of the ledger.
+/// An organisation that has not signed the newest pending checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct MissingCosigner {
     /// Its name in the trust policy.
     pub organisation: String,
-    /// When the first candidate was made that it has not signed, ms UTC.
+    /// The time of the first pending checkpoint that it has not signed, ms UTC.
     pub since_ms: u64,
 }
 
@@ -56,15 +56,15 @@ pub enum ReceiptError {
     /// No published checkpoint covers the leaf yet.
     #[error("leaf {leaf} is not covered by a published checkpoint yet (the latest has size {published}); ask again")]
     NotYet {
-        /// Asked for.
+        /// The requested leaf.
         leaf: LeafIndex,
-        /// What is published.
+        /// The size of the latest published checkpoint.
         published: TreeSize,
     },
     /// The ledger could not be read.
     #[error("this node cannot read its ledger; ask another node")]
     Store(#[source] StoreError),
-    /// The node stops.
+    /// The node is shutting down.
     #[error("this node is shutting down; ask another node")]
     Stopping,
 }
@@ -78,7 +78,7 @@ pub struct BarrierError(pub String);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InquiryFailed {
-    /// The key that asks may not ask.
+    /// The inquiry was refused, for example because its key is not authorised.
     #[error(transparent)]
     Refused(#[from] InquiryError),
     /// No linearizable answer is possible now.
@@ -96,36 +96,36 @@ pub enum CoreError {
     /// The genesis record is not a valid one.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// A node that has taken part, and has lost what it voted and acknowledged.
+    /// The node has participated before and has lost its votes and acknowledgements.
     #[error(
         "node {node} has lived before: {what}. It must not take part under this id again: the organisations replace it by a \
          node with a new id (docs/OPERATIONS.md, \"A disk is lost\")"
     )]
     LivedBefore {
-        /// Which.
+        /// The node's id.
         node: u32,
-        /// What is gone.
+        /// A description of what was lost.
         what: String,
     },
     /// Another process uses the folder.
     #[error("{0} is in use by another process; two nodes must never share a folder")]
     Locked(PathBuf),
-    /// The operating system refused.
+    /// A file operation failed.
     #[error("cannot {action} {path}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that was attempted.
         action: &'static str,
-        /// On what.
+        /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// A file of this node is not what was written.
+    /// One of this node's files is corrupt.
     #[error("{path} is damaged: {what}")]
     Damaged {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// What is wrong, and what to do.
+        /// The problem and how to fix it.
         what: String,
     },
     /// A file that only this node could have written is unreadable, so the node must be replaced.
@@ -136,32 +136,32 @@ pub enum CoreError {
         /// The loss and the remedy.
         what: String,
     },
-    /// The ledger's files.
+    /// The ledger's files could not be read or written.
     #[error("ledger: {0}")]
     Store(#[from] StoreError),
-    /// What the ledger holds is not what judging gives.
+    /// A stored entry differs from the result of judging it again.
     #[error(
         "ledger entry {leaf}: {what}; the ledger in this folder is not the one this node judged: \
          `tamga-node repair --config FILE` compares it with what is published"
     )]
     Replay {
-        /// Which.
+        /// The entry's leaf index.
         leaf: LeafIndex,
-        /// What differs.
+        /// A description of the difference.
         what: String,
     },
     /// An interrupted catch-up could not be finished.
     #[error("catching up with the other nodes: {0}")]
     CatchUp(String),
-    /// Consensus.
+    /// Consensus failed to start.
     #[error("consensus: {0}")]
     Consensus(String),
 }
 
-/// One node's view of itself, for operators.
+/// A node's status, for operators.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NodeStatus {
-    /// This node.
+    /// This node's id.
     pub node: u32,
     /// `leader`, `follower`, `candidate`, `learner`, `stopped`.
     pub role: &'static str,
@@ -173,56 +173,57 @@ pub struct NodeStatus {
     pub applied_size: u64,
     /// Size of the latest published checkpoint; 0 for none.
     pub published_size: u64,
-    /// Size of the latest checkpoint candidate; 0 for none.
+    /// Size of the latest pending checkpoint; 0 for none.
     pub cut_size: u64,
     /// Raft log entries known to be committed and not applied here.
     pub apply_lag: u64,
-    /// The Raft log is gone up to this index; 0 if it was never compacted.
+    /// The index up to which the Raft log has been purged, or 0 if it was never compacted.
     pub log_purged: u64,
-    /// Raft index of the published checkpoint that stands for what is gone; 0 for none.
+    /// The Raft index of the published checkpoint that replaces the purged entries, or 0 for none.
     pub snapshot_index: u64,
     /// Entries that had to be judged again at the start.
     pub replayed_entries: u64,
     /// Records in the outbox.
     pub outbox_records: u64,
-    /// Their bytes.
+    /// The total size of the records in the outbox, in bytes.
     pub outbox_bytes: u64,
     /// Age of the oldest record in the outbox, ms.
     pub outbox_oldest_ms: u64,
-    /// How long this node's oldest record has waited under the present leader, ms; 0 while that is usual.
+    /// How long this node's oldest record has waited under the current leader, in ms, or 0 if the wait is still normal.
     pub starved_ms: u64,
-    /// The leader that this node shuns for it.
+    /// The leader that this node is blocking for holding that record back.
     pub shunned: Option<u32>,
-    /// This clock less sequenced time at the last live batch, ms.
+    /// This node's clock minus the sequenced time at the last live batch, in ms.
     pub clock_skew_ms: i64,
-    /// This clock less the time by all nodes' clocks, ms. A node that is too far off does not lead.
+    /// This node's clock minus the cluster's time, in ms. A node that is too far off does not lead.
     pub clock_off_ms: i64,
     /// `signing`, `withholding: …`, `stopped: …`.
     pub cosigner: String,
     /// Highest size this node's key has signed.
     pub cosigned_size: u64,
-    /// Organisations whose signature is missing under the newest checkpoint candidate; for a moment after each one that is all of them.
+    /// The organisations that have not signed the newest pending checkpoint. Just after one is created, this briefly
+    /// lists all of them.
     pub missing_cosigners: Vec<MissingCosigner>,
-    /// Whether this node still catches up after its start.
+    /// Whether this node is still catching up.
     pub catching_up: bool,
-    /// Whether a quorum has other roots than this node.
+    /// Whether a quorum has computed different roots from this node.
     pub diverged: bool,
-    /// A disk is nearly full: nothing is taken, reading goes on.
+    /// Whether a disk is nearly full. Submissions are then refused, but reads continue.
     pub disk_low: bool,
-    /// A disk is so full that this node takes no entries from the leader either.
+    /// Whether a disk is so full that this node also refuses entries from the leader.
     pub disk_full: bool,
     /// Bytes free for the ledger and the outbox, as last measured.
     pub disk_free_bytes: u64,
-    /// A planned stop is under way.
+    /// Whether a planned shutdown is in progress.
     pub leaving: bool,
     /// The organisations have removed this node.
     pub removed: bool,
-    /// Nodes that the organisations have removed and whose votes Raft still counts. Their operators let them run until they
-    /// are not listed here any more.
+    /// Nodes that the organisations have removed but that are still Raft voters. Their operators should keep them
+    /// running until they disappear from this list.
     pub removed_voters: Vec<u32>,
-    /// What a new node waits for before it takes part; none once it does.
+    /// What a new node is waiting for before it participates, or `None` once it does.
     pub unborn: Option<String>,
-    /// What this node runs.
+    /// The software version of this node.
     pub software: String,
     /// Highest version of the judging rules that this software has.
     pub rules_version: u32,
@@ -230,14 +231,15 @@ pub struct NodeStatus {
     pub nodes: Vec<NodeLine>,
     /// Why this node must stop, if it must.
     pub fatal: Option<String>,
-    /// What a read has found wrong in this node's ledger. It neither leads, cosigns nor takes records until it is
-    /// repaired.
+    /// The damage that a read has found in this node's ledger. Until it is repaired, the node does not lead, cosign or
+    /// accept records.
     pub damaged: Option<LedgerDamage>,
-    /// Submissions that wait for their verdict.
+    /// The number of submissions waiting for their verdict.
     pub waiting: u64,
-    /// The first polling station opens within 48 hours, or should have, and the roll is not sealed.
+    /// Whether the roll is still unsealed although the first polling station opens within 48 hours, or should already
+    /// have opened.
     pub roll_not_sealed: bool,
-    /// Tasks beside the main work that have failed since the start. They start again by themselves.
+    /// The non-essential tasks that have failed since startup. They restart automatically.
     pub failed_tasks: Vec<FailedTask>,
 }
 
@@ -260,25 +262,25 @@ impl NodeStatus {
     }
 }
 
-/// A node in a [`NodeStatus`], as the node that tells sees it.
+/// One node in a [`NodeStatus`], as seen by the reporting node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NodeLine {
-    /// Which.
+    /// The node's id.
     pub id: u32,
     /// Its organisation.
     pub organisation: String,
-    /// What the organisations decided: `voter` or `learner`.
+    /// The role that the organisations assigned: `voter` or `learner`.
     pub decided: NodeRole,
-    /// What it is in Raft's membership; `none` until the leader has added it.
+    /// Its role in the Raft membership, or `none` until the leader has added it.
     pub member: &'static str,
     /// Where it is reached, if that is known.
     pub address: Option<String>,
-    /// What it runs, as it said last; the address and the version of the telling node itself are its own.
+    /// The software version that it last announced.
     pub software: Option<String>,
     /// Highest version of the judging rules that its software has.
     pub rules_version: Option<u32>,
-    /// Entries it had applied when it was heard last.
+    /// The number of entries that it had applied at its last announcement.
     pub applied_size: Option<u64>,
-    /// How long ago it was heard, ms.
+    /// The time since its last announcement, in ms.
     pub heard_ms: Option<u64>,
 }

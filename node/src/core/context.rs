@@ -1,4 +1,4 @@
-//! What every part of a node has at hand: who the node is, its settings and seams, and whether it stops.
+//! The context shared by all components of a node: its identity, settings, injected dependencies and shutdown state.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,25 +14,25 @@ use super::setup::NodeSigner;
 use super::{CoreSeams, NodeSigners, Stall, Tuning};
 use crate::supervisor::Supervisor;
 
-/// One running node, as its parts see it. See the module.
+/// The state that all components of a running node share.
 pub(crate) struct Context {
     pub(crate) node: u32,
     pub(crate) secrets: NodeSigners,
     pub(crate) tuning: Tuning,
     pub(crate) seams: CoreSeams,
     pub(crate) data_dir: PathBuf,
-    /// What the genesis record says: who the election is. Who must cosign now is `Members::trust_now`.
+    /// The election's identity, from the genesis record. For the current cosigning policy, use `Members::trust_now`.
     pub(crate) trust: Arc<Trust>,
     /// Starts this node's tasks, and knows which have failed.
     pub(crate) supervisor: Supervisor,
-    /// The supervisor's: why this node must stop.
+    /// The reason why this node must stop. Shared with the supervisor.
     pub(crate) fatal: watch::Sender<Option<String>>,
     pub(crate) stop: watch::Sender<bool>,
     /// Set once, right after consensus has started (which applies what the store lacks).
     pub(crate) consensus: OnceLock<Consensus>,
-    /// Until this node has applied what was committed when it started.
+    /// Set until this node has applied everything that was committed when it started.
     pub(crate) catching_up: AtomicBool,
-    /// A planned stop is under way: nothing new is taken, leadership is handed over.
+    /// Set during a planned shutdown, in which submissions are refused and leadership is transferred.
     pub(crate) leaving: AtomicBool,
     /// The organisations have removed this node.
     pub(crate) removed: AtomicBool,
@@ -47,7 +47,7 @@ impl std::fmt::Debug for Context {
 }
 
 impl Context {
-    /// By this node's clock, ms UTC.
+    /// Returns the time on this node's clock, ms UTC.
     pub(crate) fn now_ms(&self) -> u64 {
         self.seams.clock.now_ms()
     }
@@ -67,24 +67,24 @@ impl Context {
         self.stall().is_some_and(Stall::rules_out_leading)
     }
 
-    /// This node must stop; the first reason stays.
+    /// Stops this node with a fatal error. Only the first reason is kept.
     pub(crate) fn fail(&self, what: &str) {
         self.supervisor.fail(what);
     }
 
-    /// Whether this node has failed or was told to stop.
+    /// Returns whether this node has failed or is shutting down.
     pub(crate) fn is_stopping(&self) -> bool {
         *self.stop.borrow() || self.fatal.borrow().is_some()
     }
 
-    /// Resolves when this node was told to stop.
+    /// Resolves once shutdown has been requested.
     pub(crate) async fn stopped(&self) {
-        // The sender lives in self.
+        // This cannot fail, because `self` owns the sender.
         let _ = self.stop.subscribe().wait_for(|stop| *stop).await;
     }
 
-    /// Runs `work`, which signs with `signer` and does little else. A key in memory signs here and now, a device where
-    /// blocking is allowed.
+    /// Runs `work`, which should do little more than sign with `signer`. A key in memory signs inline, and a device
+    /// signs on a blocking thread.
     pub(crate) async fn signing<T: Send + 'static>(
         &self,
         signer: &NodeSigner,

@@ -1,29 +1,29 @@
-//! The core of a node: everything between its listeners.
+//! The core of a node: everything behind its listeners.
 //!
 //! ```text
 //! submit ─► intake: admission ─► outbox ─► forward ─► leader: queue ─► batch ─► consensus
-//!              ▲           durable before the promise leaves                     │ committed
+//!              ▲           durable before the promise is sent                    │ committed
 //!              │ verdict                                                         ▼
 //!              └───────────────────────────── apply: judge ◄── verify (signatures, ahead and in parallel)
 //!                                               │ state, store
 //!                                               ▼
-//!           receipts ◄── published ◄── publish: cosign ◄── checkpoint candidate
+//!           receipts ◄── published ◄── publish: cosign ◄── pending checkpoint
 //! ```
 //!
-//! | module | what |
+//! | module | contents |
 //! |---|---|
-//! | `setup`, `answer` | what a core is started with; what it tells its callers |
-//! | `context` | what every part needs: settings, keys, seams, whether the node stops |
-//! | `parts` | the parts, each with its state, and which of them knows which |
-//! | `start`, `tasks` | the way up and down; everything that runs in the background, by name |
-//! | `status` | figures for the operator |
+//! | `setup`, `answer` | the inputs for starting a core, and the types that it returns |
+//! | `context` | what all components share: settings, keys, injected dependencies, shutdown state |
+//! | `parts` | the components and how they are wired together |
+//! | `start`, `tasks` | startup and shutdown; the named background tasks |
+//! | `status` | the status for operators |
 //! | `health` | detects that the node is stalled: a hung disk, no quorum, or no incoming calls |
 //!
 //! Architecture invariants:
-//! - only apply changes the judging state and appends to the store; a verdict is signed only from this node's own apply;
-//! - a promise leaves only after the record is durable here or applied;
-//! - this node's cosigner key never signs a smaller size, nor one size twice with other roots;
-//! - any storage error, and divergence from a quorum, stops the node for good.
+//! - Only apply changes the judging state and appends to the store. A node only signs verdicts from its own apply.
+//! - A promise is only sent once the record is durable here or applied.
+//! - A cosigner key never signs a smaller size, nor the same size with different roots.
+//! - Any storage error, or divergence from a quorum, stops the node permanently.
 
 mod answer;
 pub(crate) mod context;
@@ -74,10 +74,10 @@ pub use health::Stall;
 pub use setup::{CoreSeams, CoreSetup, Index, NodeSecrets, NodeSigner, NodeSigners, OtherKeys, Tuning};
 pub use tamga_consensus::{Member, NodeId};
 
-/// A running core. See the module.
+/// The handle to a running core, which the listeners, the site and the programs use.
 pub struct Core {
     parts: Parts,
-    /// None once it has stopped.
+    /// `None` once the core has stopped.
     running: tokio::sync::Mutex<Option<start::Running>>,
 }
 
@@ -88,11 +88,13 @@ impl std::fmt::Debug for Core {
 }
 
 impl Core {
-    /// Starts a core: locks the folder, replays the ledger, joins consensus. Peers reach this node only once its
-    /// services are mounted. It takes submissions once it has caught up ([`Core::is_ready`]).
+    /// Starts a core: locks the data folder, replays the ledger and joins consensus.
+    ///
+    /// Peers can only reach this node once its services are mounted. It accepts submissions once it has caught up
+    /// ([`Core::is_ready`]).
     ///
     /// # Errors
-    /// [`CoreError`]; nothing runs then.
+    /// Returns a [`CoreError`] if the setup is invalid or the data folder cannot be used. Nothing is left running.
     pub async fn start(setup: CoreSetup, seams: CoreSeams) -> Result<Arc<Self>, CoreError> {
         Self::start_under(Supervisor::default(), setup, seams).await
     }
@@ -106,13 +108,15 @@ impl Core {
         Ok(Arc::new(start::start(setup, seams, supervisor).await?))
     }
 
-    /// What watches the tasks of this node.
+    /// Returns the supervisor of this node's tasks.
     pub(crate) fn supervisor(&self) -> &Supervisor {
         &self.parts.context.supervisor
     }
 
-    /// Takes a submission (canonical bytes), and answers with a promise or a refusal. Waits for the verdict as long as
-    /// `wait` says (or the default). The same record again gives the same answer and adds nothing.
+    /// Submits a record (as the canonical bytes of a submission) and returns a promise or a refusal.
+    ///
+    /// Waits up to `wait`, or the default time, for the verdict. Submitting the same record again returns the same
+    /// answer and adds nothing.
     pub async fn submit(&self, submission: Bytes, wait: Option<Duration>) -> Answer {
         tokio::select! {
             biased;
@@ -139,14 +143,14 @@ impl Core {
         &self.parts.context.trust
     }
 
-    /// The ledger. What is public of it ends at the latest published checkpoint.
+    /// Returns the ledger's store. Only the part up to the latest published checkpoint is public.
     #[must_use]
     pub fn store(&self) -> &Arc<Store> {
         &self.parts.ledger.store
     }
 
-    /// Adds cosignatures of outside witnesses, which the caller has verified, to the archived checkpoint of that size. They
-    /// count for no quorum. The whole note afterwards; none if there is no such checkpoint.
+    /// Adds outside witnesses' cosignatures, which the caller must have verified, to the archived checkpoint of this
+    /// size. They do not count towards any quorum. Returns the updated note, or `None` if there is no such checkpoint.
     pub(crate) async fn add_outside_cosignatures(
         &self,
         size: TreeSize,
@@ -155,34 +159,34 @@ impl Core {
         self.parts.checkpoints.publisher.add_outside(size, lines).await
     }
 
-    /// Whether a read has found damage in this node's ledger or on its shelf; nothing is served then.
+    /// Returns whether a read has found damage in the ledger or the on-disk index, in which case nothing is served.
     pub(crate) fn is_damaged(&self) -> bool {
         self.parts.ledger.damage.is_known() || self.parts.ledger.check_shelf().is_err()
     }
 
-    /// The keys with which the nodes sign as the log, one a node: those that readers of a checkpoint of that size know.
+    /// Returns the nodes' log keys, one per node, that readers of a checkpoint of this size know.
     pub(crate) fn log_keys(&self, size: TreeSize) -> Vec<VerifierKey> {
         self.parts.members.trust_now().log_keys_at(size)
     }
 
-    /// By this node's clock, ms UTC.
+    /// Returns the time on this node's clock, ms UTC.
     pub(crate) fn now_ms(&self) -> u64 {
         self.parts.context.now_ms()
     }
 
-    /// The folder for published states of the past; none for simulations.
+    /// Returns the folder for past published states, or `None` in simulations.
     pub(crate) fn past(&self) -> Option<(Arc<dyn Disk>, PathBuf)> {
         let context = &self.parts.context;
         let on_disk = context.tuning.index == Index::Sled;
         on_disk.then(|| (Arc::clone(&context.seams.disk), context.data_dir.join("moments")))
     }
 
-    /// Where reads of the ledger may block.
+    /// Returns the executor for blocking reads of the ledger.
     pub(crate) fn blocking(&self) -> &Arc<dyn Blocking> {
         &self.parts.context.seams.blocking
     }
 
-    /// The latest published checkpoint, as it changes (late cosignatures included).
+    /// Subscribes to the latest published checkpoint. Late cosignatures also trigger an update.
     #[must_use]
     pub fn published(&self) -> watch::Receiver<Option<Arc<Published>>> {
         self.parts.ledger.published.subscribe()
@@ -200,18 +204,18 @@ impl Core {
         self.parts.ledger.stored_leaf(id)
     }
 
-    /// A receipt against the latest published checkpoint; waits until one covers the leaf.
+    /// Waits until a published checkpoint covers the leaf, and returns a receipt against the latest one.
     ///
     /// # Errors
-    /// [`ReceiptError`].
+    /// Returns a [`ReceiptError`] if the wait times out, the ledger cannot be read or the node is stopping.
     pub async fn receipt(&self, leaf: LeafIndex, wait: Duration) -> Result<Receipt, ReceiptError> {
         self.parts.ledger.receipt(leaf, wait).await
     }
 
-    /// The latest published checkpoint as soon as it covers a leaf; none if that takes too long.
+    /// Waits until the latest published checkpoint covers the leaf, and returns it, or `None` on timeout.
     ///
     /// # Errors
-    /// [`ReceiptError::Stopping`].
+    /// Returns [`ReceiptError::Stopping`] if the node shuts down first.
     pub(crate) async fn covering(
         &self,
         leaf: LeafIndex,
@@ -226,11 +230,12 @@ impl Core {
         self.parts.ledger.published.borrow().as_ref().is_some_and(|published| published.view.voting_sealed)
     }
 
-    /// Who was admitted, for readers; final once the Voting seal is there. None after a failed read. Blocks.
+    /// Returns the list of admitted voters for readers, or `None` after a failed read. The list is final after the
+    /// Voting seal. Blocks.
     pub(crate) fn admitted(&self) -> Option<Buckets> {
         let Parts { ledger, context, .. } = &self.parts;
         let (state, shelf) = (ledger.state.read(), &ledger.shelf);
-        // A short list stays in memory, as does one for which the disk has no room.
+        // Keep the list in memory if it is short or there is no disk space for it.
         let needed = context.tuning.disk_reserve_bytes.saturating_add(state.counts().roll.saturating_mul(21));
         let in_file = state.has_shelf() && shelf.disk().free_bytes(shelf.path()).is_ok_and(|free| free >= needed);
         let list = in_file.then(|| AdmittedList::write(&state, shelf).ok()).flatten().ok_or_else(|| state.admitted());
@@ -238,13 +243,13 @@ impl Core {
         list.map_or_else(Buckets::of, Buckets::of_file).filter(|_| ledger.check_shelf().is_ok())
     }
 
-    /// The file for the site's lists, and after how many entries it is written again.
+    /// Returns the file for the site's lists, and the number of new entries after which it is rewritten.
     pub(crate) fn lists_file(&self) -> (&dyn Disk, PathBuf, u64) {
         let context = &self.parts.context;
         (context.seams.disk.as_ref(), context.data_dir.join("lists"), context.tuning.save_entries.saturating_mul(10))
     }
 
-    /// This node's view of itself.
+    /// Returns this node's status.
     #[must_use]
     pub fn status(&self) -> NodeStatus {
         self.parts.status()
@@ -263,7 +268,7 @@ impl Core {
         self.stall().is_none() && self.status().is_ready()
     }
 
-    /// Puts the figures of the status into the metrics; to be called before they are read.
+    /// Updates the gauges from the status. Call this before rendering the metrics.
     pub fn record_gauges(&self) {
         self.parts.record_gauges();
     }
@@ -285,7 +290,8 @@ impl Core {
         self.parts.context.consensus.get().expect("consensus has started").raft_service()
     }
 
-    /// Peer service: records from node `from`. False unless this node leads and has room.
+    /// Peer service: receives records forwarded by node `from`. Returns false unless this node is the leader and has
+    /// capacity.
     pub async fn forward(&self, from: u32, submissions: Vec<Bytes>) -> bool {
         self.parts.forwarded.take(from, &submissions)
     }
@@ -295,48 +301,50 @@ impl Core {
         self.parts.forwarded.relay.serve(request)
     }
 
-    /// Peer service: a note with cosignatures of node `from`. Returns this node's note for the same text with all
-    /// signatures it knows; empty if it has no checkpoint candidate of that size.
+    /// Peer service: receives a note with the cosignatures of node `from`. Returns this node's note for the same text
+    /// with all known signatures, or an empty string if it has no pending checkpoint of that size.
     pub async fn offer_cosignature(&self, from: u32, note: &str) -> String {
         self.parts.checkpoints.offered(from, note).await
     }
 
-    /// Peer service: all signatures this node knows over its checkpoint at `size`; empty for none. Size 0 asks for the
-    /// latest published one.
+    /// Peer service: returns this node's note for `size` with all known signatures, or an empty string if there is
+    /// none. Size 0 selects the latest published checkpoint.
     pub async fn cosignatures(&self, size: TreeSize) -> String {
         self.parts.checkpoints.signatures(size).await
     }
 
-    /// Peer service: a signed batch of this node's that differs from the caller's for the same place; empty for none.
+    /// Peer service: returns a signed batch that differs from the caller's batch with the same number, if this node has
+    /// one.
     #[must_use]
     pub fn compare_batches(&self, request: &CompareBatchesRequest) -> CompareBatchesReply {
         self.parts.evidence.compare_batches(request)
     }
 
-    /// Who must cosign now: the genesis record's policy and every epoch since, with the nodes that there are.
+    /// Returns the current trust configuration: the genesis policy, every later policy epoch and the known nodes.
     #[must_use]
     pub fn trust_now(&self) -> Arc<Trust> {
         self.parts.members.trust_now()
     }
 
-    /// The way from the genesis record to today's policy as far as it is published: canonical bytes of a
-    /// [`tamga_ledger::history::History`]. Blocks.
+    /// Returns the published decisions that lead from the genesis record to the current policy, as the canonical bytes
+    /// of a [`tamga_ledger::history::History`]. Blocks.
     ///
     /// # Errors
-    /// When the ledger cannot be read.
+    /// Fails if the ledger cannot be read.
     pub fn history(&self) -> Result<Arc<Vec<u8>>, StoreError> {
         self.parts.members.history()
     }
 
-    /// Peer service: the highest note known here that this cosigner key has signed; empty for none.
+    /// Peer service: returns the highest known note that this cosigner key has signed, or an empty string.
     pub async fn highest_cosigned(&self, key: &PublicKey) -> String {
         self.parts.checkpoints.highest_cosigned(key).await
     }
 
-    /// Peer service: entries with confidential bodies for a node that is far behind, proven against a checkpoint it holds.
+    /// Peer service: streams entries and confidential bodies to a node that is far behind, with proofs against a
+    /// checkpoint that it holds.
     ///
     /// # Errors
-    /// [`ServeError`], also in the middle.
+    /// Returns a [`ServeError`] if the request cannot be served. The stream can also fail partway.
     pub fn entries(
         &self,
         request: TakeEntriesRequest,
@@ -344,7 +352,7 @@ impl Core {
         self.entries_to(self.parts.context.node, request)
     }
 
-    /// As [`entries`](Self::entries), for the node that asks: each has its share of the transfers that are served at once.
+    /// Like [`entries`](Self::entries), but counts the transfer against `node`'s share of concurrent transfers.
     pub(crate) fn entries_to(
         &self,
         node: u32,
@@ -353,11 +361,11 @@ impl Core {
         self.parts.catchup.serve_entries(node, request)
     }
 
-    /// Waits until this node has applied everything that was committed before the call: for reads that must be
-    /// linearizable. Returns the tree size then.
+    /// Waits until this node has applied everything committed before the call, and returns the tree size. Call this
+    /// before a read that must be linearizable.
     ///
     /// # Errors
-    /// [`BarrierError`]; retrying is safe.
+    /// Returns a [`BarrierError`] if the node is starting or no quorum confirms the read. Retrying is safe.
     pub async fn read_barrier(&self) -> Result<TreeSize, BarrierError> {
         let Some(consensus) = self.parts.context.consensus.get() else {
             return Err(BarrierError("this node is starting".to_owned()));
@@ -366,20 +374,22 @@ impl Core {
         Ok(self.parts.ledger.store.size())
     }
 
-    /// Has a voter been admitted? Signed bytes for keys that may ask ([`tamga_ledger::inquiry`]), linearizable, on any node.
+    /// Answers a signed inquiry about whether a voter has been admitted ([`tamga_ledger::inquiry`]). The answer is
+    /// signed, and is linearizable on any node.
     ///
     /// # Errors
-    /// [`InquiryFailed`]; retrying is safe.
+    /// Returns [`InquiryFailed`] if the inquiry is refused or no linearizable read is possible. Retrying is safe.
     pub async fn inquire(&self, inquiry: Bytes) -> Result<Vec<u8>, InquiryFailed> {
         self.parts.intake.inquire(inquiry).await
     }
 
-    /// A number for a record that is being drafted, and what the ledger would say of it. `numbers` is how many
-    /// records of this author follow each other, this one included; 0 if the record has a number already.
-    /// `reservation` is the question's signature ([`tamga_ledger::reservation`]), if it has one.
+    /// Assigns a sequence number to a draft record, and previews its verdict.
+    ///
+    /// `numbers` is how many consecutive records the author is drafting, including this one, or 0 if the record already
+    /// has a number. `reservation` is the request's signature ([`tamga_ledger::reservation`]), if it has one.
     ///
     /// # Errors
-    /// [`DraftFailed`]; retrying is safe.
+    /// Returns [`DraftFailed`] if the draft cannot be numbered or reviewed. Retrying is safe.
     pub async fn drafted(
         &self,
         record: Bytes,
@@ -389,26 +399,26 @@ impl Core {
         self.parts.drafts.drafted(record, numbers, reservation).await
     }
 
-    /// Peer service: another node wants to give out these numbers of an author. None if the ledger here does not know
-    /// the author.
+    /// Peer service: handles another node's request to assign these sequence numbers of an author. Returns `None` if
+    /// this node's ledger does not know the author.
     #[must_use]
     pub fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
         self.parts.drafts.claim_numbers(request)
     }
 
-    /// Who the nodes are, as it changes: for the listeners that let them in.
+    /// Subscribes to the roster of nodes, which the listeners use to admit peers.
     #[must_use]
     pub fn nodes(&self) -> watch::Receiver<Arc<Roster>> {
         self.parts.members.roster.subscribe()
     }
 
-    /// Whether a node is heard: in force as far as connections are concerned, or on its way out.
+    /// Returns whether connections from `node` are accepted, because it is a current member or is still being removed.
     #[must_use]
     pub fn knows_node(&self, node: NodeId) -> bool {
         u32::try_from(node.0).is_ok_and(|id| self.parts.members.roster.now().hears(id))
     }
 
-    /// Peer service: node `from` says how it is, and hears the same of this one.
+    /// Peer service: receives the status of node `from` and replies with this node's.
     pub async fn announce(&self, from: u32, request: AnnounceRequest) -> AnnounceReply {
         self.parts.announcer.announced(from, request).await
     }
@@ -419,39 +429,39 @@ impl Core {
         self.parts.incarnation.witness(from, birth).await
     }
 
-    /// Whether this node must stop because its id has lived before: its disk was lost or restored from a backup, or
-    /// another process has its id.
+    /// Returns whether this node must stop because its id has been used before: its disk was lost or restored from a
+    /// backup, or another process has its id.
     #[must_use]
     pub fn lived_before(&self) -> bool {
         self.parts.incarnation.known.is_stale() || self.parts.checkpoints.cosigning.standing().rolled_back
     }
 
-    /// Hands leadership to another node, if this one leads, and waits until that one has it. Whether this node leads no
-    /// more.
+    /// Transfers leadership if this node leads, and waits for the transfer. Returns whether this node is now not the
+    /// leader.
     pub async fn hand_over(&self, limit: Duration) -> bool {
         self.parts.members.hand_over_leadership(limit).await
     }
 
-    /// The beginning of a planned stop: new submissions are sent elsewhere, leadership is handed over; what is in flight
-    /// is still answered.
+    /// Starts a planned shutdown: directs new submissions to other nodes and transfers leadership. Requests in flight
+    /// are still answered.
     pub async fn leave(&self, limit: Duration) {
         self.parts.members.leave(limit).await;
     }
 
-    /// The end of a planned stop: waits until what this node has promised is in the ledger. False if `limit` was too
-    /// short; the outbox keeps the rest for the next start.
+    /// Finishes a planned shutdown by waiting for this node's promised records to reach the ledger. Returns false if
+    /// `limit` expires, in which case the outbox keeps the rest for the next start.
     pub async fn settle_promises(&self, limit: Duration) -> bool {
         self.parts.intake.promises_kept(limit).await
     }
 
-    /// Consensus of this core, for simulations to look at.
+    /// Returns the consensus handle, for inspection by simulations.
     #[cfg(any(test, feature = "testing"))]
     #[must_use]
     pub fn consensus(&self) -> Option<&tamga_consensus::Consensus> {
         self.parts.context.consensus.get()
     }
 
-    /// The highest size that this node's key has signed, as its cosigning memory says.
+    /// Returns the highest size that this node's key has signed, according to its last-signed state.
     #[cfg(any(test, feature = "testing"))]
     #[must_use]
     pub fn cosigned_size(&self) -> u64 {
@@ -464,7 +474,7 @@ impl Core {
         self.parts.context.fatal.subscribe()
     }
 
-    /// Stops: takes nothing more, ends its tasks, makes everything durable, frees the folder. Idempotent.
+    /// Stops the core: refuses new work, ends its tasks, syncs everything and unlocks the folder. Idempotent.
     pub async fn shutdown(&self) {
         start::stop(self).await;
     }

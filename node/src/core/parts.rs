@@ -1,6 +1,6 @@
-//! The parts of a node, and how they are put together.
+//! The components ("parts") of a node, and how they are wired together.
 //!
-//! Each part owns its state and has the parts that it needs as handles. None of them knows what stands behind it:
+//! Each part owns its state and holds handles to the parts that it needs. No part knows about those that depend on it:
 //!
 //! ```text
 //! context ─► ledger ─┬─► verifier ─┐
@@ -65,7 +65,7 @@ use crate::roster::{Roster, RosterNow};
 use crate::supervisor::Supervisor;
 use crate::view::ViewStore;
 
-/// The parts that a node's public handle reaches.
+/// The parts that the `Core` handle uses.
 pub(crate) struct Parts {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
@@ -84,7 +84,7 @@ pub(crate) struct Parts {
     pub(crate) state_saver: Arc<StateSaver>,
 }
 
-/// The parts that only run, and what their tasks begin with.
+/// The parts that only run as background tasks, and the inputs of those tasks.
 pub(super) struct Background {
     pub(super) forwarding: Arc<Forwarding>,
     pub(super) health: Arc<HealthMonitor>,
@@ -99,7 +99,7 @@ pub(super) struct Background {
     pub(super) view_store: Arc<dyn ViewStore>,
 }
 
-/// Opens what the parts keep on disk, and puts them together.
+/// Opens the parts' files and wires the parts together.
 pub(super) async fn assemble(
     setup: CoreSetup,
     seams: CoreSeams,
@@ -140,7 +140,8 @@ pub(super) async fn assemble(
         stall: watch::Sender::new(None),
     });
     let Context { tuning, seams, data_dir, trust, .. } = &*context;
-    // Never the seeded source of a simulation: no result depends on it, and what is drawn after it would change.
+    // Do not use a simulation's seeded source. No result depends on this value, and drawing it would change all later
+    // draws.
     let chance = Chance::Secret(random_bytes(&OsEntropy));
     let ledger = Arc::new(Ledger {
         context: Arc::clone(&context),
@@ -382,7 +383,7 @@ pub(super) async fn assemble(
     Ok((parts, background))
 }
 
-/// Which epoch this node takes part in. A decision that the ledger has not got yet must be the organisations'.
+/// Chooses this node's cluster epoch. A decision that is not in the ledger yet must be signed by the organisations.
 fn choose_epoch(
     opened: &Opened,
     genesis: &Trust,

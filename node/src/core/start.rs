@@ -1,7 +1,8 @@
-//! Start-up, in the order in which things depend on each other; and the way down.
+//! Startup, in dependency order, and shutdown.
 //!
-//! folder lock → genesis → store → index → replay → cosigning memory → incarnation → outbox → catch-up, if one was interrupted →
-//! consensus (applies what the store lacks) → tasks → incarnation confirmed, if the node is new → caught up
+//! folder lock → genesis → store → index → replay → last-signed state → incarnation → outbox → catch-up, if one was
+//! interrupted → consensus (applies what the store lacks) → tasks → incarnation confirmed, if the node is new → caught
+//! up
 
 use std::path::Path;
 use std::sync::Arc;
@@ -37,7 +38,7 @@ pub(super) async fn start(setup: CoreSetup, seams: CoreSeams, supervisor: Superv
     let opened = open_ledger(&setup, &seams, &trust).await?;
     let known = setup.members.clone();
     let (parts, background) = parts::assemble(setup, seams, supervisor, trust, opened, addresses, kept).await?;
-    // Before consensus: a ledger that is ahead of its position must not be applied to.
+    // This must precede consensus, because the log must not be applied to a ledger that is ahead of its position.
     parts.catchup.finish_catch_up().await?;
     parts.members.follow_ledger();
     parts.room.measure_space().await;
@@ -57,12 +58,12 @@ fn lock_folder(seams: &CoreSeams, folder: &Path) -> Result<LockGuard, CoreError>
     })
 }
 
-/// The configuration does not contradict the genesis record. Of a node that joins later, the ledger tells later.
+/// Checks the configuration against the genesis record. A node that joins later is checked against the ledger instead.
 fn check_setup(setup: &CoreSetup, trust: &Trust) -> Result<(), CoreError> {
     let refuse = |what: String| Err(CoreError::Setup(what));
     let node = setup.node;
     if let Some(own) = trust.node(node) {
-        // The others may have been replaced since: of those the ledger tells.
+        // Only check the batch key. The other keys may have been replaced since, so the ledger decides those.
         if setup.keys.public()[3] != own.keys.batch_key {
             return refuse(format!("the batch key is not the one that the genesis record has for node {node}"));
         }
@@ -73,7 +74,8 @@ fn check_setup(setup: &CoreSetup, trust: &Trust) -> Result<(), CoreError> {
     Ok(())
 }
 
-/// The first members of the cluster, if this node is one of them: the nodes of the genesis record, all of them voters.
+/// Returns the initial Raft members if this node is one of them. They are the nodes of the genesis record, all as
+/// voters.
 fn first_members(trust: &Trust, node: u32, known: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if trust.node(node).is_none() {
         return Ok(None);
@@ -85,14 +87,15 @@ fn first_members(trust: &Trust, node: u32, known: &[Member]) -> Result<Option<Ve
     trust.nodes().iter().map(|node| member(node.keys.id)).collect::<Result<_, _>>().map(Some)
 }
 
-/// What ends when a core stops.
+/// The resources that are released when a core stops.
 pub(super) struct Running {
     tasks: Vec<JoinHandle<()>>,
-    /// Of the data folder.
+    /// The lock on the data folder.
     lock: LockGuard,
 }
 
-/// Consensus; and the first members of its log, if it is to begin one once the node is confirmed.
+/// Starts consensus. Also returns the initial members if the log still has to be initialised once the node is
+/// confirmed.
 async fn start_consensus(
     parts: &Parts,
     background: &Background,
@@ -151,12 +154,12 @@ async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError)
     gap.unwrap_or_else(|| CoreError::Consensus(error.to_string()))
 }
 
-/// Begins the log, or says with which members it is to begin once this node is confirmed.
+/// Initialises the log if needed, or returns the members to initialise it with once this node is confirmed.
 async fn begin(parts: &Parts, consensus: &Consensus, members: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if !consensus.log_was_new() {
         parts.incarnation.confirm_used_log().await?;
     }
-    // A cluster that lives already needs no first members, and their addresses need not be known any more.
+    // An existing cluster needs no initial members, so their addresses need not be known any more.
     if !consensus.status().members.is_empty() {
         return Ok(None);
     }
@@ -171,14 +174,14 @@ async fn begin(parts: &Parts, consensus: &Consensus, members: &[Member]) -> Resu
     Ok(None)
 }
 
-/// The way down. A second call waits for the first.
+/// Shuts the core down. A second call waits for the first to finish.
 pub(super) async fn stop(core: &Core) {
     let parts = &core.parts;
     parts.context.stop.send_replace(true);
     let mut running = core.running.lock().await;
     let Some(Running { tasks, lock }) = running.take() else { return };
     for task in tasks {
-        // A panic was told by the supervisor.
+        // The supervisor has already reported any panic.
         let _ = task.await;
     }
     if let Some(consensus) = parts.context.consensus.get() {

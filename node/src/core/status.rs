@@ -1,4 +1,4 @@
-//! One node's view of itself, put together for operators.
+//! Assembles a node's status for operators.
 
 use std::sync::atomic::Ordering;
 
@@ -14,7 +14,8 @@ impl Parts {
         let outbox = self.intake.outbox.usage();
         let standing = self.checkpoints.cosigning.standing();
         let fatal = self.context.fatal.borrow().clone();
-        // Read once: a second look while the first is held waits for ever if a checkpoint is published in between.
+        // Borrow only once. A second borrow while the first is held would deadlock if a checkpoint were published in
+        // between.
         let published = self.ledger.published.borrow().clone();
         let damage = self.ledger.damage.known();
         let why = standing.silent.as_ref().or(standing.withheld.as_ref());
@@ -25,7 +26,7 @@ impl Parts {
             (None, None) if !standing.confirmed => {
                 "withholding: asking the other nodes what this node's key has signed before".to_owned()
             }
-            // Once they are all in the ledger the next candidate is signed.
+            // Once all those records are in the ledger, the next checkpoint is signed.
             (None, None) if standing.lacks_promised && outbox.records > 0 => {
                 "withholding: records that this node has promised are not in the ledger yet".to_owned()
             }
@@ -108,7 +109,7 @@ impl Parts {
         roster.in_force().map(line).collect()
     }
 
-    /// Puts the figures of the status into the metrics.
+    /// Updates the gauges from the status.
     pub(crate) fn record_gauges(&self) {
         let status = self.status();
         metrics::gauge!("tamga_raft_term").set(status.term as f64);

@@ -1,8 +1,8 @@
-//! The tasks of a core, each with the name that operators read, and its kind
+//! The background tasks of a core, each with its operator-facing name and its kind
 //! ([`Supervisor`](crate::supervisor::Supervisor)).
 //!
-//! The judge is not among them: consensus runs it ([`Machine`](crate::apply::judge::Machine)), and it stops the node in the
-//! same way.
+//! Judging is not among them, because consensus runs it ([`Machine`](crate::apply::judge::Machine)). A failure there
+//! stops the node in the same way.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -21,10 +21,10 @@ use crate::publish::Checkpoints;
 use crate::server::Stop;
 use crate::supervisor::{Ending, Supervisor};
 
-/// Between attempts to learn how far the others are.
+/// The delay between attempts to learn the cluster's commit position.
 const CATCH_UP_RETRY: Duration = Duration::from_millis(100);
 
-/// Starts them all. `first`: the members with which the log begins once this node is confirmed.
+/// Starts all tasks. `first` holds the members with which to initialise the log once this node is confirmed.
 pub(super) fn spawn(
     parts: &Parts,
     consensus: &Consensus,
@@ -95,7 +95,7 @@ impl Tasks<'_> {
         self.started.push(self.supervisor.essential(name, &self.stop, task));
     }
 
-    /// An essential task that comes to an end when its work is done.
+    /// Starts an essential task that is allowed to finish when its work is done.
     fn once(&mut self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
         let stopped = self.stop.stopped();
         self.essential(name, async move {
@@ -104,7 +104,7 @@ impl Tasks<'_> {
         });
     }
 
-    /// `start` runs `part`, and runs it again after a failure.
+    /// Starts a non-essential task by calling `start` with `part`, and restarts it after a failure.
     fn side<P: Send + Sync + 'static, E: Ending, F: Future<Output = E> + Send + 'static>(
         &mut self,
         name: &'static str,
@@ -122,7 +122,7 @@ async fn write_outbox(intake: Arc<Intake>, writer: Writer) -> Result<(), String>
     written.map_err(|error| format!("the outbox cannot be written: {error}; check the disk and restart"))
 }
 
-/// Consensus has tasks of its own, and says why it cannot go on: then this node stops.
+/// Stops this node if consensus, which runs its own tasks, reports a fatal error.
 async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
     let mut failed = consensus.watch_fatal();
     tokio::select! {

@@ -85,7 +85,7 @@ const fn is_nationwide_total(authentic: &Authentic) -> bool {
     matches!((authentic.content(), authentic.record().scope), (Content::TotalOpening(_), Scope::Constituency(_)))
 }
 
-/// Answers external submissions and inquiries. See the module documentation.
+/// Answers external submissions and inquiries.
 #[derive(Debug)]
 pub(crate) struct Intake {
     pub(crate) context: Arc<Context>,
@@ -104,7 +104,7 @@ pub(crate) struct Intake {
 }
 
 impl Intake {
-    /// Admits a submission and returns the answer. See the module documentation.
+    /// Admits a submission and returns the answer.
     pub(crate) async fn submit(self: &Arc<Self>, bytes: Bytes, wait: Option<Duration>) -> Answer {
         let started = Instant::now();
         let deadline = started + wait.unwrap_or(self.context.tuning.wait_default).min(self.context.tuning.wait_max);

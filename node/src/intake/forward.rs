@@ -45,7 +45,7 @@ fn target(status: &Status, own: u32) -> Option<Target> {
     (leader != own).then_some(Target::Other { leader, term: status.term })
 }
 
-/// Delivers records to the leader's queue. See the module documentation.
+/// Delivers records to the leader's queue.
 #[derive(Debug)]
 pub(crate) struct Forwarding {
     pub(crate) context: Arc<Context>,

@@ -126,7 +126,7 @@ pub(crate) async fn wait_for_peer_clock(members: &Members, since: Instant) {
     }
 }
 
-/// Compares this node's clock with the others'. See the module documentation.
+/// Compares this node's clock with the others'.
 #[derive(Debug)]
 pub(crate) struct TimeKeeper {
     pub(crate) context: Arc<Context>,

@@ -77,7 +77,7 @@ impl Term {
     }
 }
 
-/// Packs records into batches while this node leads. See the module documentation.
+/// Packs records into batches while this node leads.
 #[derive(Debug)]
 pub(crate) struct Sequencer {
     pub(crate) context: Arc<Context>,

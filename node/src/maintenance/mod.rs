@@ -1,5 +1,5 @@
-//! What an operator does with a node that is not running: [`repair`] of damaged files from the other nodes, [`recovery`] of
-//! a cluster that has lost its majority for good, and [`erase`] of what may not be kept any longer.
+//! Operations on a stopped node: [`repair`] restores damaged files from other nodes, [`recovery`] restarts a cluster
+//! that has permanently lost its majority, and [`erase`] deletes data that may no longer be kept.
 
 pub mod erase;
 pub mod recovery;

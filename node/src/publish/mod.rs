@@ -178,7 +178,7 @@ impl Cosigning {
     }
 }
 
-/// Works with the other nodes to publish pending checkpoints. See the module documentation.
+/// Works with the other nodes to publish pending checkpoints.
 #[derive(Debug)]
 pub(crate) struct Checkpoints {
     pub(crate) context: Arc<Context>,

@@ -26,7 +26,7 @@ use crate::leader::clocks::corrected_ms;
 use crate::roster::members::Members;
 use crate::view::View;
 
-/// Archives checkpoints that satisfy the policy, and serves them to readers. See the module documentation.
+/// Archives checkpoints that satisfy the policy, and serves them to readers.
 #[derive(Debug)]
 pub(crate) struct Publisher {
     pub(crate) context: Arc<Context>,

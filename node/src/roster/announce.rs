@@ -1,13 +1,13 @@
-//! What the nodes say of themselves to each other: where they listen, what they run, how they are.
+//! Announcements, in which nodes tell each other their address, software version and status.
 //!
 //! ```text
-//! every few seconds, to every other node:   Announce(standing, my last decision) ─►
-//!                                           ◄─ (its standing, the signed decisions that I lack, where others are)
+//! every few seconds, to every other node:   Announce(status, my last decision) ─►
+//!                                           ◄─ (its status, the signed decisions that I lack, other nodes' addresses)
 //! ```
 //!
-//! Nothing legal depends on it. An address is a hint (the certificate proves who is there), a version is for operators who
-//! look at an upgrade under way, a full disk makes a leader prefer another successor. The decisions carry the signatures of
-//! the organisations.
+//! Nothing with legal effect depends on them. An address is only a hint, because the certificate proves who answers.
+//! The version helps operators follow an upgrade, and a full disk makes a leader prefer another successor. The
+//! decisions are signed by the organisations.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -24,14 +24,14 @@ use crate::core::context::Context;
 use crate::intake::space::Room;
 use crate::proto::{AnnounceReply, AnnounceRequest, NodeAddress, Standing};
 
-/// How often this node says how it is.
+/// How often this node announces itself.
 const EVERY: Duration = Duration::from_secs(2);
-/// Most addresses in one reply.
+/// The maximum number of addresses in one reply.
 const ADDRESSES_MAX: usize = 128;
-/// Longest version text kept.
+/// The length to which a peer's version string is truncated.
 const SOFTWARE_BYTES_MAX: usize = 64;
 
-/// Tells the other nodes how this one is, and hears the same of them. See the module.
+/// Sends this node's status to the other nodes and records theirs.
 #[derive(Debug)]
 pub(crate) struct Announcer {
     pub(crate) context: Arc<Context>,
@@ -42,7 +42,7 @@ pub(crate) struct Announcer {
 }
 
 impl Announcer {
-    /// Says how this node is to all others until it stops, and at once when something changes.
+    /// Announces this node to all others periodically, and immediately after a change, until it stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut roster = self.members.roster.subscribe();
         let mut tick = interval(EVERY);
@@ -74,7 +74,7 @@ impl Announcer {
             Ok(AnnounceReply { standing, decisions, addresses }) => {
                 self.hear(peer, standing);
                 self.members.foresee(peer, decisions).await;
-                // Of nodes in force only, so that a peer cannot fill this node's memory.
+                // Only keep the addresses of current nodes, so that a peer cannot exhaust this node's memory.
                 let roster = self.members.roster.now();
                 for NodeAddress { node, address } in addresses.into_iter().take(ADDRESSES_MAX) {
                     if roster.get(node).is_some() {
@@ -86,7 +86,7 @@ impl Announcer {
         }
     }
 
-    /// Peer service: node `from` says how it is.
+    /// Peer service: handles an announcement from node `from`.
     pub(crate) async fn announced(self: &Arc<Self>, from: u32, request: AnnounceRequest) -> AnnounceReply {
         self.members.peer_status.record_call(from);
         self.hear(from, request.standing);

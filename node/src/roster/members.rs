@@ -1,7 +1,8 @@
-//! The nodes as this one knows them: who they are, where they are reached, how they are, and who of them must cosign.
+//! This node's knowledge of all nodes: their identities, addresses and status, and which of them must cosign.
 //!
-//! The ledger has the word on who the nodes are. Ahead of it this node follows decisions that the organisations have
-//! signed, wherever they come from: otherwise one that was away could not be reached by a node that joined meanwhile.
+//! The ledger is the authority on membership. This node also follows decisions that the organisations have signed but
+//! that are not in its ledger yet, whatever their source. Otherwise a node that was offline could not be reached by one
+//! that joined in the meantime.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -25,7 +26,7 @@ use crate::apply::ledger::Ledger;
 use crate::core::context::Context;
 use crate::core::setup::NodeSigner;
 
-/// Most decisions in one reply, and their bytes; a caller that lacks more asks again.
+/// Limits on the number and total size of the decisions in one reply. A caller that needs more asks again.
 const DECISIONS_MAX: usize = 256;
 const DECISIONS_BYTES_MAX: usize = super::peers::ANNOUNCE_BYTES_MAX / 2;
 
@@ -34,26 +35,26 @@ const DECISIONS_BYTES_MAX: usize = super::peers::ANNOUNCE_BYTES_MAX / 2;
 pub(crate) struct Members {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
-    /// Who the nodes are, for everything that has connections.
+    /// The current roster, used by everything that manages connections.
     pub(crate) roster: RosterNow,
     pub(crate) addresses: Arc<Addresses>,
-    /// What the others said of themselves last.
+    /// The status that each peer last announced.
     pub(crate) peer_status: PeerStatuses,
     pub(crate) peers: Peers,
-    /// Who must cosign now.
+    /// The current cosigning policy.
     pub(crate) trusted: Trusted,
-    /// There is something to say to the other nodes.
+    /// Notified to trigger an immediate announcement.
     pub(crate) announce_now: Notify,
 }
 
 impl Members {
-    /// The promise key that the ledger registers for this node, as far as it is here.
+    /// Returns this node's promise key, preferring the one that the ledger registers if the node has it.
     pub(crate) fn promise_key(&self) -> NodeSigner {
         let registered = self.roster.now().ledger().get(self.context.node).map(|own| own.keys.promise_key);
         Arc::clone(self.context.secrets.promise_for(registered))
     }
 
-    /// The signed decisions behind a leaf; none if they cannot be read.
+    /// Returns the signed decisions after leaf `after`, or `None` if they cannot be read.
     pub(crate) async fn decisions(self: &Arc<Self>, after: u64) -> Option<Vec<Bytes>> {
         let this = Arc::clone(self);
         let read = self.context.seams.blocking.run(move || this.decisions_after(after)).await;
@@ -69,13 +70,13 @@ impl Members {
         self.roster.now().ledger().leaves()
     }
 
-    /// The signed decisions behind a leaf. Blocks.
+    /// Reads the signed decisions after `leaf`. Blocks.
     fn decisions_after(&self, leaf: u64) -> Result<Vec<Bytes>, StoreError> {
         let (mut decisions, mut bytes) = (Vec::new(), 0);
         let size = self.ledger.store.size().get();
         for leaf in self.decision_leaves().into_iter().filter(|at| *at > leaf && *at < size).take(DECISIONS_MAX) {
             let Ok(index) = LeafIndex::new(leaf) else { continue };
-            // Entries were made by this node's own apply.
+            // This node's own apply wrote the entry, so it should always parse.
             let Ok(Entry { payload: Payload::Full(signed), .. }) = Entry::from_bytes(&self.ledger.store.entry(index)?)
             else {
                 continue;
@@ -90,8 +91,8 @@ impl Members {
         Ok(decisions)
     }
 
-    /// Takes over decisions that this node's ledger does not have yet, as far as the organisations have signed them with the keys
-    /// that they have now: one that leaked and was replaced decides nothing any more.
+    /// Adopts decisions that this node's ledger does not have yet, if the organisations signed them with their current
+    /// keys. A key that leaked and was replaced can no longer decide anything.
     pub(crate) async fn foresee(self: &Arc<Self>, from: u32, decisions: Vec<Bytes>) {
         if decisions.is_empty() {
             return;
@@ -104,7 +105,7 @@ impl Members {
         let verified = verified.await;
         let bad = verified.iter().filter(|decision| decision.is_none()).count();
         if bad > 0 {
-            // Or they were signed under a policy, or with keys, that this node's ledger does not have yet.
+            // They may also have been signed under a policy, or with keys, that this node's ledger does not have yet.
             tracing::warn!(
                 from,
                 bad,
@@ -115,8 +116,8 @@ impl Members {
         self.roster.foresee(&verified.into_iter().flatten().collect::<Vec<_>>());
     }
 
-    /// As [`foresee`](Self::foresee), of all decisions since the genesis record, for a node that knows nothing later: each
-    /// counts by the keys that the organisations had then. Returns those that they have signed.
+    /// Like [`foresee`](Self::foresee), for all decisions since the genesis record, on a node that knows nothing later.
+    /// Each is verified with the keys that the organisations had at that point. Returns the valid ones.
     pub(crate) async fn foresee_all(&self, mut decisions: Vec<Bytes>) -> Vec<Governed> {
         decisions.truncate(DECISIONS_MAX);
         let genesis = Arc::clone(&self.context.trust);
@@ -125,7 +126,7 @@ impl Members {
         signed
     }
 
-    /// The ledger's word on who the nodes are has changed, or may have.
+    /// Updates the roster and the trust policy from the ledger, whose nodes may have changed.
     pub(crate) fn follow_ledger(&self) {
         let nodes = {
             let state = self.ledger.state.read();
@@ -158,7 +159,7 @@ impl Members {
         }
     }
 
-    /// What the ledger says of this very node.
+    /// Checks this node's keys and membership against the ledger.
     fn check_own_place(&self) {
         let roster = self.roster.now();
         let Some(own) = roster.ledger().get(self.context.node) else { return };
@@ -176,7 +177,7 @@ impl Members {
                 self.context.node
             ));
         }
-        // Behind its own ledger a node may hold only the keys to come.
+        // Only warn: a node whose ledger is behind may hold only keys that are registered later.
         for (name, _) in held.iter().filter(|(_, held)| !held) {
             tracing::warn!(
                 node = self.context.node,
@@ -191,8 +192,8 @@ impl Members {
         }
     }
 
-    /// Whether most voters, this node included, have told this node lately how they are, and `counts` accepts what they
-    /// said.
+    /// Returns whether a majority of the voters, counting this node, have recently announced a status that `counts`
+    /// accepts.
     pub(crate) fn hears_most(&self, status: &Status, counts: impl Fn(&crate::proto::Standing) -> bool) -> bool {
         Self::is_majority_with_self(status, |node| self.peer_status.fresh(node).is_some_and(|one| counts(&one)))
     }
@@ -205,7 +206,7 @@ impl Members {
     }
 }
 
-/// The members change their progress with every entry; only who votes matters here.
+/// Compares only ids and voter flags, ignoring the replication progress, which changes with every entry.
 fn same_voters(one: &[MemberStatus], other: &[MemberStatus]) -> bool {
     one.iter()
         .map(|member| (member.member.id, member.voter))

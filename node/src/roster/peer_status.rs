@@ -1,4 +1,4 @@
-//! What the other nodes said of themselves last ([`announce`](super::announce)).
+//! The status that each peer last announced ([`announce`](super::announce)).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,10 +8,10 @@ use tokio::time::Instant;
 
 use crate::proto::Standing;
 
-/// What was heard longer ago than this says nothing about now.
+/// A status older than this is stale.
 const FRESH: Duration = Duration::from_secs(7);
 
-/// What was heard of the others last.
+/// The last known status of each peer.
 #[derive(Debug, Default)]
 pub(crate) struct PeerStatuses {
     /// From announcements, and from replies to this node's own.
@@ -21,17 +21,17 @@ pub(crate) struct PeerStatuses {
 }
 
 impl PeerStatuses {
-    /// What `node` said of itself, and how long ago.
+    /// Returns the age and contents of the last status from `node`.
     pub(crate) fn of(&self, node: u32) -> Option<(Duration, Standing)> {
         self.heard.lock().get(&node).map(|(at, standing)| (at.elapsed(), standing.clone()))
     }
 
-    /// What `node` says of itself now, as far as that is known.
+    /// Returns the status of `node`, unless it is stale.
     pub(crate) fn fresh(&self, node: u32) -> Option<Standing> {
         self.of(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
     }
 
-    /// The clocks of the nodes that `counts` accepts, as they stand now by what was heard lately.
+    /// Estimates the current clock of each node that `counts` accepts, from its recent status.
     pub(crate) fn clocks(&self, counts: impl Fn(u32) -> bool) -> Vec<u64> {
         let heard = self.heard.lock();
         let is_fresh = |at: &Instant, said: &Standing| at.elapsed() < FRESH && said.clock_ms > 0;

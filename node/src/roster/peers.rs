@@ -29,22 +29,22 @@ use crate::proto::{
     TakeEntriesRequest,
 };
 
-/// Largest reply: a note.
+/// The default size limit for a reply, which is enough for a note.
 const REPLY_BYTES_MAX: usize = 128 * 1024;
-/// Largest reply to an announcement: the signed decisions about nodes.
+/// The size limit for a reply to an announcement, which carries signed decisions about nodes.
 pub(crate) const ANNOUNCE_BYTES_MAX: usize = 2 << 20;
-/// Largest reply with a batch.
+/// The size limit for a reply that contains a batch.
 const BATCH_REPLY_BYTES_MAX: usize = tamga_ledger::batch::BATCH_BYTES_MAX + 4_096;
-/// Largest request: a forwarded batch.
+/// The size limit for a request, which is enough for a batch of forwarded records.
 const REQUEST_BYTES_MAX: usize = 4 << 20;
 
-/// The other nodes that are in force.
+/// Clients for the other current nodes.
 #[derive(Debug)]
 pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
     channels: Mutex<BTreeMap<u32, Channel>>,
-    /// For each node, when the first call began that came after its last answer.
+    /// For each node, the start of the first call since its last answer.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
     timeout: Duration,
@@ -72,13 +72,13 @@ impl Peers {
         self.roster.borrow().in_force().map(|(id, _)| id).filter(|id| *id != self.own).collect()
     }
 
-    /// Lets go of nodes that were removed, with their connections.
+    /// Drops the connections to nodes that have been removed.
     pub(crate) fn forget_removed(&self) {
         let roster = Arc::clone(&self.roster.borrow());
         self.channels.lock().retain(|id, _| roster.get(*id).is_some());
     }
 
-    /// Hands records to `to`; whether it took them.
+    /// Forwards records to `to`, and returns whether it accepted them.
     pub(crate) async fn forward(&self, to: u32, submissions: Vec<Bytes>) -> Result<bool, String> {
         let mut client = self.client(to)?;
         let call = client.forward(ForwardRequest { submissions });
@@ -96,7 +96,8 @@ impl Peers {
         self.unanswered_since.lock().get(&node).map_or(Duration::ZERO, Instant::elapsed)
     }
 
-    /// Shows `to` our note; its own with all signatures it knows, empty if it has no candidate of that size.
+    /// Sends our note to `to`. Returns its note with all the signatures that it knows, or an empty string if it has no
+    /// pending checkpoint of that size.
     pub(crate) async fn offer(&self, to: u32, note: String) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.offer_cosignature(OfferCosignatureRequest { note });
@@ -123,19 +124,19 @@ impl Peers {
         Ok(self.limited(to, client.get_history(GetHistoryRequest {})).await?.history)
     }
 
-    /// Asks `to` for entries; the timeout is for the beginning of the answer only.
+    /// Asks `to` for entries. The timeout only covers the start of the response.
     pub(crate) async fn entries(&self, to: u32, request: TakeEntriesRequest) -> Result<Streaming<EntriesPart>, String> {
         let mut client = self.client(to)?.max_decoding_message_size(PART_MESSAGE_BYTES);
         self.limited(to, client.take_entries(request)).await
     }
 
-    /// Says to `to` what there is to say of this node, and hears the same of it.
+    /// Sends this node's status to `to` and returns its reply.
     pub(crate) async fn announce(&self, to: u32, request: AnnounceRequest) -> Result<AnnounceReply, String> {
         let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
         self.limited(to, client.announce(request)).await
     }
 
-    /// Shows `to` the digests of our batches; one of its own that differs, if there is one.
+    /// Sends the digests of our batches to `to`, which replies with a batch that differs, if it has one.
     pub(crate) async fn compare_batches(
         &self,
         to: u32,
@@ -145,7 +146,7 @@ impl Peers {
         self.limited(to, client.compare_batches(request)).await
     }
 
-    /// Asks `to` whether this node may give out numbers of an author.
+    /// Asks `to` whether this node may assign sequence numbers of an author.
     pub(crate) async fn claim_numbers(
         &self,
         to: u32,
@@ -194,7 +195,7 @@ impl Peers {
 }
 
 fn connect(node: u32, timeout: Duration, dialer: &Arc<dyn Dialer>) -> Channel {
-    // The address is the dialer's business; HTTP only needs some name.
+    // The dialer handles the real address. HTTP only needs a placeholder host name.
     let endpoint = Endpoint::from_static("http://peer")
         .connect_timeout(timeout)
         .http2_keep_alive_interval(timeout)

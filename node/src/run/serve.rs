@@ -1,4 +1,4 @@
-//! The three listeners, each with its handler, gate and signal.
+//! Starts the three listeners, each with its handler, connection limits and stop signal.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,18 +18,19 @@ use crate::supervisor::Supervisor;
 
 /// How long connections of peers may linger once the core has stopped.
 const PEER_DRAIN: Duration = Duration::from_millis(500);
-/// Requests of one peer connection at once.
+/// The maximum number of concurrent requests on one peer connection.
 const PEER_STREAMS_MAX: u32 = 1_024;
-/// Bytes a peer may send ahead of our reading: appends of several megabytes are on their way at once.
+/// The HTTP/2 flow-control window for peers. It is large because appends of several megabytes are in flight at once.
 const PEER_WINDOW_BYTES: u32 = 16 << 20;
-/// Connections of the admin listener.
+/// The maximum number of connections to the admin listener.
 const ADMIN_CONNECTIONS_MAX: u32 = 64;
 
 fn header_timeout(config: &Config) -> Duration {
     Duration::from_millis(config.limits.header_timeout_ms)
 }
 
-/// A listener is essential: without it a node would look healthy to itself and serve no one.
+/// Starts a listener as an essential task. If it died unnoticed, the node would consider itself healthy while serving
+/// no one.
 fn spawn(
     supervisor: &Supervisor,
     name: &'static str,
@@ -74,7 +75,7 @@ pub(super) fn serve_peers(
         handshake_timeout: header_timeout(config),
         write_stall_max: Duration::from_millis(config.limits.write_stall_ms_max),
     };
-    // Half of the places are reserved for connections that have authenticated.
+    // Half of the connection slots are reserved for authenticated peers.
     let handler = handler.with_handshake_limit(config.limits.peer_connections_max as usize / 2);
     let gate = Gate::new(config.limits.peer_connections_max, config.limits.peer_connections_max);
     Ok(spawn(core.supervisor(), "peers' listener", listener, Arc::new(handler), gate, stop, PEER_DRAIN))

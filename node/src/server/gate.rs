@@ -1,4 +1,4 @@
-//! How many connections there may be, in all and from one address.
+//! Limits the number of connections, in total and per address.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 
-/// Counts connections; clones count together.
+/// A connection limiter. Clones share the same counts.
 #[derive(Debug, Clone)]
 pub struct Gate {
     max: u32,
@@ -20,7 +20,7 @@ struct Inside {
     by_address: BTreeMap<IpAddr, u32>,
 }
 
-/// A connection's place; dropping it gives the place back.
+/// A connection's slot, which is released on drop.
 #[derive(Debug)]
 pub struct Pass {
     address: IpAddr,
@@ -47,7 +47,7 @@ impl Gate {
         Self { max, per_address_max, inside: Arc::default() }
     }
 
-    /// A place for a connection from `address`, if there is one.
+    /// Takes a slot for a connection from `address`, or returns `None` if a limit is reached.
     #[must_use]
     pub fn enter(&self, address: IpAddr) -> Option<Pass> {
         let address = caller_network(address);
@@ -61,7 +61,7 @@ impl Gate {
         Some(Pass { address, inside: Arc::clone(&self.inside) })
     }
 
-    /// Connections now.
+    /// Returns the number of open connections.
     #[must_use]
     pub fn inside(&self) -> u32 {
         locked(&self.inside).all

@@ -1,4 +1,4 @@
-//! HTTP/1.1 and HTTP/2 over one stream, with every bound set.
+//! Serves HTTP/1.1 or HTTP/2 on a stream, with explicit limits on every resource.
 
 use std::convert::Infallible;
 use std::error::Error;
@@ -22,19 +22,19 @@ use tower::ServiceExt as _;
 use super::pacing::Pacer;
 use super::stop::Stop;
 
-/// Most bytes of a request's head.
+/// The maximum size of a request's headers.
 const HEAD_BYTES_MAX: u32 = 16 * 1024;
-/// Bytes of an answer that may wait in memory for a slow reader, a stream.
+/// The response data that may be buffered for a slow reader, per stream.
 const SEND_BUFFER_BYTES: usize = 256 * 1024;
 /// Size of the read and write buffers of an HTTP/1.1 connection.
 const HTTP1_BUFFER_BYTES: usize = 64 * 1024;
-/// Bytes a client may send ahead of our reading, on one connection; a stream gets a quarter. What strangers can make us
-/// hold is this times the connections a gate lets in.
+/// The HTTP/2 flow-control window of one connection. Each stream gets a quarter of it. Untrusted clients can make us
+/// buffer at most this much times the connection limit.
 const WINDOW_BYTES: u32 = 1024 * 1024;
-/// How often a quiet HTTP/2 connection is asked whether it lives, and how long it may take to say so.
+/// The interval between pings on an idle HTTP/2 connection, and the timeout for the reply.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
 
-/// What one accepted stream speaks.
+/// The HTTP version of an accepted connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Version {
     One,
@@ -52,15 +52,15 @@ pub struct HttpServer {
     window_bytes: u32,
 }
 
-/// Answers some requests before the router is asked.
+/// A fast path that answers some requests before they reach the router.
 pub type Quick = Arc<dyn Fn(&Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
 
-/// Takes some requests in the router's place. Unlike [`Quick`], it may read their bodies and wait.
+/// Handles some requests instead of the router. Unlike [`Quick`], it may read their bodies and wait.
 pub(crate) trait Shortcut: Send + Sync {
-    /// Whether this request is one of them.
+    /// Returns whether this shortcut handles the request.
     fn takes(&self, request: &Request<Incoming>) -> bool;
 
-    /// What the router would answer.
+    /// Produces the same response as the router would.
     fn answer(self: Arc<Self>, request: Request<Incoming>) -> BoxFuture<'static, Response<Body>>;
 }
 
@@ -71,32 +71,33 @@ impl std::fmt::Debug for HttpServer {
 }
 
 impl HttpServer {
-    /// `header_timeout` bounds the head of each request and the quiet time between two on HTTP/1.1.
+    /// Creates a server. On HTTP/1.1, `header_timeout` limits both the time to send a request's headers and the idle
+    /// time between requests.
     #[must_use]
     pub const fn new(router: Router, header_timeout: Duration, concurrent_streams_max: u32) -> Self {
         Self { router, quick: None, shortcut: None, header_timeout, concurrent_streams_max, window_bytes: WINDOW_BYTES }
     }
 
-    /// With answers that need no router.
+    /// Adds a fast path that is tried before the router.
     #[must_use]
     pub fn with_quick(self, quick: Quick) -> Self {
         Self { quick: Some(quick), ..self }
     }
 
-    /// With requests that do not pass the router.
+    /// Adds a shortcut for requests that bypass the router.
     #[must_use]
     pub(crate) fn with_shortcut(self, shortcut: impl Shortcut + 'static) -> Self {
         Self { shortcut: Some(Arc::new(shortcut)), ..self }
     }
 
-    /// With a larger window, for peers that are known.
+    /// Sets the flow-control window. Only use a larger one for authenticated peers.
     #[must_use]
     pub fn with_window(self, window_bytes: u32) -> Self {
         Self { window_bytes, ..self }
     }
 
-    /// Serves a stream to its end; after the signal, until the requests in flight are answered. `prepare` changes each
-    /// request before it is routed.
+    /// Serves a stream until it closes or, after `stop`, until the requests in flight are answered. `prepare` modifies
+    /// each request before it is routed.
     pub(super) async fn serve<S, P>(&self, stream: S, version: Version, stop: &Stop, prepare: P) -> hyper::Result<()>
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
@@ -167,7 +168,7 @@ impl HttpServer {
         }
     }
 
-    /// Serves a stream as HTTP/1.1 without TLS; how it ended is of no interest.
+    /// Serves a stream as plaintext HTTP/1.1, ignoring connection errors.
     pub(crate) async fn serve_http1(&self, stream: Box<dyn Stream>, stop: &Stop) {
         let _peer_went_away = self.serve(stream, Version::One, stop, |_: &mut Request<Incoming>| {}).await;
     }
@@ -198,7 +199,7 @@ impl HttpServer {
     }
 }
 
-/// Serves a connection; after the signal, until the requests in flight are answered.
+/// Drives a connection until it closes, and shuts it down gracefully after `stop`.
 async fn to_its_end<C: Future<Output = hyper::Result<()>>>(
     connection: C,
     stop: &Stop,

@@ -1,19 +1,19 @@
-//! Sockets: who may connect, in which protocol, for how long.
+//! The listeners: who may connect, with which protocol, and for how long.
 //!
-//! | file | holds |
+//! | file | contents |
 //! |---|---|
-//! | `network` | [`Network`]: listening sockets as a seam |
-//! | `gate` | [`Gate`]: how many connections, in all and from one address |
-//! | `accept` | the accept loop; a stream whose first bytes may be looked at and whose peer must keep taking our bytes |
-//! | `http` | HTTP/1.1 and HTTP/2 over one stream, with every bound set |
+//! | `network` | [`Network`]: listening sockets as an injected dependency |
+//! | `gate` | [`Gate`]: connection limits, in total and per address |
+//! | `accept` | the accept loop; a stream that can peek at its first bytes and times out stalled writes |
+//! | `http` | HTTP/1.1 and HTTP/2 on a stream, with explicit limits |
 //! | `pacing` | sends responses in slices and detects readers that stop taking them |
 //! | `handshakes` | limits unauthenticated connections on the peer port |
-//! | `stop` | [`Stop`]: the signal that ends everything |
-//! | `public` | the public listener: TLS or plaintext, told apart by the first byte |
+//! | `stop` | [`Stop`]: the shutdown signal |
+//! | `public` | the public listener: TLS or plaintext, detected from the first byte |
 //! | `peer` | the listener for nodes: mutual TLS, the caller's node id in every request |
-//! | [`tls`], [`certificates`] | who is whom on a connection; certificates that change while the node runs |
+//! | [`tls`], [`certificates`] | authentication of connections; certificates that change while the node runs |
 //!
-//! Invariants: no connection without a place in a gate; no wait on a stranger without a timeout.
+//! Invariants: every connection holds a slot in a gate, and every wait on an untrusted client has a timeout.
 
 mod accept;
 pub mod certificates;

@@ -24,15 +24,15 @@ const WARNING_PERIOD: Duration = Duration::from_secs(60);
 
 /// Serves connections of other nodes.
 pub struct PeerListener {
-    /// HTTP/2 with the services for nodes.
+    /// The HTTP/2 server with the peer services.
     pub server: HttpServer,
     /// From [`super::tls::peer_server`].
     pub tls: TlsAcceptor,
-    /// Whose certificate is whose.
+    /// The mapping from pinned certificates to nodes.
     pub pins: LivePins,
     /// How long the handshake may take.
     pub handshake_timeout: Duration,
-    /// How long a peer may take none of our bytes.
+    /// How long a peer may stall without reading our data.
     pub write_stall_max: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! The public listener: gRPC and HTTP on one port, TLS or plaintext told apart by the first byte.
+//! The public listener. It serves gRPC and HTTP on one port, and detects TLS or plaintext from the first byte.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -17,7 +17,7 @@ use super::accept::{Guarded, Opening};
 use super::http::{HttpServer, Version};
 use super::stop::Stop;
 
-/// What a client without TLS is told where TLS is needed.
+/// The response to a plaintext client when TLS is required.
 const TLS_NEEDED: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\
     Content-Length: 63\r\n\r\nThis port speaks TLS only. Use https:// with the same address.\n";
@@ -25,11 +25,11 @@ const TLS_NEEDED: &[u8] =
 /// Encrypted bytes that may wait for a slow reader: one TLS record.
 const TLS_BUFFER_BYTES: usize = 16 * 1024;
 
-/// Who asks, in the extensions of every public request.
+/// The client's IP address. Every public request has it in its extensions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Caller(pub IpAddr);
 
-/// Whether the request came under TLS, in the extensions of every public request.
+/// Whether the request arrived over TLS. Every public request has it in its extensions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Secure(pub bool);
 
@@ -57,10 +57,10 @@ pub struct PublicListener {
     pub plaintext: bool,
     /// How long the first bytes and the handshake may take together.
     pub handshake_timeout: Duration,
-    /// How long a client may take none of our bytes.
+    /// How long a client may stall without reading our data.
     pub write_stall_max: Duration,
-    /// Where it serves: readers in any number must not stand in the way of what is agreed and written. Nothing for the runtime that
-    /// accepts.
+    /// The runtime that serves connections, so that any number of readers cannot delay consensus and writes. `None`
+    /// uses the runtime that accepts them.
     pub readers: Option<Handle>,
 }
 

@@ -138,7 +138,7 @@ enum Refused {
     Error(CatchUpError),
 }
 
-/// Fetches entries from peers and serves entries to them. See the module documentation.
+/// Fetches entries from peers and serves entries to them.
 #[derive(Debug)]
 pub(crate) struct CatchUp {
     pub(crate) context: Arc<Context>,

@@ -101,7 +101,7 @@ impl Accused {
     }
 }
 
-/// Checks that the leader sequences the records that this node forwards. See the module documentation.
+/// Checks that the leader sequences the records that this node forwards.
 #[derive(Debug)]
 pub(crate) struct LeaderWatch {
     pub(crate) context: Arc<Context>,

@@ -1,23 +1,23 @@
-//! `tamga-node repair`: a node whose disk is damaged is repaired from the others, offline.
+//! `tamga-node repair`: repairs a stopped node's damaged files with data from the other nodes.
 //!
 //! ```text
-//! folder locked ─► log examined ─► ledger repaired (proven by a published checkpoint) ─► ledger opened: applied position
-//!      ─► log repaired, or this node must not come back under its id ─► everything checked once more ─► report
+//! folder locked ─► log examined ─► ledger repaired (proven by a published checkpoint) ─► ledger opened: position
+//!      ─► log repaired, or this node needs a new id ─► everything checked once more ─► report
 //! ```
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `known` | who the nodes are, added ones included |
-//! | `source` | asking the other nodes: mutual TLS, bounded answers, nothing believed |
-//! | `serve` | answering: the `Repair` service of a running node |
-//! | `ask` | how the other nodes are, for a look at a node that does not run |
-//! | `report` | what is told, to people and to programs |
+//! | `known` | finds the nodes, including those added later |
+//! | `source` | fetches from other nodes over mutual TLS, with size limits and without trusting them |
+//! | `serve` | the `Repair` service of a running node |
+//! | `ask` | queries the status of the other nodes while this one is stopped |
+//! | `report` | the report, for people and for programs |
 //!
-//! The order matters: what the log may leave out is what the ledger holds, and where the ledger has to be cut is where the
-//! log must begin. So the log is read first, the ledger repaired, and the log last.
+//! The order matters. The log may only drop what the ledger holds, and the ledger may only be truncated to a point from
+//! which the log continues. So the log is read first, then the ledger is repaired, and the log is repaired last.
 //!
 //! Readable outbox records are kept and unreadable ones are reported, because no other node has them. For the same
-//! reason, the last-signed state and the incarnation table cannot be repaired. They are checked as a start checks them
+//! reason, the last-signed state and the incarnation table cannot be repaired. They get the same checks as at startup
 //! (`startable.rs`), and damage there means that the node needs a new id.
 
 mod ask;
@@ -58,18 +58,18 @@ pub(crate) use serve::service;
 
 use source::GrpcPeers;
 
-/// What the caller wants.
+/// Options for a repair.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct RepairOptions {
-    /// Say what is damaged and what would be done; write nothing.
+    /// Only report the damage and the planned repair, without writing anything.
     pub dry_run: bool,
 }
 
-/// Why nothing could be said or done at all.
+/// Why a repair could not start.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RepairCommandError {
-    /// Genesis, keys, configuration.
+    /// The genesis record, keys or configuration cannot be used.
     #[error(transparent)]
     Setup(#[from] RunError),
     /// Another process uses the folder.
@@ -78,14 +78,14 @@ pub enum RepairCommandError {
     /// The folder cannot be locked.
     #[error("cannot lock {path}: {source}")]
     Lock {
-        /// Which.
+        /// The data folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: std::io::Error,
     },
 }
 
-/// Everything that repairing takes, owned: it runs where it may block.
+/// The inputs of a repair. They are owned, so that it can run on a blocking thread.
 struct Repair {
     options: RepairOptions,
     node: u32,
@@ -93,7 +93,7 @@ struct Repair {
     ledger: PathBuf,
     quarantine: PathBuf,
     trust: Trust,
-    /// The cluster epoch that the log is of.
+    /// The cluster epoch that the log belongs to.
     epoch: u32,
     peers: GrpcPeers,
     disk: Arc<dyn Disk>,
@@ -103,10 +103,10 @@ struct Repair {
     _lock: LockGuard,
 }
 
-/// Repairs the node of a configuration, which must not be running; the other nodes must. `progress` is told of each step.
+/// Repairs the configured node, which must be stopped while the other nodes are running. Calls `progress` at each step.
 ///
 /// # Errors
-/// [`RepairCommandError`] before anything was looked at; everything else is in the report.
+/// Returns a [`RepairCommandError`] if the repair cannot start. Later failures are in the report.
 pub async fn repair(
     config: Config,
     seams: Seams,
@@ -143,7 +143,7 @@ fn lock(disk: &dyn Disk, folder: &Path) -> Result<LockGuard, RepairCommandError>
     })
 }
 
-/// The ledger's word for a position in the log.
+/// Converts the ledger's log position type to the one that consensus uses.
 const fn of_ledger(position: LogPosition) -> tamga_consensus::LogPosition {
     let LogPosition { term, leader, index } = position;
     tamga_consensus::LogPosition { term, leader: NodeId(leader), index }
@@ -218,7 +218,7 @@ impl Repair {
         report
     }
 
-    /// Says what is damaged and what would be done.
+    /// Performs a dry run: reports the damage and the planned repair.
     fn look(&self, report: &mut Report) -> Result<(), Failed> {
         (self.progress)(Step::Checking);
         let (own, log) = self.examine_own_files()?;
@@ -264,8 +264,8 @@ impl Repair {
         Ok(())
     }
 
-    /// Archives the newest published checkpoint that another node has and this one has not heard of: a new cluster epoch begins
-    /// at the newest.
+    /// Archives the peers' newest published checkpoint if this node lacks it, because a new cluster epoch starts from
+    /// the newest one.
     fn take_over_newest(&self) -> Result<(), Failed> {
         let (store, _) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         for peer in 0..self.peers.names().len() {
@@ -276,7 +276,7 @@ impl Repair {
         Ok(())
     }
 
-    /// Opening the ledger makes all of it durable; its position is then what the log may leave out.
+    /// Repairs the log. Opening the ledger first makes it durable, so the log may drop entries up to its position.
     fn mend_log(&self) -> Result<LogRemedy, Failed> {
         let (_store, recovery) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         let repair = LogRepair {
@@ -288,7 +288,7 @@ impl Repair {
         Ok(repair_log(self.disk.as_ref(), &self.log_place(), &repair)?)
     }
 
-    /// Leaves the report beside what was moved aside, if anything was.
+    /// Saves the report next to the quarantined files, if there are any.
     fn keep(&self, report: &mut Report) {
         if !self.disk.list(&self.quarantine).is_ok_and(|names| !names.is_empty()) {
             return;
@@ -301,8 +301,10 @@ impl Repair {
     }
 }
 
-/// Archives a published checkpoint of this ledger if none is as new. Its time is that of its last cosignature: readers ask for
-/// what was published by an hour of the day, and the repair may come days later.
+/// Archives a published checkpoint of this ledger if it is newer than all archived ones.
+///
+/// It is dated by its last cosignature, because readers look checkpoints up by time of publication and the repair may
+/// run days later.
 fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), StoreError> {
     let Ok(ProvenHead { head, time_ms }) = proofs.checkpoint(note) else { return Ok(()) };
     let known = store.checkpoint_latest()?.map_or(TreeSize::ZERO, |latest| latest.size);
@@ -313,8 +315,8 @@ fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), S
     Ok(())
 }
 
-/// What can be said of the log beforehand. A damaged ledger may show less than was applied, and its repair comes first: only
-/// then is it certain that this node needs a new id.
+/// Predicts the log's remedy for a dry run. A damaged ledger may show less than was applied, so whether this node needs
+/// a new id is only certain after the ledger is repaired.
 fn foreseen(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
     match remedy {
         Err(_) if !ledger_is_clean => Ok(LogRemedy::Nothing),
@@ -322,7 +324,7 @@ fn foreseen(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Re
     }
 }
 
-/// Why a repair did not come to its end.
+/// Why a repair did not finish.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Failed {
     #[error(transparent)]
@@ -344,7 +346,7 @@ pub(crate) enum Failed {
 }
 
 impl Failed {
-    /// Whether this node must not come back under its id.
+    /// Returns whether this node must rejoin under a new id.
     const fn needs_new_id(&self) -> bool {
         matches!(
             self,
@@ -366,7 +368,7 @@ mod tests {
     use tamga_ledger::tree::TreeHead;
     use tamga_platform::disk::MemDisk;
 
-    /// Takes every note for the published checkpoint of this head, cosigned at this time.
+    /// Accepts any note as the published checkpoint with this head and cosigning time.
     struct Cosigned(TreeHead, u64);
 
     impl Proofs for Cosigned {

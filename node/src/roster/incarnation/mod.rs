@@ -1,36 +1,36 @@
-//! Incarnations: a node whose disk was wiped must not take part under its old id. It has forgotten what it voted and
-//! acknowledged. It could vote twice in one term, or let a record be lost that was acknowledged with its help.
+//! Incarnations, which keep a node whose disk was wiped from participating under its old id.
 //!
-//! Each data folder has a random number, its *incarnation*. The other nodes remember the incarnation of each id and refuse
-//! any other.
+//! Such a node has forgotten its votes and acknowledgements. It could vote twice in one term, or cause the loss of a
+//! record that it helped to acknowledge. So each data folder has a random number, its *incarnation*. The other nodes
+//! remember the incarnation of each id and refuse any other.
 //!
 //! ```text
-//! empty folder ─► number made, durable ─► all peers asked: Birth(number) ─► enough yes ─► "confirmed", durable ─► takes part
-//!                                           │ peer: knows none of this id ─► remembers this one, durable ─► yes
-//!                                           │       knows this one        ─► yes
-//!                                           └       knows another one     ─► no: the id is stale ─► the node stops
+//! empty folder ─► number made, durable ─► all peers asked: Birth(number) ─► enough yes ─► confirmed, durable ─► joins
+//!                                           │ peer: knows none for this id ─► remembers this one, durably ─► yes
+//!                                           │       knows this one         ─► yes
+//!                                           └       knows another one      ─► no: the id is stale ─► the node stops
 //! ```
 //!
-//! Until then consensus is apart: it answers no replica, stands for no election and begins no log. `enough` counts the
-//! answers, and says why a wiped node always asks a node that knows its earlier incarnation. Each answer has all
-//! incarnations that the peer knows, so new nodes inherit them. Each announcement has the sender's own, so nodes that were
-//! away learn it. A confirmed node asks no more.
+//! Until the node is confirmed, its consensus answers no replica, starts no election and does not initialise a log.
+//! `enough` counts the answers, and explains why a wiped node always reaches a peer that knows its earlier incarnation.
+//! Each answer lists all incarnations that the peer knows, so new nodes inherit them. Each announcement carries the
+//! sender's own, so nodes that were offline learn it. A confirmed node never asks again.
 //!
 //! | crash | next start |
 //! |---|---|
-//! | before the number is durable | makes another one; no node has heard of the first |
-//! | after it, asking | asks again with the same number; peers that said yes say it again |
-//! | a peer, before it remembered | it has not answered; it is asked again |
-//! | a peer, after it remembered, before it answered | it knows the number: yes |
-//! | after "confirmed" is durable, before the log is begun | asks no peer, begins the log |
+//! | before the number is durable | generates another; no node has heard of the first |
+//! | after that, while asking | asks again with the same number; peers that said yes do so again |
+//! | of a peer, before it saved the number | the peer has not answered, so it is asked again |
+//! | of a peer, after saving but before answering | the peer knows the number and says yes |
+//! | after "confirmed" is durable, before the log is initialised | initialises the log without asking any peer |
 //!
-//! A confirmed node without a log has lost it: the log's files are made before any peer is asked. It does not start. A log
-//! that was used, without a number, is that of an older version: its disk was not wiped, so it is confirmed, and the other
-//! nodes learn its number from its announcements.
+//! The log's files are created before any peer is asked, so a confirmed node without a log has lost it and does not
+//! start. A used log without a number comes from an older version. That disk was not wiped, so the node counts as
+//! confirmed, and the others learn its number from its announcements.
 //!
 //! A copy of a whole folder has the same number. An older copy is detected by its cosignatures instead ([`rollback`]).
 //!
-//! Files and messages call an incarnation *birth*, and a confirmed node *born*: their formats do not change.
+//! Files and messages call an incarnation *birth* and a confirmed node *born*, because their formats cannot change.
 
 mod enough;
 pub(crate) mod rollback;
@@ -62,18 +62,18 @@ use crate::core::context::Context;
 use crate::core::{CoreError, CoreSeams};
 use crate::proto::{BirthReply, BirthRequest, NodeBirth};
 
-/// How soon those are asked again who have not answered.
+/// The delay before asking again the peers that have not answered.
 const ASK_AGAIN: Duration = Duration::from_millis(250);
 
 /// This folder's incarnation, and those that this node knows of others.
 #[derive(Debug)]
 pub(crate) struct Incarnations {
     own: IncarnationId,
-    /// As it is on disk. Held while it is written.
+    /// The table as it is on disk. The lock is held while it is written.
     table: Mutex<Table>,
-    /// What this node waits for, while it is not confirmed.
+    /// A description of what this node is waiting for, until it is confirmed.
     waits: Mutex<Option<String>>,
-    /// Another node has asked this one, so it can be reached.
+    /// Notified when another node asks this one, which shows that the other is reachable.
     asked: Notify,
     stale: AtomicBool,
 }
@@ -141,7 +141,7 @@ impl Incarnations {
     }
 }
 
-/// Has this folder's incarnation confirmed before the node takes part, and confirms those of others. See the module.
+/// Gets this folder's incarnation confirmed before the node participates, and confirms those of other nodes.
 #[derive(Debug)]
 pub(crate) struct Incarnation {
     pub(crate) context: Arc<Context>,
@@ -157,7 +157,7 @@ impl Incarnation {
         change: impl FnOnce(&mut Table) -> T + Send + 'static,
     ) -> Option<T> {
         let this = Arc::clone(self);
-        // One after the other, also when the caller is gone: the lock is held within.
+        // Take the lock inside the blocking task, so that updates stay serialised even if the caller is cancelled.
         let kept = self.context.seams.blocking.run(move || {
             let mut table = this.known.table.lock();
             if this.context.is_stopping() {
@@ -180,7 +180,7 @@ impl Incarnation {
         kept.await
     }
 
-    /// A log that was used proves that this folder was not wiped.
+    /// Confirms this node without asking peers, because a used log proves that its folder was not wiped.
     pub(crate) async fn confirm_used_log(self: &Arc<Self>) -> Result<(), CoreError> {
         if self.known.is_confirmed() || self.update_table(Table::confirm).await.is_some() {
             return Ok(());
@@ -192,7 +192,7 @@ impl Incarnation {
 
     /// Peer service: node `from` asks this one to confirm its incarnation. None if that is not possible now.
     pub(crate) async fn witness(self: &Arc<Self>, from: u32, incarnation: IncarnationId) -> Option<BirthReply> {
-        // Crash within: recorded or not, and not answered.
+        // After a crash here, the incarnation may or may not be recorded, but no answer was sent.
         let (known, born, births) = self
             .update_table(move |table| {
                 let known = table.learn(from, incarnation);
@@ -208,7 +208,7 @@ impl Incarnation {
         Some(BirthReply { known: known.to_bytes().to_vec().into(), born, births, decisions })
     }
 
-    /// Node `from` says what its number is.
+    /// Records the incarnation that node `from` announced.
     pub(crate) async fn heard_of(self: &Arc<Self>, from: u32, incarnation: &[u8]) {
         let Some(incarnation) = IncarnationId::from_slice(incarnation) else { return };
         if self.known.table.try_lock().is_some_and(|table| table.get(from) == Some(incarnation)) {
@@ -220,7 +220,8 @@ impl Incarnation {
         }
     }
 
-    /// Asks the others until enough have confirmed, then takes part; `first` are the members to begin the log with.
+    /// Asks the peers until enough have confirmed, then joins consensus. `first` holds the members to initialise the
+    /// log with.
     pub(crate) async fn confirm(self: Arc<Self>, consensus: Consensus, first: Option<Vec<Member>>) {
         let mut heard = Answers::nothing(self.context.node, voters_after(&self.ledger.genesis_nodes, &[]));
         while !heard.is_enough() {
@@ -242,7 +243,8 @@ impl Incarnation {
                 () = self.context.stopped() => return,
             }
         }
-        // Crash before this is durable: the same is asked and answered again. Afterwards no peer is asked.
+        // After a crash before this is durable, the peers are asked again and give the same answers. Afterwards no peer
+        // is asked.
         if self.context.is_stopping() || self.update_table(Table::confirm).await.is_none() {
             return;
         }
@@ -282,7 +284,7 @@ impl Incarnation {
         if known != self.known.own {
             return self.stop_as_stale(from);
         }
-        // What is known of other nodes must outlast the peers that know it now.
+        // Save the other nodes' incarnations, so that this knowledge outlives the peers that have it now.
         let births: Vec<(u32, IncarnationId)> = births
             .iter()
             .take(NODES_MAX)
@@ -314,7 +316,7 @@ fn to_message((node, birth): (u32, IncarnationId)) -> NodeBirth {
     NodeBirth { node, birth: birth.to_bytes().to_vec().into() }
 }
 
-/// Begins the log with the first members of the cluster, unless another node has.
+/// Initialises the log with the cluster's initial members, unless another node already has.
 pub(crate) async fn begin_log(consensus: &Consensus, first: Vec<Member>) -> Result<(), MembershipError> {
     match consensus.initialize(first).await {
         Err(error @ MembershipError::Conflict { .. }) => {

@@ -1,7 +1,8 @@
-//! The incarnations that this node knows, its own among them.
+//! The table of incarnations that this node knows, including its own.
 //!
-//! File `birth`: magic, own id u32, born u8, count u16, then id u32 and number (16 B) of each birth, ascending by id, CRC-32C of
-//! all before; integers little-endian. It is replaced as a whole, so a crash leaves the old one or the new one.
+//! Format of the file `birth`: magic, own id (u32), confirmed flag (u8), count (u16), then an id (u32) and a number (16
+//! bytes) for each incarnation in ascending order of id, and a CRC-32C of all preceding bytes. Integers are
+//! little-endian. The file is replaced atomically, so a crash leaves either the old or the new one.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,24 +19,24 @@ const HEADER_BYTES: usize = 8 + 4 + 1 + 2;
 const LINE_BYTES: usize = 4 + 16;
 const FILE_BYTES_MAX: usize = HEADER_BYTES + NODES_MAX * LINE_BYTES + 4;
 
-/// A random number, made when a node first starts on an empty folder: two folders never have the same one.
+/// A random number that identifies a data folder. It is generated when a node first starts in an empty one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct IncarnationId([u8; 16]);
 
 impl IncarnationId {
-    /// From random bytes.
+    /// Creates an id from random bytes.
     #[must_use]
     pub const fn new(bytes: [u8; 16]) -> Self {
         Self(bytes)
     }
 
-    /// From a message; none unless it has 16 bytes.
+    /// Parses an id from a message. Returns `None` unless it has exactly 16 bytes.
     #[must_use]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         bytes.try_into().ok().map(Self)
     }
 
-    /// Its bytes.
+    /// Returns the id's bytes.
     #[must_use]
     pub const fn to_bytes(self) -> [u8; 16] {
         self.0
@@ -54,7 +55,7 @@ impl fmt::Debug for IncarnationId {
     }
 }
 
-/// See the module. The node's own incarnation is always in it.
+/// The known incarnations by node id. The node's own is always present.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Table {
     own: u32,
@@ -67,7 +68,8 @@ impl Table {
         Self { own, confirmed: false, incarnations: BTreeMap::from([(own, incarnation)]) }
     }
 
-    /// Enough others have confirmed this node's incarnation, or it took part before there were incarnations.
+    /// Returns whether enough peers have confirmed this node's incarnation, or it participated before incarnations
+    /// existed.
     pub(super) const fn is_confirmed(&self) -> bool {
         self.confirmed
     }
@@ -84,8 +86,8 @@ impl Table {
         self.incarnations.iter().map(|(node, incarnation)| (*node, *incarnation))
     }
 
-    /// Remembers an incarnation, unless one of this id is known; returns the known one. None if the table is full: there
-    /// are never so many nodes.
+    /// Records a node's incarnation unless one is already known, and returns the one that is now recorded. Returns
+    /// `None` if the table is full, which no real cluster causes.
     pub(super) fn learn(&mut self, node: u32, incarnation: IncarnationId) -> Option<IncarnationId> {
         if self.incarnations.len() >= NODES_MAX && !self.incarnations.contains_key(&node) {
             return None;
@@ -126,7 +128,7 @@ impl Table {
         }
         let own = u32::from_le_bytes(*own);
         let table = Self { own, confirmed: *born == 1, incarnations };
-        // Also refuses lines out of order or twice.
+        // Re-encoding also rejects entries that are duplicated or out of order.
         (table.incarnations.contains_key(&own) && table.incarnations.len() <= NODES_MAX && table.to_bytes() == bytes)
             .then_some(table)
     }
@@ -139,7 +141,8 @@ impl Table {
             what: "which incarnations this node has confirmed is unknown: give it a new id and an empty folder"
                 .to_owned(),
         };
-        // An earlier process may have died before the name was durable; others were told what stands under it.
+        // An earlier process may have died before the rename was durable, and the file's contents are about to be
+        // shared with peers.
         let synced = disk.sync_dir(data_dir);
         synced.map_err(|source| CoreError::Io { action: "sync", path: data_dir.to_owned(), source })?;
         let bytes = match disk.read(&path, FILE_BYTES_MAX as u64) {
@@ -157,7 +160,7 @@ impl Table {
         Ok(Some(table))
     }
 
-    /// Blocks until it is durable.
+    /// Writes the table, blocking until it is durable.
     pub(super) fn write(&self, disk: &dyn Disk, data_dir: &Path) -> io::Result<()> {
         disk.replace(&path(data_dir), &self.to_bytes())
     }
@@ -216,7 +219,7 @@ mod tests {
         assert!(matches!(Table::read(&disk, folder, 3), Err(CoreError::Irreparable { .. })));
     }
 
-    /// With a good checksum too: it proves that nothing rotted, not that it was ever written.
+    /// Uses valid checksums too, which only rule out corruption and do not prove that the node wrote the content.
     #[test]
     fn no_content_panics_and_what_is_read_is_written_the_same() {
         let whole = table().to_bytes();
@@ -255,11 +258,11 @@ mod tests {
         let promises: Vec<usize> = tables.iter().map(|(at, _)| *at).collect();
         let crashes = disk.journal().each_crash(&Plan::default(), &promises, |crash, disk| {
             let found = Table::read(&disk, folder, 3).unwrap_or_else(|error| panic!("{crash}: {error}"));
-            // What was durable, or what was just being written.
+            // Expect either the last durable table or the one being written.
             let durable = tables.iter().rposition(|(at, _)| *at <= crash.operations).unwrap();
             let next = tables.get(durable + 1).map(|(_, table)| table);
             assert!(found == tables[durable].1 || Some(&found) == next, "{crash}: {found:?}");
-            // Read once, it stays: others may be told now.
+            // A table that has been read must persist, because it may now be shared with peers.
             disk.power_loss();
             assert_eq!(Table::read(&disk, folder, 3).unwrap(), found, "{crash}");
         });
