@@ -1,12 +1,13 @@
-//! `tamga-node`: a thin shell around the library. The only place that asks the operating system for time, randomness,
-//! signals and arguments.
+//! `tamga-node`: a thin wrapper around the library. It is the only place that gets time, randomness, signals and
+//! arguments from the operating system.
 
-/// Prints in the language that was asked for. JSON is for programs and stays as it is.
+/// Prints a line in the selected language. JSON is printed unchanged.
 macro_rules! println {
     ($($text:tt)*) => { std::println!("{}", $crate::spoken(&std::format!($($text)*))) };
 }
 
-/// As `println!`, to standard error. On a full disk that may take nothing; the exit code then still says what it should.
+/// Like `println!`, to standard error. Write errors, such as a full disk, are ignored so that the exit code stays
+/// correct.
 macro_rules! eprintln {
     ($($text:tt)*) => { $crate::tell(&std::format!($($text)*)) };
 }
@@ -51,21 +52,21 @@ use tamga_words::Language;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
 
-/// Something failed, or is not right.
+/// Exit code: an operation or a check failed.
 const FAILED: u8 = 1;
-/// The caller has to change something.
+/// Exit code: the arguments or the configuration must be changed.
 const MISUSED: u8 = 2;
-/// The node has to be set up anew under a new id.
+/// Exit code: the node must be set up again under a new id.
 const NEW_ID: u8 = 3;
 
 static LANGUAGE: OnceLock<Language> = OnceLock::new();
 
-/// The language that was asked for.
+/// Returns the selected language.
 fn language() -> Language {
     *LANGUAGE.get().unwrap_or(&Language::En)
 }
 
-/// Finished English sentences, line by line, in the language that was asked for.
+/// Translates formatted English text, line by line, into the selected language.
 fn spoken(text: &str) -> String {
     if language() == Language::En || text.starts_with(['{', '[']) {
         return text.to_owned();
@@ -77,12 +78,12 @@ fn spoken(text: &str) -> String {
     text.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }
 
-/// To standard error, if it takes anything.
+/// Prints a translated line to standard error, ignoring write errors.
 fn tell(text: &str) {
     let _ = writeln!(std::io::stderr(), "{}", spoken(text));
 }
 
-/// The arguments. Ends the program if they are wrong or ask for help.
+/// Parses the command line. Exits if it is invalid or asks for help.
 fn arguments() -> Arguments {
     let words: Vec<std::ffi::OsString> = std::env::args_os().collect();
     let arguments: Arguments =
@@ -100,7 +101,7 @@ fn main() -> ExitCode {
             commands::join::run(&joining, &passphrase.source())
         }
         Command::Doctor { config, json, bundle, log, passphrase } => {
-            // Nobody is asked at the terminal: a look needs no secret.
+            // Do not prompt at the terminal, because inspecting a node needs no secret.
             let stated = passphrase.passphrase_file.is_some()
                 || passphrase.passphrase_fd.is_some()
                 || std::env::var_os(PASSPHRASE_VARIABLE).is_some();
@@ -145,7 +146,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// An exit code and what to tell.
+/// An exit code and its error message.
 type Failure = (u8, String);
 
 fn failure(code: u8) -> impl Fn(&dyn std::fmt::Display) -> Failure {
@@ -171,10 +172,10 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
     check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failure(FAILED)(&error))?;
-    // Readers have threads of their own: on shared ones, a crowd's requests stand in the queue before what Raft and the ledger wait for.
+    // Readers get their own threads. On shared ones, a flood of requests would queue ahead of Raft and the ledger.
     let mut readers = tokio::runtime::Builder::new_multi_thread();
-    // Verdicts come by the batch. With tokio's slot for the newest task a connection would run after each answer and write it
-    // alone; from the queue it runs after all of them and writes them together. Only where tokio was built with that setting.
+    // Verdicts arrive in batches. With tokio's LIFO slot, a connection would run after each answer and write it alone.
+    // Without it, the connection writes them all together. This requires `tokio_unstable`.
     #[cfg(tokio_unstable)]
     readers.disable_lifo_slot();
     let readers = readers.thread_name("readers").enable_all().build();
@@ -192,13 +193,14 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
         };
         run_with_address(config, address, seams, shutdown).await.map_err(|error| failure(code_of(&error))(&error))
     });
-    // Threads that still wait for a disk must not hold the process up.
+    // Threads that are still waiting for a disk must not delay the exit.
     readers.shutdown_timeout(std::time::Duration::from_secs(1));
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
     ended
 }
 
-/// SHA-256 of the program that runs. The link still leads to it when an upgrade has replaced the file at its path.
+/// Returns the SHA-256 of the running executable. `/proc/self/exe` still points to it after an upgrade has replaced the
+/// file.
 fn own_sha256() -> std::io::Result<Digest> {
     let link = Path::new("/proc/self/exe");
     let path = if link.exists() { link.to_owned() } else { std::env::current_exe()? };
@@ -223,7 +225,7 @@ const fn code_of(error: &RunError) -> u8 {
     }
 }
 
-/// The operating system's.
+/// Returns the real dependencies, backed by the operating system.
 fn seams(passphrases: Passphrases, metrics: Option<PrometheusHandle>) -> Seams {
     Seams {
         disk: Arc::new(OsDisk),
@@ -262,7 +264,7 @@ fn repair_node(path: &Path, dry_run: bool, json: bool, passphrases: Passphrases)
     }
 }
 
-/// A node's configuration, and what runs work on its files.
+/// Loads a stopped node's configuration, and creates a runtime for working on its files.
 fn offline(path: &Path) -> Result<(Config, tokio::runtime::Runtime), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
@@ -320,7 +322,7 @@ fn recover_node(path: &Path, decision: &Path, json: bool, passphrases: Passphras
     Ok(())
 }
 
-/// A line that moves on a terminal; nothing elsewhere.
+/// Returns a progress bar, which is hidden for JSON output or without a terminal.
 fn repair_progress(json: bool) -> ProgressBar {
     if json || !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();
@@ -365,10 +367,10 @@ fn shutdown_signal() -> std::io::Result<impl Future<Output = ()> + Send> {
     })
 }
 
-/// Waits until nobody holds the other end of the standard input any more.
+/// Waits until standard input is closed.
 async fn input_ended() {
     let (ended, told) = tokio::sync::oneshot::channel::<()>();
-    // A runtime would wait for its blocking threads at the end; this one may stay in its read.
+    // Use a plain thread, which may stay blocked in its read. A runtime would wait for it at shutdown.
     std::thread::spawn(move || {
         let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
         drop(ended);
@@ -379,8 +381,8 @@ async fn input_ended() {
 fn start_logging(log: &Log) -> Result<(), Failure> {
     let filter = std::env::var("TAMGA_LOG").unwrap_or_else(|_| log.filter.clone());
     let filter = EnvFilter::try_new(&filter).map_err(|error| (MISUSED, format!("log filter {filter:?}: {error}")))?;
-    // A line that cannot be written is lost. By default its fate is told on standard error, which panics if that is what fails:
-    // a log on a full disk would end the task that has just said that the disk is full.
+    // Drop log lines that cannot be written. By default the failure is printed to standard error, which panics if that
+    // fails too. Logging to a full disk would then kill the task that is reporting the full disk.
     let builder = tracing_subscriber::fmt().log_internal_errors(false);
     let builder = builder.with_env_filter(filter).with_writer(std::io::stderr);
     let started = match log.format {
@@ -407,12 +409,12 @@ fn keygen(
     Ok(())
 }
 
-/// As the ceremony names a node's cosigner, and an organisation's standby key.
+/// Returns the name that the ceremony gives to a node's cosigner, or to an organisation's standby key.
 fn cosigner_name_of(organisation: &str, node: u32, standby: bool) -> String {
     if standby { format!("{organisation}-standby") } else { format!("{organisation}/node-{node}") }
 }
 
-/// An organisation's standby key, for a node that cosigns with it.
+/// Loads an organisation's standby key, for a node that cosigns with it.
 fn standby_key(folder: &Path, passphrases: &Passphrases) -> Result<SigningKey, Failure> {
     let key = read_key(&OsDisk, folder, Purpose::Standby, passphrases);
     let tamga_keys::Key::Memory(key) = key.map_err(|error| failure(MISUSED)(&error))? else {
@@ -422,7 +424,7 @@ fn standby_key(folder: &Path, passphrases: &Passphrases) -> Result<SigningKey, F
     Ok(*key)
 }
 
-/// Writes a node's folder of keys. `standby` takes the place of a cosigner key of its own.
+/// Writes a node's key folder. If `standby` is given, it is used instead of a new cosigner key.
 fn make_node_keys(
     node: u32,
     cosigner: &str,
@@ -459,7 +461,7 @@ fn make_node_keys(
 
 fn show_keys(folder: &Path, passphrases: &Passphrases) -> Result<(), Failure> {
     let shown = PublicNode::of_folder(&OsDisk, folder, passphrases).map_err(|error| failure(FAILED)(&error))?;
-    // Plain strings and numbers always become JSON.
+    // Serialising plain strings and numbers cannot fail.
     println!("{}", serde_json::to_string_pretty(&shown).unwrap_or_default());
     Ok(())
 }

@@ -161,7 +161,7 @@ async fn load_moments(
     Ok(())
 }
 
-/// The answer, or "not modified" for those who have it.
+/// Converts the site's response, replacing it with "not modified" if the caller already has it.
 fn sent(headers: &HeaderMap, answer: tamga_site::Response) -> Response {
     let tag = answer.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
     let known = tag.is_some_and(|tag| middleware::is_known(headers, tag));

@@ -39,9 +39,9 @@ impl FromRequestParts<Arc<Site>> for OwnAddress {
 
 fn asked_at(headers: &HeaderMap, uri: &Uri, secure: bool) -> Option<String> {
     let field = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-    // Each proxy on the way adds what it was asked for: the reader asked for the first.
+    // Each proxy appends the value that it received, so the first one is the reader's.
     let first = |name: &str| field(name).and_then(|all| all.split(',').next()).map(str::trim);
-    // HTTP/2 has the host in the address, HTTP/1.1 in a header; a proxy in front says which one its reader asked.
+    // HTTP/2 has the host in the URI and HTTP/1.1 in a header. A proxy passes on the one that its reader used.
     let own = || field(HOST.as_str()).or_else(|| uri.authority().map(http::uri::Authority::as_str));
     let host = first("x-forwarded-host").or_else(own)?;
     let plain = |sign: char| sign.is_ascii_alphanumeric() || ".-:[]".contains(sign);
@@ -62,7 +62,7 @@ impl OwnAddress {
         response
     }
 
-    /// Units as programs read them. What the QR code on a protocol says is an address on this site.
+    /// Converts units to JSON, adding to each protocol the URL on this site that its QR code contains.
     pub(super) fn units<'a>(&self, units: impl Iterator<Item = &'a UnitView>) -> Vec<Value> {
         units.map(|unit| self.unit(unit)).collect()
     }

@@ -1,4 +1,4 @@
-//! Who was admitted, over HTTP: the files of [`tamga_site::admitted`], after the Voting seal.
+//! Serves the list of admitted voters ([`tamga_site::admitted`]) over HTTP, after the Voting seal.
 
 use std::sync::{Arc, OnceLock};
 
@@ -13,7 +13,8 @@ use super::problem::Problem;
 use super::tiles::IMMUTABLE;
 use super::{Site, SiteState};
 
-/// Made once, by the first reader after the seal. No voter is admitted afterwards, so it never changes.
+/// The list of admitted voters, built on the first request after the seal. Nobody is admitted later, so it never
+/// changes.
 #[derive(Debug, Default)]
 pub(super) struct Admitted(OnceLock<Option<Buckets>>);
 
@@ -39,7 +40,7 @@ impl Site {
     }
 }
 
-/// `GET /api/v1/admitted`: how many, the root, and the seal that carries it.
+/// `GET /api/v1/admitted`: the number of admitted voters, their root, and the seal that carries it.
 pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem> {
     let site = buckets(&site).await?;
     let found = site.buckets()?;
@@ -57,7 +58,7 @@ pub(super) async fn index(State(site): SiteState) -> Result<Response, Problem> {
     Ok(file(site.buckets()?.index()))
 }
 
-/// A tile's path that lies within the tree.
+/// Parses a tile path and checks that it exactly matches a tile of the tree.
 fn parse(path: &str, size: TreeSize) -> Result<TilePath, Problem> {
     let tile: TilePath =
         path.parse().map_err(|error: tamga_ledger::tree::TileError| Problem::bad_tile_path(error.to_string()))?;
@@ -83,7 +84,7 @@ pub(super) async fn tile(State(site): SiteState, Path(path): Path<String>) -> Re
     read(&site, tile, Buckets::tile).await
 }
 
-/// The rows may lie in a file, so they are read where blocking is allowed.
+/// Reads a tile or bucket on a blocking thread, because the list may be in a file.
 async fn read(
     site: &Arc<Site>,
     tile: TilePath,

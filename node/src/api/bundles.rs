@@ -192,7 +192,7 @@ fn read_entries(store: &Store, leaves: Range<u64>, bytes_max: usize) -> Result<V
     store.entries(index(leaves.start)?..index(leaves.end)?, bytes_max)
 }
 
-/// Appends an entry behind its big-endian length (C2SP tlog-tiles). The store holds no entry longer than `u16::MAX`.
+/// Appends an entry with a big-endian length prefix (C2SP tlog-tiles). The store holds no entry longer than `u16::MAX`.
 fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) {
     bundle.extend_from_slice(&(entry.len() as u16).to_be_bytes());
     bundle.extend_from_slice(entry);

@@ -1,4 +1,4 @@
-//! The election's definition and lists of records, page by page: everything that a page of the site shows, for programs.
+//! Paginated JSON for the election's definition and the lists of records: everything that the site's pages show.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,18 +22,18 @@ use super::{Site, SiteState, number, parameters};
 use crate::core::Published;
 use tamga_platform::calendar::iso_utc;
 
-/// Elements of a page if the caller does not say, and at most.
+/// The default number of items per page.
 const PAGE_DEFAULT: u64 = 50;
 const PAGE_MAX: u64 = 200;
 
-/// Where a page begins, and how many elements it has.
+/// The start and length of a page.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Range {
     pub(super) from: u64,
     pub(super) limit: usize,
 }
 
-/// `from` and `limit` of a query, with the parameters that a list has besides.
+/// Parses `from` and `limit` from the query. `besides` names the other parameters that the list accepts.
 pub(super) fn range(uri: &Uri, besides: &[&str]) -> Result<(Range, BTreeMap<String, String>), Problem> {
     let known: Vec<&str> = ["from", "limit"].iter().chain(besides).copied().collect();
     let given = parameters(uri, &known)?;
@@ -42,16 +42,17 @@ pub(super) fn range(uri: &Uri, besides: &[&str]) -> Result<(Range, BTreeMap<Stri
     if !(1..=PAGE_MAX).contains(&limit) {
         return Err(Problem::bad_parameter(format!("limit is a number from 1 to {PAGE_MAX}, not {limit}")));
     }
-    // At most 200.
+    // The limit is at most 200, so the cast is safe.
     Ok((Range { from, limit: limit as usize }, given))
 }
 
-/// A number that names a constituency, station or kind; what is too large names none.
+/// Parses the number of a constituency, station or kind. One that is too large matches nothing.
 fn small(name: &str, text: &str) -> Result<u32, Problem> {
     Ok(u32::try_from(number(name, text)?).unwrap_or(u32::MAX))
 }
 
-/// An answer that is a function of the entries below the published size, which is its tag; or "not modified".
+/// Responds with JSON that depends only on the published entries, or with "not modified". The ETag is based on the
+/// published size.
 pub(super) fn figures(headers: &HeaderMap, published: &Published, what: &str, answer: Value) -> Response {
     lazy_figures(headers, published, what, || answer)
 }
@@ -67,7 +68,8 @@ pub(super) fn lazy_figures(
     middleware::conditional(headers, tag, "no-cache", || Json(answer()).into_response())
 }
 
-/// Lists and the definition grow behind the checkpoint, so that their own size belongs into the tag.
+/// Like `figures`, for lists and the definition. They lag behind the checkpoint, so the ETag also includes their own
+/// size.
 pub(super) fn listed(headers: &HeaderMap, published: &Published, what: &str, covered: u64, answer: Value) -> Response {
     let tag = format!("W/\"{what}-{}-{covered}\"", published.checkpoint.size);
     middleware::conditional(headers, tag, "no-cache", || Json(answer).into_response())
@@ -165,7 +167,7 @@ pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMa
     Ok(listed(&headers, &published, "stations", definition.stations().len() as u64, answer))
 }
 
-/// `GET /api/v1/stations/{number}`: what the definition says of it, and its units.
+/// `GET /api/v1/stations/{number}`: the station's definition and its units.
 pub(super) async fn station(
     State(site): SiteState,
     Path(wanted): Path<String>,
@@ -241,7 +243,7 @@ pub(super) fn list(
     let (here, next) = record_index::page(lines, range.from, range.limit);
     let answer = json!({
         "checkpoint": Source::of(&published),
-        // Lists are made in the background: this many entries have been looked at.
+        // Lists are built in the background and cover this many entries so far.
         "covered_size": lists.size(),
         "total": lines.len(),
         "left_out": lists.dropped(),
@@ -251,7 +253,7 @@ pub(super) fn list(
     Ok(listed(headers, &published, what, lists.size(), answer))
 }
 
-/// One line of a list.
+/// Converts one list item to JSON.
 pub(super) fn line_json(line: &Line) -> Value {
     let detail = match Kind::from_number(line.kind) {
         Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),
@@ -260,7 +262,7 @@ pub(super) fn line_json(line: &Line) -> Value {
         Some(Kind::Custody) => json!(CustodyEvent::from_number(line.detail)),
         _ => Value::Null,
     };
-    // What a flag says besides, like the leaf of another record, is in the entry.
+    // A flag's details, such as the leaf of another record, are only in the entry itself.
     let flag = |flag: FlagCode| json!({ "code": flag.number(), "name": flag.slug(), "text": flag.text() });
     json!({
         "leaf": line.leaf,
@@ -277,10 +279,10 @@ pub(super) fn line_json(line: &Line) -> Value {
     })
 }
 
-/// `GET /api/v1/nodes`: the nodes as this one sees them; its own word, covered by no checkpoint.
+/// `GET /api/v1/nodes`: this node's own view of the nodes, which no checkpoint covers.
 pub(super) async fn nodes(State(site): SiteState) -> Result<Response, Problem> {
     let status = site.core.status();
-    // Addresses of peers' listeners are for peers.
+    // Omit the addresses of peer listeners, which are not public.
     let nodes: Vec<Value> = status
         .nodes
         .iter()

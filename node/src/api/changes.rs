@@ -1,4 +1,4 @@
-//! What is new since a moment of the day: acts, corrected protocols and recounts, and the constituencies whose figures moved.
+//! Reports what has changed since a given moment: acts, corrected protocols, recounts and constituency figures.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Which number can this draft carry, and what would the ledger say of it? Asked by programs that write records which
-//! others sign later.
+//! Assigns a sequence number to a draft record and previews its verdict, for programs that prepare records for others
+//! to sign later.
 
 use axum::Json;
 use axum::extract::{Path, State};
@@ -20,7 +20,7 @@ use super::problem::Problem;
 use crate::core::DraftFailed;
 use crate::site::{flag_text, refusal_text};
 
-/// Where.
+/// The route for drafts.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";
 
 /// Longest request body: the largest record in base64, with room for a reservation.
@@ -31,15 +31,16 @@ pub(super) const BODY_BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
 struct Asked {
     /// Canonical bytes of the record, without signatures, in base64.
     record: String,
-    /// How many records of this author follow each other, this one included. Without it the record has its number.
+    /// The number of consecutive records by this author, including this one. Omitted if the record already has a
+    /// number.
     #[serde(default)]
     numbers: u32,
-    /// The request for them, signed by one of the record's signers, in base64.
+    /// The request for those numbers, signed by one of the record's signers, in base64.
     #[serde(default)]
     reservation: Option<String>,
 }
 
-/// `POST /api/v1/authors/{key}/drafts`. Gives out a number, and changes nothing in the ledger.
+/// `POST /api/v1/authors/{key}/drafts`. Assigns a number without changing the ledger.
 pub(super) async fn ask(
     State(site): SiteState,
     Path(key): Path<String>,

@@ -1,14 +1,14 @@
-//! What is new, as it is published: server-sent events (WHATWG HTML §9.2), for pages and for anybody's `curl`.
+//! Streams newly published data as server-sent events (WHATWG HTML §9.2), for the site's pages and any other client.
 //!
-//! | event | when | data |
+//! | event | sent when | data |
 //! |---|---|---|
-//! | `checkpoint` | a checkpoint is published | it, roll, identified, protocols in |
-//! | `turnout` | that changed how many were identified | it, and the figures of `/api/v1/turnout` for the nation |
-//! | `protocol` | a machine or hand protocol stands below it | its line, as in `/api/v1/records?kind=protocol` |
-//! | `missed` | more protocols came than are sent again | where to read them |
+//! | `checkpoint` | a checkpoint is published | the checkpoint, roll size, voters identified, protocols received |
+//! | `turnout` | a checkpoint changes the turnout | the checkpoint, and the national figures of `/api/v1/turnout` |
+//! | `protocol` | a machine or hand protocol is published | its item, as in `/api/v1/records?kind=protocol` |
+//! | `missed` | there are too many protocols to replay | where to read them |
 //!
-//! Each event's id is the leaf before which every protocol has been sent, so that a reader who comes back with `Last-Event-ID` gets those
-//! that came meanwhile, each once.
+//! Each event's id is the leaf before which every protocol has been sent. A reader who reconnects with `Last-Event-ID`
+//! therefore gets each missed protocol exactly once.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -31,12 +31,12 @@ use super::problem::Problem;
 use super::{Site, SiteState, catalogue, figures};
 use crate::core::Published;
 
-/// Proxies close what is silent for a minute.
+/// The keep-alive interval. Proxies close connections that are idle for a minute.
 const KEEP_ALIVE: Duration = Duration::from_secs(25);
-/// Protocols sent again to a reader who comes back; a whole election has some six thousand.
+/// The maximum number of protocols replayed to a reconnecting reader. A whole election has about six thousand.
 const AGAIN_MAX: usize = 1_000;
 
-/// `GET /api/v1/events`. A slow reader misses checkpoints in between, never the latest, and no protocol.
+/// `GET /api/v1/events`. A slow reader may skip intermediate checkpoints, but never the latest one or any protocol.
 pub(super) async fn stream(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     site.serves()?;
     let last = headers.get("last-event-id").and_then(|value| value.to_str().ok()?.parse().ok());
@@ -49,37 +49,38 @@ pub(super) async fn stream(State(site): SiteState, headers: HeaderMap) -> Result
     let stream = Box::pin(events.take_until(stop));
     let mut response = Sse::new(stream).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)).into_response();
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    // nginx would otherwise collect the stream before it passes it on.
+    // Stop nginx from buffering the stream.
     response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
     Ok(response)
 }
 
-/// What one reader has been told, and what comes next.
+/// The state of one reader's event stream.
 struct Feed {
     site: Arc<Site>,
     published: watch::Receiver<Option<Arc<Published>>>,
     covered: watch::Receiver<u64>,
     /// Every protocol before this leaf has been sent.
     next_leaf: u64,
-    /// The checkpoint's size, as last told.
+    /// The size of the last checkpoint sent.
     size: Option<TreeSize>,
-    /// Identified and roll, as last told.
+    /// The last number of identified voters and roll size sent.
     told: Option<(u64, u64)>,
     ready: VecDeque<(&'static str, Value)>,
 }
 
-/// The leaf from which on a reader is told of protocols, where `size` entries are published. Lists have fewer for a while after
-/// each start of the node, and what they then come to is no news.
+/// Returns the leaf from which to send protocols, given the reader's last event id and the published size.
+///
+/// The lists lag behind that size for a while after each restart, and the protocols that they catch up on are not new.
 fn begins(last: Option<u64>, size: u64) -> u64 {
-    // A reader who comes from a node that is ahead has what this one publishes next. A leaf further on is of another ledger: such a
-    // reader begins anew.
+    // A reader coming from a node that is ahead already has what this one will publish next. A leaf far beyond that
+    // belongs to another ledger, so such a reader starts again.
     last.filter(|leaf| *leaf <= size.saturating_add(MOMENT_ENTRIES)).unwrap_or(size)
 }
 
 impl Feed {
     fn new(site: Arc<Site>, last: Option<u64>) -> Self {
         let mut published = site.core.published();
-        // So that the first event is the checkpoint that there is.
+        // Make the current checkpoint the first event.
         published.mark_changed();
         let covered = site.covered.subscribe();
         let mut ready = VecDeque::new();
@@ -88,7 +89,7 @@ impl Feed {
             let all = lists.kind(Kind::Protocol as u16);
             let size = published.borrow().as_ref().map_or(0, |latest| latest.checkpoint.size.get());
             let known = lists.size();
-            // Lists are always a moment behind. Only after a start is what they lack old.
+            // The lists always lag slightly. Only after a restart are the entries that they lack old.
             let from = match last {
                 None if size.saturating_sub(known) <= MOMENT_ENTRIES => known,
                 _ => begins(last, known.max(size)),
@@ -107,7 +108,7 @@ impl Feed {
         Self { site, published, covered, next_leaf, size: None, told: None, ready }
     }
 
-    /// The next event; none when the node stops, or serves nothing any more.
+    /// Returns the next event, or `None` once the node stops or can no longer serve.
     async fn next(&mut self) -> Option<Event> {
         loop {
             self.site.serves().ok()?;
@@ -130,7 +131,7 @@ impl Feed {
 
     fn checkpoint(&mut self) {
         let Some(published) = self.published.borrow_and_update().clone() else { return };
-        // A node hears of further signatures under a checkpoint; that is no news.
+        // Further signatures on the same checkpoint do not make a new event.
         if self.size.replace(published.checkpoint.size) == Some(published.checkpoint.size) {
             return;
         }
@@ -161,7 +162,7 @@ impl Feed {
         let lists = self.site.record_index.now();
         let (here, _) = record_index::page(lists.kind(Kind::Protocol as u16), self.next_leaf, 1);
         let Some(line) = here.first() else {
-            // Lists only grow: nothing below their size comes later.
+            // The lists are append-only, so no protocol can appear below their size later.
             self.next_leaf = self.next_leaf.max(lists.size());
             return None;
         };

@@ -1,8 +1,8 @@
-//! Answers out of memory before the router is asked: full of what a crowd asks for on a result night, tiles and proofs.
+//! Serves tiles and proofs from memory before the router runs. They are the bulk of the traffic on election night.
 //!
-//! The router's layers (time limit, tags, compression, other sites' leave to read) cost more than such an answer. What they would
-//! add to it is added here; whatever is not in memory, not found, over its budget or in any way unusual goes the long way. A test
-//! holds the two ways against each other, header by header.
+//! The router's layers (timeout, ETags, compression, CORS) cost more than such a response, so the headers that they
+//! would add are added here. Any request that is not in memory, not found, over budget or otherwise unusual falls
+//! through to the router. A test compares the two paths header by header.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ pub(crate) struct FastPath {
     inclusion: Counted,
 }
 
-/// An answer without what all answers have.
+/// A response body with its specific headers, before the common ones are added.
 struct Found {
     content_type: &'static str,
     cache: &'static str,
@@ -44,7 +44,7 @@ impl FastPath {
         Self { site, sha256: Counted::new(SHA256), blake3: Counted::new(BLAKE3), inclusion: Counted::new(INCLUSION) }
     }
 
-    /// The answer, if there is one at once; nothing has been counted or spent where there is none.
+    /// Returns the response if it is available immediately. Otherwise nothing has been counted or charged.
     pub(crate) fn answer<B>(&self, request: &Request<B>) -> Option<Response> {
         if request.method() != Method::GET {
             return None;

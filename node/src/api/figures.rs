@@ -1,5 +1,5 @@
-//! Turnout and results at the latest published checkpoint. Every answer says at which; how old it is follows from the
-//! times in it.
+//! Turnout and results at the latest published checkpoint. Every response names that checkpoint, whose times show how
+//! old the data is.
 
 use axum::extract::{Path, State};
 use axum::response::Response;
@@ -19,16 +19,18 @@ use crate::view::Turnout;
 /// Identifications up to one official hour.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Cumulative<'a> {
-    /// The hour's name; `after` for everything up to now.
+    /// The hour's label, or `after` for the total so far.
     label: &'a str,
-    /// When; nothing for `after`.
+    /// The hour's time, or `None` for `after`.
     at_ms: Option<u64>,
-    /// The hour is still to come at the checkpoint: its figures are those of now, and will grow.
+    /// Whether the hour is still in the future at this checkpoint, so that its figures are the current ones and will
+    /// grow.
     to_come: bool,
     local: u64,
     remote: u64,
     pub(super) total: u64,
-    /// Of the voters on the roll, in hundredths of a per cent, as pages and tables show it; none where there is none.
+    /// The share of the voters on the roll, in hundredths of a per cent, as on pages and in tables. `None` if it is
+    /// withheld.
     share_hundredths: Option<u32>,
 }
 
@@ -45,7 +47,7 @@ pub(super) async fn turnout(State(site): SiteState, headers: HeaderMap) -> Resul
     Ok(figures(&headers, &published, "turnout", answer))
 }
 
-/// The nation's identifications, hour by hour, added up, at a checkpoint whose last entry was sequenced at `now_ms`.
+/// Returns the cumulative national identifications by hour, at a checkpoint whose last entry was sequenced at `now_ms`.
 pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> {
     let hours = turnout.hours.iter().map(|hour| (hour.label.as_str(), Some(hour.at_ms))).chain([("after", None)]);
     let (mut local, mut remote) = (0, 0);
@@ -66,7 +68,8 @@ pub(super) async fn results(State(site): SiteState, headers: HeaderMap) -> Resul
     let answer = || {
         json!({
             "checkpoint": Source::of(&published),
-            // Machine counts are always preliminary; the whole is as long as a hand count is missing or made again.
+            // Machine counts are always preliminary. The overall result is too, while any hand count is missing or
+            // being recounted.
             "preliminary": !published.view.is_counted(),
             "results": results,
         })

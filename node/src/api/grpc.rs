@@ -100,7 +100,7 @@ impl Submission for SubmissionService {
     }
 
     async fn inquire(&self, request: Request<InquireRequest>) -> Result<Response<InquireReply>, Status> {
-        // The same question costs the same over HTTP.
+        // Charge the same as for an inquiry over HTTP.
         self.site.budgets.charge(caller(&request), middleware::cost(INQUIRIES)).map_err(Problem::into_grpc)?;
         match self.site.core.inquire(request.into_inner().inquiry).await {
             Ok(answer) => Ok(Response::new(InquireReply { answer: answer.into() })),
@@ -121,7 +121,7 @@ impl Submission for SubmissionService {
         let site = Arc::clone(&self.site);
         let in_flight_max = site.limits.stream_submissions_max as usize;
         let sender = Sender::from_request(&request);
-        // After the signal nothing more is read; what is in flight is still answered, then the stream ends.
+        // On shutdown, stop reading requests, answer those in flight, and then end the stream.
         let requests = request.into_inner().take_until(site.stop.stopped());
         let replies = requests.map(move |request| {
             let site = Arc::clone(&site);
@@ -131,32 +131,32 @@ impl Submission for SubmissionService {
                 Err(status) => future::Either::Right(future::ready(Err(status))),
             }
         });
-        // Only so many are read ahead of their answers: the rest waits in the caller's window.
+        // Limit the requests in flight. The rest wait in the caller's flow-control window.
         Ok(Response::new(Box::pin(replies.buffer_unordered(in_flight_max))))
     }
 }
 
 // ---- The gRPC service for programs that read: checkpoints, receipts, entries, and every document of the HTTP side
 
-/// Most entries of one message, and bytes of entries and of confidential bodies.
+/// The maximum number of entries in one message. `BUNDLE_BYTES_MAX` limits the size of its entries and of its bodies.
 const BUNDLE_ENTRIES_MAX: u64 = 256;
 const BUNDLE_BYTES_MAX: usize = 64 * 1024;
 
-/// Most bytes of a document; with its frame below the 4 MiB that gRPC clients take unless told otherwise.
+/// The maximum size of a document. With framing, it stays below the default 4 MiB limit of gRPC clients.
 const DOCUMENT_BYTES_MAX: usize = 4_000_000;
 
 /// The gRPC service `Reading`.
 #[derive(Debug, Clone)]
 pub(super) struct ReadingService {
     site: Arc<Site>,
-    /// The HTTP side's routes for programs, without what only browsers need.
+    /// The HTTP API's routes, without the layers that only browsers need.
     documents: Router,
 }
 
 impl ReadingService {
     pub(super) fn new(site: Arc<Site>) -> Self {
         let mut documents = Router::new();
-        // A stream of events never ends: `WatchCheckpoints` is for that.
+        // Exclude the endless event stream. gRPC clients use `WatchCheckpoints` instead.
         for (path, route) in openapi::routes().into_iter().filter(|(path, _)| *path != openapi::EVENTS) {
             documents = documents.route(path, route);
         }
@@ -165,7 +165,7 @@ impl ReadingService {
         Self { site, documents }
     }
 
-    /// The document at an address, as the HTTP side would give it to this caller.
+    /// Returns the document that the HTTP API would serve to this caller at `address`.
     async fn document(&self, address: &str, caller: Option<Caller>) -> Result<GetDocumentReply, Status> {
         let uri: Uri = address.parse().map_err(|error| Status::invalid_argument(format!("no address: {error}")))?;
         if !address.starts_with('/') || uri.authority().is_some() {
@@ -199,7 +199,7 @@ impl ReadingService {
         self.site.device_budgets.charge(caller(request), cost).map_err(Problem::into_grpc)
     }
 
-    /// The leaf a receipt is wanted for.
+    /// Resolves the leaf for which a receipt is requested.
     fn wanted_leaf(&self, what: Option<What>) -> Result<LeafIndex, Status> {
         match what {
             Some(What::Leaf(leaf)) => LeafIndex::new(leaf).map_err(|error| Status::invalid_argument(error.to_string())),

@@ -1,8 +1,9 @@
-//! What every HTTP answer has in common: its request's id, its caller's budget, its tag.
+//! Middleware common to all HTTP responses: request ids, rate limits and ETags.
 //!
-//! Limits are by *cost*, not by requests: a proof reads the disk, a full tile comes from anybody's cache. One address gets
-//! [`Limits::cost_per_second`](crate::config::Limits) and may save up a burst. Whole provinces stand behind one address of a mobile
-//! network, so that the defaults only stop what no crowd of readers does; a proxy in front knows better and switches them off.
+//! Rate limits count *cost* rather than requests, because a proof reads the disk while a full tile can come from any
+//! cache. Each address gets [`Limits::cost_per_second`](crate::config::Limits) and may accumulate a burst. Whole
+//! provinces can share one address on a mobile network, so the defaults only stop traffic that no crowd of real readers
+//! would produce. Behind a proxy, which can tell readers apart, they should be turned off.
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -23,9 +24,10 @@ use super::SiteState;
 use super::problem::Problem;
 use crate::server::{Caller, caller_network};
 
-/// Names the request in its answer, in problems and in the node's log.
+/// The header that identifies a request. The same id appears in problem documents and in the node's log.
 pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
-/// Addresses whose budgets are remembered. One that is forgotten starts anew, which costs less than memory without end.
+/// The maximum number of addresses whose budgets are tracked. A forgotten address gets a full budget, which is better
+/// than unbounded memory.
 const CALLERS_MAX: usize = 100_000;
 /// Bytes of a bundle or table that cost one unit, on top of the cost of the request.
 const BYTES_PER_UNIT: usize = 32 * 1024;
@@ -49,17 +51,17 @@ impl Requests {
     }
 }
 
-/// The id of the request that is being answered; none outside of one.
+/// Returns the id of the current request, or `None` outside of one.
 pub(crate) fn request_id() -> Option<String> {
     CURRENT.try_with(|current| format!("{:08x}", current.get())).ok()
 }
 
-/// Gives each request an id. It is this node's own: a caller's would let anybody write into our log.
+/// Gives each request an id. The caller's own id is never used, because that would let anyone write to our log.
 pub(crate) async fn identified(State(site): SiteState, request: Request, next: Next) -> Response {
     with_id(site.requests.next(), next.run(request)).await
 }
 
-/// Answers the request of this number, and names it in the answer.
+/// Runs `answering` with `number` as the request id, and adds the id to the response.
 pub(super) fn with_id(number: u64, answering: impl Future<Output = Response>) -> impl Future<Output = Response> {
     let named = answering.map(|mut response| {
         if let Some(id) = request_id().and_then(|id| HeaderValue::try_from(id).ok()) {
@@ -70,7 +72,7 @@ pub(super) fn with_id(number: u64, answering: impl Future<Output = Response>) ->
     CURRENT.scope(Cell::new(number), named)
 }
 
-/// What the router counts for a route, for answers with status 200 that do not pass it.
+/// The router's metrics for one route, for successful responses that bypass the router.
 pub(super) struct Counted {
     pub(super) route: &'static str,
     requests: Counter,
@@ -92,17 +94,17 @@ impl Counted {
     }
 }
 
-/// What a request costs, in units of "a small answer from memory".
+/// Returns the cost of a request to `route`. One unit is a small response from memory.
 pub(super) fn cost(route: &str) -> u32 {
     match route {
-        // Written by hand for caches: a copy of the whole ledger must be possible.
+        // These cacheable routes are cheap, so that copying the whole ledger stays possible.
         "/checkpoint" | "/tile/{*path}" | "/blake3/tile/{*path}" | "/site/{file}" => 1,
         "/admitted/leaves/{*path}" | "/admitted/tile/{*path}" => 1,
         "/api/v1/proofs/inclusion" | "/api/v1/proofs/consistency" | "/api/v1/receipts/{leaf}" => 5,
-        // A quorum is asked and a signature made: a key that asks without end slows all others.
+        // These need a quorum read and a signature, so one key that asks endlessly would slow everyone down.
         super::inquiry::INQUIRIES | super::drafts::DRAFTS => 50,
         "/api/v1/results" | "/api/v1/constituencies" | "/api/v1/stations" => 10,
-        // A state of the past is read whole; a page of the archive has a hundred notes to verify.
+        // These load a whole past state, or verify a hundred notes for a page of the archive.
         "/api/v1/changes" | "/api/v1/checkpoints" => 10,
         "/{lang}/tables/{file}" => 50,
         _ if route.starts_with("/{lang}") => 10,
@@ -110,7 +112,7 @@ pub(super) fn cost(route: &str) -> u32 {
     }
 }
 
-/// What callers may still spend.
+/// The remaining budget of each caller, as a token bucket.
 #[derive(Debug)]
 pub(crate) struct Budgets {
     per_second: f64,
@@ -145,7 +147,7 @@ impl Budgets {
         account.is_none_or(|(budget, since)| budget + since.elapsed().as_secs_f64() * self.per_second >= cost.into())
     }
 
-    /// Takes `cost` from a caller's budget, or says in how many seconds it will be there.
+    /// Takes `cost` from a caller's budget, or returns the number of seconds until it can be afforded.
     fn spend(&self, caller: IpAddr, cost: u32, now: Instant) -> Result<(), u32> {
         if self.per_second == 0.0 {
             return Ok(());
@@ -173,7 +175,7 @@ impl Budgets {
     }
 }
 
-/// Refuses what is beyond the caller's budget.
+/// Refuses a request that exceeds the caller's budget.
 pub(crate) async fn within_budget(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str);
     match site.budgets.charge(request.extensions().get().copied(), cost(route)) {
@@ -182,7 +184,7 @@ pub(crate) async fn within_budget(State(site): SiteState, request: Request, next
     }
 }
 
-/// What is refused before a handler is asked comes as plain text. A problem document takes its place, as for all other errors.
+/// Replaces a plain-text rejection, produced before any handler ran, with a problem document like all other errors.
 fn as_problem(answer: Response) -> Response {
     let status = answer.status();
     let media = answer.headers().get(header::CONTENT_TYPE).map(HeaderValue::as_bytes);
@@ -190,7 +192,7 @@ fn as_problem(answer: Response) -> Response {
     if status.is_client_error() && is_text { Problem::unreadable(status).into_response() } else { answer }
 }
 
-/// Whether the caller already has what this tag names (RFC 9110 §13.1.2: weak comparison, lists, `*`).
+/// Returns whether `If-None-Match` matches `tag` (RFC 9110 §13.1.2: weak comparison, lists, `*`).
 pub(crate) fn is_known(headers: &HeaderMap, tag: &str) -> bool {
     let opaque = |tag: &str| tag.trim().trim_start_matches("W/").to_owned();
     let wanted = opaque(tag);
@@ -202,7 +204,7 @@ pub(crate) fn is_known(headers: &HeaderMap, tag: &str) -> bool {
         .any(|known| known.trim() == "*" || opaque(known) == wanted)
 }
 
-/// The answer with its tag and how long it may be kept, or "not modified".
+/// Returns the response, or "not modified" if the caller has it, with the ETag and `Cache-Control` headers set.
 pub(crate) fn conditional(
     headers: &HeaderMap,
     tag: String,

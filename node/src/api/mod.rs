@@ -1,4 +1,4 @@
-//! The public interface: HTTP for readers, gRPC for programs, on one port.
+//! The public interface: HTTP for readers and gRPC for programs, on one port.
 //!
 //! | file | serves |
 //! |---|---|
@@ -7,32 +7,34 @@
 //! | `tiles` | `/tile/…`, `/blake3/tile/…`, `/tile/entries/…`, `/tile/confidential/…` (C2SP tlog-tiles) |
 //! | `bundles` | entry bundles: cached if small, streamed if large |
 //! | `tables` | `/{lang}/tables/{file}`: each table is built once and shared |
-//! | `tile_cache` | tiles in memory, for those addresses and for proofs |
-//! | `fast_path` | some of those at once, before the router |
+//! | `tile_cache` | the in-memory cache for tiles and proofs |
+//! | `fast_path` | cached tiles and proofs, before the router runs |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
 //! | `proofs` | `/api/v1/proofs/…`, `/api/v1/receipts/{leaf}` |
 //! | `figures` | `/api/v1/turnout`, `/api/v1/results`, `/api/v1/units/{station}` |
 //! | `custody` | `/api/v1/custody/…`: equipment |
 //! | `decisions` | `/api/v1/acts`, `/api/v1/cases`, `/api/v1/tables` |
 //! | `catalogue` | the definition, stations, lists of records (`tamga_site::record_index`) |
-//! | `admitted` | `/api/v1/admitted`, `/admitted/…`: was I identified, asked without saying who I am |
-//! | `inquiry` | `POST /api/v1/inquiries`: the signed question of a registry or a device about one voter |
-//! | `drafts` | `POST /api/v1/authors/{key}/drafts`: a number for a draft, and what the ledger would say of it |
-//! | `events` | `/api/v1/events`: checkpoints, turnout and protocols as they come |
-//! | `changes` | `/api/v1/changes`: what is new since a moment of the day |
+//! | `admitted` | `/api/v1/admitted`, `/admitted/…`: lets voters check their identification anonymously |
+//! | `inquiry` | `POST /api/v1/inquiries`: a registry's or device's signed inquiry about one voter |
+//! | `drafts` | `POST /api/v1/authors/{key}/drafts`: a sequence number for a draft, and a preview of its verdict |
+//! | `events` | `/api/v1/events`: a live stream of checkpoints, turnout and protocols |
+//! | `changes` | `/api/v1/changes`: changes since a given moment |
 //! | `address` | the site's public address, for QR codes and commands |
 //! | `openapi` | `/api/openapi.json`, and the table of routes it is checked against |
-//! | `middleware` | request ids, budgets, tags: what all answers have in common |
+//! | `middleware` | request ids, rate limits and ETags for all responses |
 //! | `capacity`, `quota`, `metering` | limits on the memory and threads that readers use at once |
 //! | `caching` | keeps made-up addresses out of shared caches |
 //! | [`peer`] | the gRPC service for the other nodes |
 //! | `grpc` | the gRPC services for authors and readers |
-//! | `submit` | their call `Submit`, past the router |
+//! | `submit` | the gRPC call `Submit`, bypassing the router |
 //! | `receipts` | the gRPC service for devices that need many receipts at once |
-//! | `problem` | every error, as RFC 9457 says |
+//! | `problem` | errors, as RFC 9457 problem documents |
 //!
-//! Invariants: nothing beyond the latest published checkpoint is served; confidential bodies only once it covers the
-//! Voting seal, and of class V only; what goes wrong inside is told to the operator, not to the caller.
+//! Invariants:
+//! - Nothing beyond the latest published checkpoint is served.
+//! - Confidential bodies are only served once that checkpoint covers the Voting seal, and only those of class V.
+//! - The details of internal failures go to the operator's log, never to the caller.
 
 pub(crate) mod address;
 mod admitted;
@@ -102,14 +104,14 @@ use problem::Problem;
 use tamga_site::moments::Moments;
 use tamga_site::record_index::RecordIndex;
 
-/// Longest gRPC message from outside: a submission (about 75 KiB) with room for its frame.
+/// The maximum size of an incoming gRPC message: a submission (about 75 KiB) plus framing.
 const REQUEST_BYTES_MAX: usize = 128 * 1024;
-/// Longest gRPC message of a reader: 256 record ids, or an address.
+/// The maximum size of a reader's gRPC message, which holds up to 256 record ids or one address.
 const READ_REQUEST_BYTES_MAX: usize = 16 * 1024;
-/// How often gRPC's health is brought up to date.
+/// How often the gRPC health status is updated.
 const HEALTH_EVERY: Duration = Duration::from_secs(1);
 
-/// What the handlers stand on.
+/// The state shared by all public handlers.
 #[derive(Debug)]
 pub struct Site {
     pub(crate) core: Arc<Core>,
@@ -118,14 +120,14 @@ pub struct Site {
     limits: Limits,
     stop: Stop,
     pub(crate) record_index: Arc<RecordIndex>,
-    /// Changes whenever the lists have grown: how many entries they cover.
+    /// The number of entries that the lists cover, updated whenever they grow.
     covered: watch::Sender<u64>,
     pub(crate) moments: Arc<Moments>,
-    /// The same, as the pages see it.
+    /// The view of this state that the page renderer uses.
     pub(crate) pages: Arc<tamga_site::Site>,
     requests: middleware::Requests,
     budgets: middleware::Budgets,
-    /// A second account of each address, for the gRPC calls of polling devices, which may share it with readers.
+    /// A separate budget per address for the gRPC calls of polling devices, which may share an address with readers.
     device_budgets: middleware::Budgets,
     capacity: capacity::Capacity,
     address: Option<PublicAddress>,
@@ -138,7 +140,8 @@ pub struct Site {
 pub(crate) type SiteState = State<Arc<Site>>;
 
 impl Site {
-    /// The public side of a core, with a task that keeps its lists. `stop` ends it, and answers that would go on for ever.
+    /// Creates the public interface of a core, and starts the task that maintains its lists. `stop` ends that task and
+    /// any endless responses.
     #[must_use]
     pub fn new(
         core: Arc<Core>,
@@ -193,18 +196,20 @@ impl Site {
             bundles: bundles::BundleCache::default(),
             tables: tables::TableCache::default(),
         });
-        // A record that makes them panic costs the lists of records, on all nodes alike, and no node.
+        // Run it as a non-essential task. A record that made it panic would do so on every node, and must not stop
+        // them.
         let lists = Arc::clone(&site);
         site.core.supervisor().side("site lists", &site.stop, move || Arc::clone(&lists).keep_lists());
         site
     }
 
-    /// A node that has read damage in its ledger serves nothing out of it until it is repaired.
+    /// Fails if this node has found damage in its ledger. Nothing is served from it until it is repaired.
     pub(crate) fn serves(&self) -> Result<(), Problem> {
         if self.core.is_damaged() { Err(Problem::damaged()) } else { Ok(()) }
     }
 
-    /// The leaf of a record. A node whose read has failed does not say that there is no such record.
+    /// Looks up a record's leaf. After a failed read, reports the damage instead of claiming that the record does not
+    /// exist.
     fn lookup(&self, id: &RecordId) -> Result<LeafIndex, Problem> {
         self.core.lookup(id).ok_or_else(|| self.serves().err().unwrap_or_else(Problem::no_such_record))
     }
@@ -219,7 +224,7 @@ impl Site {
         Ok(self.published()?.checkpoint.size)
     }
 
-    /// Whether the lists have come up to a checkpoint. To be asked before something is looked for.
+    /// Returns whether the lists have caught up with a checkpoint. Call this before searching them.
     fn has_read(&self, published: &Published) -> bool {
         self.record_index.now().has_read(published.checkpoint.size)
     }
@@ -273,7 +278,7 @@ impl Site {
                 match advanced {
                     Ok(true) => continue,
                     Ok(false) => {}
-                    // The ledger's own checks stop the node if its files are damaged; lists only stay behind.
+                    // The ledger's own checks handle damaged files. The lists merely fall behind.
                     Err(error) => tracing::warn!(%error, "the lists of published records cannot be continued now"),
                 }
             }
@@ -284,8 +289,8 @@ impl Site {
         }
     }
 
-    /// One step towards `published`, and whether there is more; and the size at which the lists were last saved. They
-    /// begin with their file when that size is not known yet. Blocks.
+    /// Advances the lists one step towards `published`. Returns whether more remains, and the size at which they were
+    /// last saved. If `saved` is `None`, the lists are first loaded from their file. Blocks.
     fn advance_lists(&self, published: TreeSize, saved: Option<u64>) -> (Result<bool, StoreError>, u64) {
         let ((disk, path, every), store, lists) = (self.core.lists_file(), self.core.store(), &self.record_index);
         let saved = saved.unwrap_or_else(|| {
@@ -302,25 +307,25 @@ impl Site {
         (advanced, size)
     }
 
-    /// How long a caller may wait who asked for `wait_ms`; 0 leaves it to the node.
+    /// Caps the caller's `wait_ms`. Returns `None` for 0, which selects the node's default.
     fn wait(&self, wait_ms: u32) -> Option<Duration> {
         (wait_ms > 0).then(|| Duration::from_millis(u64::from(wait_ms.min(self.limits.wait_ms_max))))
     }
 }
 
-/// Answers that need neither the router nor a thread that may block.
+/// Creates the fast path for responses that need neither the router nor a blocking thread.
 pub(crate) fn quick(site: &Arc<Site>) -> Arc<fast_path::FastPath> {
     Arc::new(fast_path::FastPath::new(Arc::clone(site)))
 }
 
-/// Everything on the public port.
+/// Returns the router for everything on the public port.
 pub fn router(site: &Arc<Site>) -> Router {
     let reading = CorsLayer::new()
         .allow_origin(Any)
         .allow_methods([Method::GET, Method::HEAD])
         .allow_headers([header::ACCEPT, header::IF_NONE_MATCH])
         .expose_headers(Any)
-        // Every origin gets the same answer: a cache need not keep one for each.
+        // Every origin gets the same response, so caches need not store one per origin.
         .vary(Vary::list([]))
         .max_age(Duration::from_secs(86_400));
     let mut pages = Router::new().route("/api/", get(index));
@@ -328,7 +333,8 @@ pub fn router(site: &Arc<Site>) -> Router {
         pages = pages.route(path, route);
     }
     let pages = pages
-        // Before the layers: a browser's preflight (OPTIONS) is no method that a route has, and CORS has to see it.
+        // Set this before the layers. No route accepts a browser's preflight (OPTIONS), and the CORS layer has to see
+        // it.
         .method_not_allowed_fallback(wrong_method)
         .layer(from_fn_with_state(Arc::clone(site), middleware::within_budget))
         .layer(from_fn(caching::uncached_if_made_up))
@@ -345,7 +351,8 @@ pub fn router(site: &Arc<Site>) -> Router {
         .layer(from_fn_with_state(Arc::clone(site), middleware::identified))
 }
 
-/// Texts. Hashes and signed bytes do not become smaller, and what tiles look like on the wire is C2SP's.
+/// Selects text responses for compression. Hashes and signed bytes do not compress, and C2SP fixes the wire format of
+/// tiles.
 fn worth_compressing() -> impl Predicate {
     DefaultPredicate::new()
         .and(NotForContentType::const_new("application/octet-stream"))
@@ -399,7 +406,8 @@ fn health(site: &Arc<Site>) -> HealthReporter {
     reporter
 }
 
-/// Of each service, and of the nameless one: that stands for the whole server, and balancers ask for it.
+/// Sets the health of each service, and of the empty name, which represents the whole server and is what load balancers
+/// check.
 async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
     for (service, serves) in [
         ("", is_ready),
@@ -412,7 +420,7 @@ async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
     }
 }
 
-/// Bounds the time until an answer begins, and counts.
+/// Limits the time until a response starts, and records the request's metrics.
 async fn bounded(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();
     let grpc = is_grpc(&request);
@@ -459,7 +467,7 @@ async fn index(State(site): SiteState) -> String {
     )
 }
 
-/// The query's parameters; each may stand once, and only those in `known`.
+/// Parses the query parameters, rejecting repeated ones and any that are not in `known`.
 fn parameters(uri: &Uri, known: &[&str]) -> Result<BTreeMap<String, String>, Problem> {
     let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri)
         .map_err(|_| Problem::bad_parameter("the query string cannot be read".to_owned()))?;
@@ -476,7 +484,7 @@ fn parameters(uri: &Uri, known: &[&str]) -> Result<BTreeMap<String, String>, Pro
     Ok(found)
 }
 
-/// A decimal number out of a path or a query.
+/// Parses a decimal number from a path or a query.
 fn number(name: &str, text: &str) -> Result<u64, Problem> {
     let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| digits).ok_or_else(|| {

@@ -1,8 +1,8 @@
 //! The table of HTTP routes, and the OpenAPI document that describes them.
 //!
-//! The document is written by hand (`node/site/src/openapi.json`, because mirrors have it too): what a stranger needs is a
-//! sentence, not a type's name. A test holds the two together route by route; other people's tools hold the document against a
-//! running node (`.ci/run`).
+//! The document is written by hand, because readers need explanations rather than type names. It is in
+//! `node/site/src/openapi.json` because mirrors serve it too. A test compares it with the routes, and third-party tools
+//! check it against a running node (`.ci/run`).
 
 use std::sync::Arc;
 
@@ -17,10 +17,10 @@ use super::{
     figures, inquiry, middleware, proofs, tiles,
 };
 
-/// The one address whose answer does not end.
+/// The only route whose response never ends.
 pub(crate) const EVENTS: &str = "/api/v1/events";
 
-/// Every HTTP address for programs, with its handler.
+/// Returns every route of the HTTP API with its handler.
 pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     vec![
         ("/checkpoint", get(checkpoint::note)),
@@ -86,14 +86,14 @@ mod tests {
 
     #[test]
     fn every_route_is_described_and_nothing_else() {
-        // Axum's name of a rest of a path, and OpenAPI's.
+        // axum writes a wildcard as `{*path}`, and OpenAPI as `{path}`.
         let served: BTreeSet<String> = routes().iter().map(|(path, _)| path.replace("{*", "{")).collect();
         let document = described();
         let documented: BTreeSet<String> = document["paths"].as_object().unwrap().keys().cloned().collect();
         assert_eq!(served, documented);
     }
 
-    /// Who asks for an address that there is not is sent to this list.
+    /// The response for an unknown address points to this list.
     #[test]
     fn the_short_list_at_api_leaves_out_no_route() {
         let list = include_str!("index.txt");

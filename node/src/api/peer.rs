@@ -1,5 +1,5 @@
-//! The services for other nodes: consensus' own, and this crate's `Peer` adapted to the core. The caller's node id comes
-//! from its certificate ([`PeerIdentity`]), never from a message.
+//! The gRPC services for other nodes: the consensus service, and this crate's services, which call the core. The
+//! caller's node id always comes from its certificate ([`PeerIdentity`]), never from a message.
 
 use std::sync::Arc;
 
@@ -28,10 +28,10 @@ use crate::proto::{
     OfferCosignatureReply, OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
 };
 
-/// Longest message of this service: forwarded records come in bundles of about a megabyte.
+/// The maximum message size. Forwarded records arrive in groups of about a megabyte.
 const MESSAGE_BYTES_MAX: usize = 8 << 20;
 
-/// Everything on the port for nodes.
+/// Returns the router for everything on the peer port.
 pub fn router(core: &Arc<Core>) -> Router {
     let peer = PeerServer::new(Service { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let numbers = NumbersServer::new(Service { core: Arc::clone(core) });
@@ -42,8 +42,8 @@ pub fn router(core: &Arc<Core>) -> Router {
     services.layer(from_fn_with_state(Arc::clone(core), in_force))
 }
 
-/// Refuses callers that are no nodes, or were removed. TLS has refused such connections already; this holds for those
-/// under way as well, and where a simulation has no TLS.
+/// Refuses callers that are not nodes or have been removed. TLS already refuses new connections from them. This also
+/// covers existing connections, and simulations without TLS.
 async fn in_force(State(core): State<Arc<Core>>, request: HttpRequest, next: Next) -> HttpResponse {
     let identity = request.extensions().get::<PeerIdentity>().copied();
     match identity {
@@ -59,7 +59,7 @@ struct Service {
     core: Arc<Core>,
 }
 
-/// The node at the other end.
+/// Returns the authenticated id of the calling node.
 fn caller<T>(request: &Request<T>) -> Result<u32, Status> {
     let identity = request.extensions().get::<PeerIdentity>();
     identity

@@ -1,4 +1,5 @@
-//! Errors as RFC 9457 problem documents: one type a situation, a sentence about what to do, and nothing of the inside.
+//! Errors as RFC 9457 problem documents. Each situation has its own type and a sentence on what to do, and none reveals
+//! internal details.
 
 use std::fmt::Display;
 
@@ -12,7 +13,7 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 use super::middleware;
 use crate::core::ReceiptError;
 
-/// What a caller is told.
+/// An error response for a caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Problem {
     pub(crate) status: StatusCode,
@@ -20,7 +21,7 @@ pub(crate) struct Problem {
     pub(crate) slug: &'static str,
     pub(crate) title: &'static str,
     pub(crate) detail: String,
-    /// When asking again makes sense, in seconds.
+    /// How long to wait before retrying, in seconds.
     pub(crate) retry_after_s: Option<u32>,
 }
 
@@ -45,7 +46,7 @@ impl Problem {
     }
 
     pub(crate) fn wrong_method(method: &Method) -> Self {
-        // Two addresses take questions that must not stand in an address.
+        // Two routes use POST, because their requests must not appear in a URL.
         let way = if matches!(*method, Method::GET | Method::HEAD) {
             "this address takes a POST; /api/openapi.json has its body"
         } else {
@@ -55,7 +56,7 @@ impl Problem {
         Self::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "Not a way to use this address", detail)
     }
 
-    /// What is refused before a handler is asked.
+    /// Creates the problem for a request that was rejected before reaching a handler.
     pub(crate) fn unreadable(status: StatusCode) -> Self {
         let detail =
             "The request cannot be read: its address is no UTF-8 behind the percent signs, or its body is too long.";
@@ -116,8 +117,8 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
-    /// The same, if this node has read all that is published. After a start it reads the ledger anew: until then, what is
-    /// missing in its lists may well be there.
+    /// Keeps this problem if the node has indexed everything published, and otherwise asks the caller to retry. The
+    /// lists are rebuilt after a restart, and until then a missing item may well exist.
     pub(crate) fn if_all_is_read(self, read: bool) -> Self {
         if read {
             return self;
@@ -201,7 +202,7 @@ impl Problem {
         Self::new(StatusCode::GATEWAY_TIMEOUT, "too-slow", "Too slow", detail).retry(2)
     }
 
-    /// A failure inside: the operator gets the reason, the caller a way out.
+    /// Logs an internal failure for the operator, and tells the caller to try another node.
     pub(crate) fn internal(reason: &impl Display) -> Self {
         tracing::error!(%reason, request = middleware::request_id(), "a public request failed inside");
         let detail = "This node cannot read its ledger now. Every other node holds the same ledger: ask another one.";
@@ -219,7 +220,7 @@ impl Problem {
         }
     }
 
-    /// The same for gRPC.
+    /// Converts the problem to a gRPC status.
     pub(crate) fn into_grpc(self) -> tonic::Status {
         tonic::Status::new(grpc_code(self.status), self.detail)
     }
@@ -237,7 +238,7 @@ const fn grpc_code(status: StatusCode) -> tonic::Code {
     }
 }
 
-/// What an answer over HTTP that is not the document says, for gRPC. An address that no route has comes without a body.
+/// Converts an HTTP error response to a gRPC status. The response for an unknown route has no body.
 pub(crate) fn grpc_status(status: StatusCode, body: &[u8], address: &str) -> tonic::Status {
     let problem: Value = serde_json::from_slice(body).unwrap_or_default();
     let shown: String = address.chars().take(80).collect();
@@ -268,13 +269,13 @@ impl IntoResponse for Problem {
     }
 }
 
-/// A leaf index out of a number that was asked for.
+/// Converts a requested number to a leaf index within the published tree.
 pub(crate) fn leaf(index: u64, published: TreeSize) -> Result<LeafIndex, Problem> {
     let leaf = LeafIndex::new(index).map_err(|_| Problem::not_published(index, published))?;
     leaf.within(published).map_err(|_| Problem::not_published(index, published))
 }
 
-/// A tree size out of a number that was asked for.
+/// Converts a requested number to a tree size no larger than the published one.
 pub(crate) fn size(size: u64, published: TreeSize) -> Result<TreeSize, Problem> {
     let beyond = || Problem::size_not_published(size, published);
     TreeSize::new(size).ok().filter(|size| *size <= published).ok_or_else(beyond)

@@ -33,8 +33,8 @@ pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Respon
     Ok(cached(proof, asked.named))
 }
 
-/// The same out of memory, for `fast_path`: JSON, and how long it may be kept. None if a tile is not in memory, or anything
-/// is wrong with the question; then no proof was begun.
+/// Builds an inclusion proof from memory for `fast_path`, and returns its JSON and `Cache-Control` value. Returns
+/// `None`, before computing anything, if a tile is not cached or the request is invalid.
 pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, &'static str)> {
     let asked = inclusion_asked(site, uri).ok()?;
     let proof = asked.prove(&Tiles::kept(site, &asked.places(), asked.published.size)?).ok()?;
@@ -43,16 +43,16 @@ pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, 
     Some((json, cache_of(asked.named)))
 }
 
-/// Two paths of 23 hashes, at eight million entries, with room.
+/// The buffer size for a response. It comfortably holds two paths of 23 hashes, as needed for eight million entries.
 const ANSWER_BYTES: usize = 4 << 10;
 
-/// What is asked for.
+/// A validated request for an inclusion proof.
 struct Asked {
     leaf: LeafIndex,
     size: TreeSize,
     /// Whether the caller named the size.
     named: bool,
-    /// What is published now.
+    /// The latest published tree head.
     published: TreeHead,
 }
 
@@ -72,7 +72,8 @@ fn inclusion_asked(site: &Site, uri: &Uri) -> Result<Asked, Problem> {
     Ok(Asked { leaf, size, named: given.contains_key("size"), published: head })
 }
 
-/// Written field by field: a value in between would be a text of its own for each of some fifty hashes.
+/// An inclusion proof, serialised directly. A JSON value in between would allocate a string for each of about fifty
+/// hashes.
 #[derive(Serialize)]
 struct Inclusion {
     blake3: Side<Blake3Tree>,
@@ -96,7 +97,7 @@ impl<H> Serialize for Side<H> {
 }
 
 impl Asked {
-    /// What the proof is about.
+    /// Returns the tree positions that the proof concerns.
     const fn places(&self) -> [u64; 2] {
         [self.leaf.get(), self.size.get()]
     }
@@ -114,7 +115,7 @@ impl Asked {
     fn prove_in<H: StoredTree>(&self, tiles: &ProofTiles<H>, published: Hash) -> Result<Side<H>, NoProof> {
         let mut hashes = tiles.hashes(self.size);
         let proof = prove_inclusion::<H, _>(&mut hashes, self.leaf, self.size)?;
-        // Most ask for the published size, whose root a quorum has signed.
+        // Most requests are for the published size, whose signed root need not be recomputed.
         let root = match self.size == self.published.size {
             true => published,
             false => root_at::<H, _>(&mut hashes, self.size).map_err(ProveError::Read)?,
@@ -132,7 +133,7 @@ struct Tiles {
 }
 
 impl Tiles {
-    /// Those for proofs about `places`, if all are in memory.
+    /// Returns the tiles for proofs about `places`, if all are in memory.
     fn kept(site: &Site, places: &[u64], published: TreeSize) -> Option<Self> {
         let cache = &site.tile_cache;
         Some(Self {
@@ -141,7 +142,7 @@ impl Tiles {
         })
     }
 
-    /// As [`kept`](Self::kept), or read where reading may block.
+    /// Like [`kept`](Self::kept), but reads missing tiles on a blocking thread.
     async fn fetch<const N: usize>(site: &Site, places: [u64; N], published: TreeSize) -> Result<Self, Problem> {
         if let Some(kept) = Self::kept(site, &places, published) {
             return Ok(kept);
@@ -198,7 +199,7 @@ fn cached(proof: impl Serialize, named: bool) -> Response {
     ([(header::CACHE_CONTROL, cache_of(named))], Json(proof)).into_response()
 }
 
-/// A proof between sizes that its address names never changes.
+/// Returns the `Cache-Control` value. A proof for sizes that the URL specifies never changes.
 const fn cache_of(named: bool) -> &'static str {
     if named { tiles::IMMUTABLE } else { "no-cache" }
 }

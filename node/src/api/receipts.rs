@@ -1,4 +1,4 @@
-//! The gRPC service `Receipts`: many at once, for a device that comes back from an outage.
+//! The gRPC service `Receipts`, which returns many receipts at once for a device that was offline.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,11 +19,11 @@ use crate::core::Published;
 use crate::proto::receipts_server::Receipts;
 use crate::proto::{GetReceiptsReply, GetReceiptsRequest};
 
-/// Most records of one request.
+/// The maximum number of records in one request.
 const RECORDS_MAX: usize = 256;
-/// Records of a request that cost one unit.
+/// The number of requested records that cost one unit.
 const RECORDS_PER_UNIT: usize = 4;
-/// When an answer has so many bytes, nothing is added to it. gRPC clients take 4 MiB unless told otherwise.
+/// No more receipts are added once a reply reaches this size. gRPC clients accept 4 MiB by default.
 const REPLY_BYTES: usize = 1 << 20;
 
 /// The gRPC service `Receipts`.
@@ -75,7 +75,7 @@ impl Receipts for ReceiptsService {
     }
 }
 
-/// Receipts of leaves that the checkpoint covers, until they have [`REPLY_BYTES`]. Blocks.
+/// Builds receipts for leaves that the checkpoint covers, until their size reaches [`REPLY_BYTES`]. Blocks.
 fn many(
     cache: &TileCache,
     store: &Store,
@@ -102,8 +102,10 @@ fn many(
     Ok(receipts)
 }
 
-/// A device's records of some hours lie in few tiles. In memory these have the hashes between; made anew for each proof,
-/// the hashes took a quarter of a node's time when all stations asked.
+/// Builds an inclusion proof from the tile cache.
+///
+/// A device's records from a few hours fall into few tiles, whose inner hashes are cached. Recomputing them for each
+/// proof took a quarter of a node's time when all stations asked at once.
 fn prove<H: StoredTree>(
     cache: &TileCache,
     store: &Store,

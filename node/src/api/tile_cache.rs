@@ -1,9 +1,9 @@
-//! Tiles in memory, as readers want them: the bytes, and the hashes above them.
+//! An in-memory cache of hash tiles and of the subtree hashes inside them.
 //!
-//! On a result night all readers ask for the same few thousand tiles, and a proof asks for hashes *inside* tiles, each of which
-//! would have to be hashed together from up to 128 others. What is kept here was checked by the store when it was read, and a
-//! full tile never changes; a partial one is kept only if it is that of the published size. What is not here is read where
-//! reading may block. Losing all of it costs time.
+//! On election night, all readers request the same few thousand tiles. Proofs also need hashes *inside* tiles, each of
+//! which would otherwise be computed from up to 128 others. The store verifies each tile when it is read, and a full
+//! tile never changes. A partial tile is only cached if it belongs to the published size. Cache misses are read on a
+//! blocking thread, so losing the cache only costs time.
 
 use std::marker::PhantomData;
 use std::num::NonZeroUsize;
@@ -17,20 +17,22 @@ use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, Ti
 
 /// Hash tiles kept: 10 KiB each, 10 MiB in total; enough for both trees over 130,000 entries.
 const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
-/// Lower subtrees are hashed when they are asked for: four hashes for a proof, and three quarters less to keep.
+/// The lowest cached subtree height. Lower ones are hashed on demand, which costs four hashes per proof and saves three
+/// quarters of the memory.
 const HEIGHT_KEPT_MIN: u8 = 3;
 
 /// A hash tile and the hashes of the larger complete subtrees inside it.
 #[derive(Debug)]
 pub(super) struct Tile {
-    /// As on the wire.
+    /// The tile's bytes, as served.
     pub(super) bytes: Bytes,
-    /// From the one hash over a full tile down to [`HEIGHT_KEPT_MIN`], row after row ([`row_start`]). They lie in one
-    /// piece because a proof reads one of each row, and waits for memory at each pointer that it follows.
+    /// The subtree hashes, row by row ([`row_start`]), from the root of a full tile down to [`HEIGHT_KEPT_MIN`]. They
+    /// are contiguous because a proof reads one from each row, and every pointer followed would be a memory stall.
     above: [Hash; row_start(HEIGHT_KEPT_MIN - 1)],
 }
 
-/// Where the hashes of this height begin in [`Tile::above`]: each row has room for one more than all rows above it.
+/// Returns where the hashes of this height start in [`Tile::above`]. Each row holds one more hash than all higher rows
+/// together.
 const fn row_start(height: u8) -> usize {
     (1 << (TILE_HEIGHT - height)) - 1
 }
@@ -46,7 +48,8 @@ impl Tile {
         Self { bytes: bytes.into(), above }
     }
 
-    /// The hash over `2^height` of the tile's hashes, the `place`-th such; none where the tile does not reach.
+    /// Returns the hash of subtree number `place` among those of `2^height` hashes, or `None` if it extends beyond the
+    /// tile.
     fn hash<H: StoredTree>(&self, height: u8, place: usize) -> Option<Hash> {
         match height {
             0 => self.bytes.as_chunks::<32>().0.get(place).copied().map(Hash::new),
@@ -61,7 +64,7 @@ impl Tile {
     }
 }
 
-/// What is kept of both trees.
+/// The cached hash tiles of both trees.
 #[derive(Debug)]
 pub(super) struct TileCache {
     tiles: Mutex<LruCache<(&'static str, TilePath), Arc<Tile>>>,
@@ -74,12 +77,13 @@ impl Default for TileCache {
 }
 
 impl TileCache {
-    /// A hash tile, if it is here.
+    /// Returns a hash tile if it is cached.
     pub(super) fn kept<H: StoredTree>(&self, path: &TilePath) -> Option<Arc<Tile>> {
         self.tiles.lock().get(&(H::NAME, *path)).map(Arc::clone)
     }
 
-    /// A hash tile, from the store if it is not here. `published` says which partial tiles many will ask for. May block.
+    /// Returns a hash tile, reading it from the store on a miss. `published` determines which partial tiles are worth
+    /// caching. May block.
     pub(super) fn tile<H: StoredTree>(
         &self,
         store: &Store,
@@ -98,7 +102,7 @@ impl TileCache {
         Ok(tile)
     }
 
-    /// The tiles at `paths`, if all are here.
+    /// Returns the tiles at `paths`, if all are cached.
     fn kept_all<H: StoredTree>(&self, paths: &[TilePath]) -> Option<Vec<(TilePath, Arc<Tile>)>> {
         let mut tiles = self.tiles.lock();
         paths.iter().map(|path| Some((*path, Arc::clone(tiles.get(&(H::NAME, *path))?)))).collect()
@@ -136,14 +140,14 @@ impl<H: StoredTree> ProofTiles<H> {
         Ok(Self::new(tiles, published))
     }
 
-    /// The subtrees' hashes of the tree of `size` entries.
+    /// Returns a reader for the subtree hashes of the tree with `size` entries.
     pub(super) const fn hashes(&self, size: TreeSize) -> Hashes<'_, H> {
         Hashes { tiles: self, size }
     }
 }
 
-/// Where the hashes of proofs about `places` are: on each level of tiles in the tile above the place. A sibling of a
-/// subtree lies in one tile with it, and so do the subtrees that end at a size.
+/// Returns the tiles needed for proofs about `places`: on each level, the tile above each place. A subtree's sibling is
+/// in the same tile, and so are the subtrees that end at a given size.
 fn paths(places: &[u64], published: TreeSize) -> Vec<TilePath> {
     let mut paths = Vec::new();
     for level in (0_u8..).take_while(|level| published.get() >> (level * TILE_HEIGHT) > 0) {
@@ -156,7 +160,7 @@ fn paths(places: &[u64], published: TreeSize) -> Vec<TilePath> {
     paths
 }
 
-/// Subtrees' hashes of the tree of one size.
+/// Reads the subtree hashes of the tree of one size.
 pub(super) struct Hashes<'a, H> {
     tiles: &'a ProofTiles<H>,
     size: TreeSize,
@@ -173,8 +177,8 @@ impl<H: StoredTree> HashReader for Hashes<'_, H> {
         }
         let height = level % TILE_HEIGHT;
         let first = index << height; // fits: index < size >> level
-        // The published tree's tile begins with what a smaller tree's has, and it is the one that is kept: a reader's checkpoint
-        // is some seconds old on a night when records come in.
+        // Use the published tree's tile, which is the cached one and starts with the smaller tree's hashes. While
+        // records are arriving, a reader's checkpoint is usually a few seconds old.
         let path = TilePath::in_tree(TileKind::Hashes(level / TILE_HEIGHT), first / TILE_WIDTH, self.tiles.published);
         let path = path.ok_or_else(outside)?;
         let tile = self.tiles.tiles.iter().find(|(at, _)| *at == path).map(|(_, tile)| tile);
@@ -195,7 +199,7 @@ mod tests {
 
     use super::*;
 
-    /// The hashes above a tile are those that the ledger's own reader hashes together, at every size around a tile's edges.
+    /// The cached inner hashes match those of the ledger's own reader, at every size around a tile's edges.
     #[test]
     fn hashes_inside_tiles_are_those_of_the_tree() {
         fn compare<H: StoredTree>(count: u64) {
@@ -227,7 +231,7 @@ mod tests {
             }
             let root = root_at::<H, _>(&mut tiles(&[count]).hashes(size), size).unwrap();
             assert_eq!(root, root_at::<H, _>(&mut expected, size).unwrap());
-            // A smaller tree out of the same tiles, up to its edge and not beyond.
+            // The same tiles serve a smaller tree, up to its edge and no further.
             for smaller in (1..count).step_by(13) {
                 let tiles = tiles(&[smaller - 1, smaller, count]);
                 let (smaller, last) = (TreeSize::new(smaller).unwrap(), LeafIndex::new(smaller - 1).unwrap());

@@ -1,7 +1,7 @@
-//! Tiles of both trees, entry bundles and bundles of confidential bodies (C2SP tlog-tiles).
+//! Serves the tiles of both trees, entry bundles and bundles of confidential bodies (C2SP tlog-tiles).
 //!
-//! Full tiles never change and may be cached for ever. Of a partial tile the asked width is served as long as it lies
-//! within the published checkpoint, also after the tile has become full.
+//! Full tiles never change and may be cached forever. A partial tile is served at any requested width within the
+//! published checkpoint, even after the tile has become full.
 
 use std::sync::Arc;
 
@@ -18,9 +18,9 @@ use super::problem::Problem;
 use super::{Site, SiteState, bundles};
 use crate::server::Caller;
 
-/// For what never changes.
+/// The `Cache-Control` value for responses that never change.
 pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
-/// For partial tiles: they stay right, but are soon not asked for any more.
+/// The `Cache-Control` value for partial tiles, which stay valid but are soon no longer requested.
 const PARTIAL: &str = "public, max-age=3600";
 
 /// `GET /tile/{*path}`.
@@ -47,7 +47,7 @@ pub(crate) async fn sha256(
     }
 }
 
-/// A hash tile: out of memory, or from where reading may block.
+/// Serves a hash tile from the cache, or reads it on a blocking thread.
 async fn hashes<H: StoredTree>(site: &Site, tile: &TilePath, published: TreeSize) -> Result<Response, Problem> {
     let (tile_cache, path) = (Arc::clone(&site.tile_cache), *tile);
     let found = match tile_cache.kept::<H>(tile) {
@@ -68,7 +68,7 @@ pub(crate) async fn blake3(State(site): SiteState, Path(path): Path<String>) -> 
     hashes::<Blake3Tree>(&site, &tile, published).await
 }
 
-/// A tile that lies within the published checkpoint.
+/// Parses a tile path and checks that the tile is within the published checkpoint.
 pub(crate) fn parse(path: &str, published: TreeSize) -> Result<TilePath, Problem> {
     let tile: TilePath = format!("tile/{path}")
         .parse()
@@ -96,12 +96,12 @@ pub(super) fn headers(tile: &TilePath) -> [(HeaderName, &'static str); 2] {
     [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, cache_of(tile))]
 }
 
-/// How long a tile may be kept.
+/// Returns the `Cache-Control` value for a tile.
 pub(crate) fn cache_of(tile: &TilePath) -> &'static str {
     if tile.width() == TileWidth::Full { IMMUTABLE } else { PARTIAL }
 }
 
-/// The class V bodies beside the entries of a bundle, each behind its length; length 0 where there is none.
+/// Builds a bundle of the entries' class V bodies, each with a length prefix. An entry without one has length 0.
 fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
     let first = tile.index() * TILE_WIDTH;
     let (mut bundle, mut bodies) = (Vec::new(), store.bodies());
@@ -116,7 +116,7 @@ fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreE
     Ok(bundle)
 }
 
-/// The confidential body of an entry if its class is one that the Voting seal makes public; else nothing.
+/// Returns an entry's confidential body if the Voting seal makes its class public, and otherwise an empty one.
 pub(crate) fn public_body(store: &Store, leaf: LeafIndex) -> Result<Vec<u8>, StoreError> {
     store.confidential(leaf).map(public)
 }

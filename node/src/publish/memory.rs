@@ -110,8 +110,8 @@ impl Memory {
             // A crash here leaves either no file or a complete one, and nothing has been signed yet.
             disk.replace(path, &first_bytes(key)).map_err(io("create"))?;
         }
-        // The process that created it may have crashed before the folder was synced. Without the sync a power loss could
-        // remove the file, and with it what the key has signed.
+        // The process that created the file may have crashed before the folder was synced. Without this sync, a power
+        // loss could remove the file, and with it the record of what the key has signed.
         disk.sync_dir(path.parent().unwrap_or_else(|| Path::new("."))).map_err(io("sync the folder of"))?;
         let file: Arc<dyn DiskFile> = Arc::from(disk.open(path, Open::ReadWrite).map_err(io("open"))?);
         let slots = [read_slot(file.as_ref(), 0), read_slot(file.as_ref(), 1)];
@@ -122,12 +122,12 @@ impl Memory {
         if newest.key != key {
             return Err(damaged("the cosigning memory belongs to another cosigner key; keep it with that key"));
         }
-        // An earlier process may have written this slot and died before the sync, or failed to sync it. From here on the
-        // same text may be signed without being written again, so it has to be durable now.
+        // An earlier process may have written this slot without syncing it. From now on the same text may be signed
+        // without another write, so the slot must be made durable here.
         Write { file: Arc::clone(&file), slot: newest }.perform().map_err(io("write again"))?;
         let signed = (newest.counter > 0).then_some(newest.signed);
-        // After a recovery to an earlier size, or with a ledger restored from a backup and filled by others, the ledger may
-        // not contain what this key has signed. It is compared before the key signs again.
+        // After a recovery to an earlier size, or a restore from backup, the ledger may not contain what this key has
+        // signed. The two are compared before the key signs again.
         Ok(Self { file, key, counter: newest.counter, signed, floor, unchecked: signed, silent: None })
     }
 
