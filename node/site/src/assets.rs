@@ -1,5 +1,5 @@
-//! Stylesheet, scripts, icon: files of this program, each with its integrity hash (W3C Subresource Integrity), so that a page
-//! that was checked does not run another script than the one that was read.
+//! The embedded stylesheet, scripts and icon. Each has an integrity hash (W3C Subresource Integrity), so that a page
+//! that someone has reviewed can only run the scripts that they reviewed with it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha384};
 use super::answer::{Response, respond, tag_of, tagged};
 use super::guarded;
 
-/// A file of the site.
+/// A static file of the site.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Asset {
     pub(super) name: &'static str,
@@ -25,34 +25,35 @@ macro_rules! asset {
 }
 
 pub(super) const STYLE: Asset = asset!("site.css", "text/css; charset=utf-8");
-/// Updates a page when a new checkpoint is there.
+/// Updates a page when a new checkpoint is published.
 pub(super) const LIVE: Asset = asset!("live.js", "text/javascript; charset=utf-8");
-/// BLAKE3, which browsers do not have.
+/// An implementation of BLAKE3, which browsers lack.
 pub(super) const BLAKE3: Asset = asset!("blake3.js", "text/javascript; charset=utf-8");
-/// Verifies: trees, notes, receipts.
+/// Verifies trees, notes and receipts.
 pub(super) const VERIFY: Asset = asset!("verify.js", "text/javascript; charset=utf-8");
-/// Verifies courts' bundles.
+/// Verifies court bundles.
 pub(super) const COURT: Asset = asset!("court.js", "text/javascript; charset=utf-8");
-/// The verification page's buttons.
+/// Handles the buttons of the verification page.
 pub(super) const VERIFY_PAGE: Asset = asset!("verify-page.js", "text/javascript; charset=utf-8");
-/// What servers of files cannot do.
+/// Does in the browser what a static file server cannot do.
 const FILES: Asset = asset!("files.js", "text/javascript; charset=utf-8");
 const ICON: Asset = asset!("icon.svg", "image/svg+xml");
 
 const ALL: [Asset; 8] = [STYLE, LIVE, BLAKE3, VERIFY, COURT, VERIFY_PAGE, FILES, ICON];
 
-/// Names and texts of all.
+/// Returns the name and contents of every asset.
 pub(super) fn texts() -> impl Iterator<Item = (&'static str, &'static str)> {
     ALL.iter().map(|asset| (asset.name, asset.text))
 }
 
 impl Asset {
-    /// `sha384-…`.
+    /// Returns the `sha384-…` value for the `integrity` attribute.
     pub(super) fn integrity(&self) -> String {
         format!("sha384-{}", BASE64.encode(Sha384::digest(self.text.as_bytes())))
     }
 
-    /// Its address, which names its content: it may be kept for ever, and a new version is another address.
+    /// Returns the asset's URL. It includes a content hash, so it can be cached forever and a new version gets a new
+    /// URL.
     fn address(&self) -> String {
         let digest = blake3::hash(self.text.as_bytes()).to_hex();
         format!("/site/{}?{}", self.name, &digest[..12])
@@ -67,7 +68,7 @@ pub(super) fn script(asset: &Asset) -> Markup {
     html! { script src=(asset.address()) integrity=(asset.integrity()) defer {} }
 }
 
-/// `GET /site/{file}`, asked with this query. Named with its digest it is the same for ever.
+/// Serves `GET /site/{file}`. The response is marked immutable if `query` is the asset's content hash.
 pub fn asset(file: &str, query: Option<&str>) -> Option<Response> {
     let asset = ALL.iter().find(|asset| asset.name == file)?;
     let tag = tag_of(asset.text.as_bytes());

@@ -1,4 +1,5 @@
-//! Turnout by official hour as SVG. The table beside it says the same; the picture adds nothing that only eyes get.
+//! SVG charts of turnout and votes. The turnout chart comes with a table of the same data, for readers who cannot see
+//! it.
 
 use http::header;
 use maud::{Markup, html};
@@ -12,19 +13,19 @@ use super::race::{self, Outlook, Race};
 use super::{Scene, constituency, guarded, overview, words};
 use crate::view::Hour;
 
-/// Narrow, so that its letters stay readable on a phone of 360 pixels.
+/// The chart is narrow, so that its text stays readable on a 360-pixel phone.
 const WIDTH: u32 = 420;
 const HEIGHT: u32 = 240;
 const LEFT: u32 = 44;
 const TOP: u32 = 16;
 const BOTTOM: u32 = 36;
-/// Candidates of one picture.
+/// The maximum number of candidates in one chart.
 const BARS_MAX: usize = 8;
 
-/// Everybody identified up to a point of the day.
+/// The cumulative number of voters identified by some time of the day.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Point {
-    /// The hour's name; none for "now".
+    /// The hour's label, or `None` for "now".
     pub(super) hour: Option<String>,
     pub(super) local: u64,
     pub(super) remote: u64,
@@ -36,7 +37,8 @@ impl Point {
     }
 }
 
-/// The official hours that have passed at `now_ms`, and now. `counts` has one element more than there are hours.
+/// Returns a point for each official hour that has passed at `now_ms`, and one for now. `counts` must have one more
+/// element than `hours`.
 pub(super) fn points(hours: &[Hour], counts: &[HourCount], now_ms: u64) -> Vec<Point> {
     let (mut local, mut remote) = (0, 0);
     let mut points = Vec::new();
@@ -51,7 +53,7 @@ pub(super) fn points(hours: &[Hour], counts: &[HourCount], now_ms: u64) -> Vec<P
     points
 }
 
-/// The chart and its table.
+/// Renders the turnout chart and its table.
 pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
     html! {
         figure {
@@ -61,13 +63,13 @@ pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> M
     }
 }
 
-/// The hour; what came after the last one has a name of its own, and is the whole day once all have closed.
+/// Returns a point's label. The final point is "now" while polls are open, and the day's total once all have closed.
 pub(super) fn label<'a>(scene: &Scene, point: &'a Point) -> &'a str {
     let closed = overview::closed(scene);
     point.hour.as_deref().unwrap_or_else(|| scene.t(if closed { words::IN_ALL } else { words::SO_FAR }))
 }
 
-/// A share of the roll in hundredths of a per cent; none if there can be none.
+/// Returns a point's share of the roll in hundredths of a per cent, or `None` if it is withheld.
 fn part(point: &Point, roll: u64) -> Option<u32> {
     share(point.total(), roll).ok()
 }
@@ -97,7 +99,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
                 @let height = part(point, roll).unwrap_or(0);
                 @let x = LEFT + place * step + (step - bar) / 2;
                 rect.bar x=(x) y=(y(height)) width=(bar) height=(HEIGHT - BOTTOM - y(height)) {}
-                // The scale says that these are per cent; with the sign they would run into each other.
+                // Omit the per cent sign, which the axis already shows. With it, the labels would overlap.
                 text.value x=(x + bar / 2) y=(y(height).max(TOP + 4) - 4) text-anchor="middle" {
                     (lang.share(point.total(), roll).trim_end_matches(['%', '\u{a0}']))
                 }
@@ -131,7 +133,7 @@ fn alone(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: O
     .into_string()
 }
 
-/// `GET /{lang}/chart/{file}`: a picture that other sites may show.
+/// `GET /{lang}/chart/{file}`: a chart that other sites may embed.
 pub(super) fn picture(scene: Scene) -> Response {
     let asked = scene.segment("file").strip_suffix(".svg").unwrap_or_default();
     let drawn = if asked == "turnout" {
@@ -151,7 +153,7 @@ pub(super) fn picture(scene: Scene) -> Response {
         found.map(|race| {
             let place = scene.lang.constituency(race.constituency);
             if matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
-                // No bars: they would say that each candidate has 0 votes.
+                // Draw no bars, which would suggest that each candidate has 0 votes.
                 let said = html! { text x="8" y="14" { (race::heading(&scene, race)) } };
                 return alone(&scene, (WIDTH, 34), &place, &said, None);
             }
@@ -171,12 +173,12 @@ pub(super) fn picture(scene: Scene) -> Response {
     let answer = respond([(header::CONTENT_TYPE, "image/svg+xml")], drawn);
     let policy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors *";
     let mut answer = guarded(tagged(answer, tag, "public, max-age=30"), policy);
-    // The one thing here that may stand in a frame.
+    // This is the only response that may be shown in a frame.
     answer.headers_mut().remove(header::X_FRAME_OPTIONS);
     answer
 }
 
-/// Candidates with most votes, a line each.
+/// Draws one bar for each of the leading candidates, and returns the drawing with its size.
 fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     let counts = &race.basis().counts;
     let mut order: Vec<(&Candidate, u64)> = race.constituency.candidates.iter().zip(counts.iter().copied()).collect();
@@ -189,7 +191,7 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     let drawing = html! {
         @for (line, (candidate, votes)) in (0_u32..).zip(&order) {
             text x="8" y=(line * 34 + 14) { (scene.lang.candidate(candidate)) ": " (scene.lang.number(*votes)) }
-            // A bar is for votes that count.
+            // Only votes that count get a bar.
             @if is_struck(candidate) { text.small x="8" y=(line * 34 + 27) { (constituency::struck_out(scene)) } }
             @else { rect.bar x="8" y=(line * 34 + 19) width=(votes * room / most) height="6" {} }
         }

@@ -1,4 +1,5 @@
-//! Constituencies: all in one table, each on its page with turnout, machine and hand counts side by side, margins, stations.
+//! The table of all constituencies, and each constituency's page with its turnout, machine and hand counts, margins and
+//! stations.
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::Constituency;
@@ -10,7 +11,7 @@ use super::race::{self, Outlook, Race, ShareBase};
 use super::{Response, Scene, chart, decisions, find, overview, results, tables, words};
 use crate::view::ConstituencyTurnout;
 
-/// Candidates of whom is said what an annulment has changed.
+/// The maximum number of candidates for whom the effect of an annulment is shown.
 const SHOWN_MAX: usize = 5;
 
 /// `GET /{lang}/constituencies`.
@@ -133,7 +134,7 @@ fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Which stations an act has taken out of the figures, and what the figures were with them.
+/// Renders the stations that an act has annulled, and the figures before and after.
 fn annulled(scene: &Scene, race: &Race<'_>) -> Markup {
     let (lang, units) = (scene.lang, &race.row.standing.annulled_units);
     let taken = race.taken_out(scene.view());
@@ -164,13 +165,13 @@ fn annulled(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Whose figures these are.
+/// Returns the caption that says whether the figures are from the hand count or the machine count.
 pub(super) fn counted(scene: &Scene, by_hand: bool) -> &'static str {
     let language = scene.lang.language();
     if by_hand { language.say("Votes counted by hand") } else { language.say("Votes counted by machine (preliminary)") }
 }
 
-/// Candidates by votes, with thin bars; then what went to nobody.
+/// Renders the candidates in order of votes, with bars, followed by "against all" and invalid ballots.
 fn ranking(scene: &Scene, race: &Race<'_>) -> Markup {
     let (lang, basis) = (scene.lang, race.basis());
     let candidates = &race.constituency.candidates;
@@ -227,7 +228,7 @@ fn ranking(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Said of candidates who are struck out, wherever their votes are shown.
+/// Returns the note shown next to the votes of a candidate who was struck off.
 pub(super) const fn struck_out(scene: &Scene) -> &'static str {
     scene.say("struck out: votes do not count")
 }
@@ -241,7 +242,7 @@ fn passed_over(scene: &Scene, sex: u8) -> &'static str {
     }
 }
 
-/// A share as a thin line; the figure beside it says the same.
+/// Draws a share as a thin bar. It is decorative, because the figure is shown next to it.
 fn bar(hundredths: u32) -> Markup {
     html! {
         svg.share viewBox="0 0 10000 100" preserveAspectRatio="none" aria-hidden="true" {
@@ -255,7 +256,7 @@ fn counts(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) 
     let base = ShareBase::for_election(scene);
     let shares = base.shares(row, &row.hand);
     let share = |place: usize| shares.get(place).map_or_else(|| "–".to_owned(), |share| lang.hundredths(*share));
-    // They say who gets a seat, and a recount may change that.
+    // Hide margins during a recount, because they show who is elected and that may change.
     let margins = margins(&scene.definition, row).filter(|_| row.recounts().is_empty()).unwrap_or_default();
     let votes = |basis, place| race::votes_at(basis, place).map_or_else(|| "–".to_owned(), |votes| lang.number(votes));
     html! {

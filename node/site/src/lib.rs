@@ -1,34 +1,38 @@
-//! The site for people, at `/ky/`, `/ru/`, `/en/`: nodes serve it, mirrors have it as files. Readable without scripts, rendered
-//! here, one stylesheet. What it needs of a node or of a mirror's copy is [`Ledger`].
+//! The public results site, at `/ky/`, `/ru/` and `/en/`. Nodes serve it, and mirrors publish it as static files.
 //!
-//! | file | what |
+//! Pages are rendered here, use one stylesheet and work without scripts. [`Ledger`] is the interface to the node or to
+//! a mirror's copy.
+//!
+//! | file | contents |
 //! |---|---|
 //! | [`view`] | figures, units, decisions and equipment at one size of the ledger |
 //! | [`record_index`] | lists of published records |
-//! | [`moments`], `moment_files` | states of the day that people come back to; their files |
-//! | [`admitted`] | who was admitted, in files that do not show for which voter a reader looks |
-//! | [`files`] | the site as files, as mirrors have it, and all that differs there |
-//! | `drawn` | which of those files need not be made again |
-//! | `answer`, [`body`] | a page as it is sent or written; a record's body as JSON |
-//! | `lang`, `words`, `codes` | three languages: numbers, phrases, what flags and refusals mean |
-//! | `frame` | what every page has: head, navigation, rehearsal banner, checkpoint |
-//! | `chart` | turnout as SVG, beside its table |
-//! | `race` | who has the seats of a constituency or is ahead, what is missing, and why |
+//! | [`moments`], `moment_files` | saved past states, and their files |
+//! | [`admitted`] | the admitted voters, in files that do not reveal which voter a reader looks up |
+//! | [`files`] | the site as static files for mirrors, and how it differs there |
+//! | `drawn` | tracks which of those files need not be regenerated |
+//! | `answer`, [`body`] | a page as a response or a file; a record's body as JSON |
+//! | `lang`, `words`, `codes` | number formats, phrases, and explanations of flags and refusals, in three languages |
+//! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
+//! | `chart` | SVG charts |
+//! | `race` | who is elected or leading in a constituency, what is missing, and why |
 //! | `overview`, `results`, `constituency`, `station`, `lists`, `record` | the pages |
-//! | `names` | places and people as a reader looks for them |
-//! | `paper` | a protocol on paper beside the one in the ledger |
-//! | `find` | one field for numbers, places, candidates and codes on paper |
-//! | `changes` | what is new since a moment of the day |
-//! | `decisions` | acts in order of time, cases, summary tables; which concern a place |
-//! | `hyphens` | where long Kyrgyz and Russian words may break |
-//! | `tables` | what the pages show as files; a feed |
-//! | [`download`] | what a server needs to cache those files |
-//! | `equipment` | custody: what a station has, the history of one piece |
-//! | `check` | how to check this yourself; verification in the browser |
+//! | `names` | display and search forms of the names of places and people |
+//! | `paper` | compares a paper protocol with the one in the ledger |
+//! | `find` | one search field for numbers, places, candidates and printed codes |
+//! | `changes` | changes since a given moment |
+//! | `decisions` | acts in chronological order, cases and summary tables, and which of them concern a place |
+//! | `hyphens` | hyphenation of long Kyrgyz and Russian words |
+//! | `tables` | downloadable tables and the feed |
+//! | [`download`] | helpers for a server that caches those tables |
+//! | `equipment` | custody: a station's equipment, and the history of one item |
+//! | `check` | instructions for verifying the ledger; verification in the browser |
 //! | `assets` | stylesheet and scripts, with their integrity hashes |
 //!
-//! Invariants: no figure without its checkpoint and coverage; nothing beyond the published checkpoint; no request to anybody else,
-//! no inline script or style (the policy in `frame` forbids them); everything out of the ledger is escaped (maud).
+//! Invariants:
+//! - Every figure is shown with its checkpoint and coverage, and nothing beyond the published checkpoint is shown.
+//! - Pages make no third-party requests and have no inline scripts or styles. The policy in `frame` forbids them.
+//! - All text from the ledger is escaped (by maud).
 
 pub mod admitted;
 mod answer;
@@ -93,13 +97,13 @@ use self::moments::Moments;
 use self::record_index::RecordIndex;
 use self::view::View;
 
-/// The OpenAPI document of what nodes answer to programs.
+/// The OpenAPI document for the nodes' HTTP API.
 pub const OPENAPI: &str = include_str!("openapi.json");
 
-/// Makes a page.
+/// A function that renders a page.
 pub type Page = fn(Scene) -> Response;
 
-/// Every page, by its address. What stands in braces is a segment of the address.
+/// Every page with its route. A name in braces is a path parameter.
 pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/", overview::page),
     ("/{lang}/results", results::page),
@@ -125,16 +129,16 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/api", check::api),
 ];
 
-/// A published checkpoint with what the public sees at it.
+/// A published checkpoint and the public figures at its size.
 #[derive(Debug, Clone)]
 pub struct Published {
     /// The signed note with all cosignatures known.
     pub note: String,
-    /// Its text, read.
+    /// The parsed checkpoint.
     pub checkpoint: Checkpoint,
     /// Organisations that cosigned.
     pub organisations: Vec<String>,
-    /// Who cosigned, in the policy's order.
+    /// The cosigners, in the policy's order.
     pub cosigners: Vec<Cosigner>,
     /// When this node published it, ms UTC by its clock.
     pub published_ms: u64,
@@ -145,7 +149,8 @@ pub struct Published {
 }
 
 impl Published {
-    /// What readers see of a verified checkpoint; published when its last entry was sequenced, as far as anybody can tell later.
+    /// Builds the published form of a verified checkpoint. The publication time is set to the time of its last entry,
+    /// which is the best estimate available afterwards.
     #[must_use]
     pub fn new(verified: &VerifiedCheckpoint, view: Arc<View>) -> Self {
         let cosigners = verified.cosignatures().iter().map(|cosignature| Cosigner {
@@ -165,7 +170,7 @@ impl Published {
     }
 }
 
-/// A cosignature under a published checkpoint.
+/// A cosignature on a published checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cosigner {
     /// The cosigner's name.
@@ -176,11 +181,11 @@ pub struct Cosigner {
     pub time_s: u64,
 }
 
-/// A checkpoint's identity, as it stands beside every figure.
+/// The identity of a checkpoint, which accompanies every figure.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Source {
     origin: String,
-    /// Entries that it covers.
+    /// The number of entries that it covers.
     pub size: u64,
     sha256: Hash,
     blake3: Hash,
@@ -188,13 +193,13 @@ pub struct Source {
     /// Sequenced time of the last of them, ms UTC.
     pub sequenced_ms: u64,
     published_ms: u64,
-    /// Size at which the figures beside this were computed, if that failed here.
+    /// The earlier size at which the figures were computed, if computing them at this size failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     figures_size: Option<u64>,
 }
 
 impl Source {
-    /// That of a published checkpoint.
+    /// Returns the identity of a published checkpoint.
     #[must_use]
     pub fn of(published: &Published) -> Self {
         let checkpoint = &published.checkpoint;
@@ -211,11 +216,11 @@ impl Source {
     }
 }
 
-/// What the pages need of the program that shows them: a node, or a mirror with the copy that it has verified.
+/// The pages' access to the ledger. It is implemented by a node, and by a mirror's verified copy.
 pub trait Ledger: Debug + Send + Sync {
-    /// What the genesis record says.
+    /// Returns the trust configuration from the genesis record.
     fn trust(&self) -> &Trust;
-    /// The same after all published decisions of the organisations.
+    /// Returns the trust configuration after all published decisions of the organisations.
     fn trust_now(&self) -> Arc<Trust>;
     /// An entry's canonical bytes; none if it cannot be read. Blocks.
     fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>>;
@@ -223,60 +228,61 @@ pub trait Ledger: Debug + Send + Sync {
     fn lookup(&self, id: &RecordId) -> Option<LeafIndex>;
     /// Whether the ledger has this checkpoint's roots at its size. Blocks.
     fn has(&self, checkpoint: &Checkpoint) -> bool;
-    /// The way from the genesis record to today's policy, as it is published; empty if it cannot be read. Blocks.
+    /// Returns the encoded decisions that lead from the genesis record to the current policy, or nothing if they cannot
+    /// be read. Blocks.
     fn history(&self) -> Vec<u8>;
-    /// The nodes, as far as something is known of them.
+    /// Returns the known nodes.
     fn nodes(&self) -> Vec<SeenNode>;
     /// Whether the roll should be sealed by now and is not.
     fn is_roll_due(&self) -> bool;
 }
 
-/// A node, as another one or itself sees it.
+/// A node's status, as seen by the node that serves the page.
 #[derive(Debug, Clone)]
 pub struct SeenNode {
-    /// Its number.
+    /// The node's id.
     pub id: u32,
     /// Its organisation.
     pub organisation: String,
     /// Whether it is the one that shows the page.
     pub own: bool,
-    /// Entries that it has.
+    /// The number of entries that it has, if known.
     pub size: Option<u64>,
-    /// How long ago it was heard, ms.
+    /// The time since it was last heard from, in ms.
     pub heard_ms: Option<u64>,
 }
 
-/// What all pages are made from.
+/// The data sources shared by all pages.
 #[derive(Debug)]
 pub struct Site {
     /// The node's core, or a mirror's copy.
     pub core: Arc<dyn Ledger>,
     /// Lists of published records.
     pub record_index: Arc<RecordIndex>,
-    /// States of the day that are kept.
+    /// The saved past states.
     pub moments: Arc<Moments>,
-    /// Whether the pages become files: then there is no server that could answer a question.
+    /// Whether the pages are written as static files, with no server to answer queries.
     pub is_mirror: bool,
 }
 
 impl Site {
-    /// What was published at a moment that is kept, by its size. Blocks.
+    /// Returns the saved past state with this size. Blocks.
     #[must_use]
     pub fn moment(&self, size: u64) -> Option<Arc<Published>> {
         self.moments.read(size, &*self.core)
     }
 }
 
-/// What is asked of a page.
+/// A request for a page.
 #[derive(Debug, Clone)]
 pub struct Request {
-    /// In which language.
+    /// The language of the page.
     pub lang: Lang,
-    /// Named parts of the address.
+    /// The path parameters, by name.
     pub segments: Vec<(String, String)>,
     /// Parameters of the query.
     pub query: Vec<(String, String)>,
-    /// The address of the site as its reader has it, so that commands on a page work as they are pasted: `https://HOST`.
+    /// The site's origin as the reader sees it (`https://HOST`), so that commands on a page work when pasted.
     pub own: String,
 }
 
@@ -288,30 +294,30 @@ impl Request {
     }
 }
 
-/// What a page is made of: one checkpoint, the definition as far as it is published, and what was asked for.
+/// The inputs for rendering one page: a checkpoint, the definition as published so far, and the request.
 #[derive(Debug)]
 pub struct Scene {
     site: Arc<Site>,
     lang: Lang,
     published: Arc<Published>,
     definition: Arc<Definition>,
-    /// The address that the page was asked at.
+    /// The origin at which the page was requested.
     own: String,
-    /// Named parts of the address.
+    /// The path parameters, by name.
     segments: Vec<(String, String)>,
     /// Parameters of the query.
     query: Vec<(String, String)>,
-    /// The moment that was asked for; none for now.
+    /// The requested past moment, or `None` for the latest state.
     at: Option<String>,
-    /// Whether the lists had come up to the newest checkpoint. Before that, what is not in them may be in the ledger.
+    /// Whether the lists had caught up with the newest checkpoint. If not, an item missing from them may still exist.
     has_read: bool,
 }
 
 impl Scene {
-    /// The scene of a page at the latest checkpoint, or at the moment that the query names. Blocks.
+    /// Prepares to render a page at the latest checkpoint, or at the moment that the query names. Blocks.
     ///
     /// # Errors
-    /// The page that says that this moment is not kept, or that the node has only begun to read its ledger.
+    /// Returns an error page if that moment is not saved, or if the node has only just started reading its ledger.
     pub fn new(site: &Arc<Site>, latest: Arc<Published>, request: Request) -> Result<Self, Box<Response>> {
         let at = request.parameter("at").map(str::to_owned);
         let Request { lang, segments, query, own } = request;
@@ -338,12 +344,12 @@ impl Scene {
         self.lang.of(word)
     }
 
-    /// An English text in the page's language; also for `say!`.
+    /// Translates an English text into the page's language. `say!` uses this too.
     const fn say<'a>(&self, english: &'a str) -> &'a str {
         self.lang.language().say(english)
     }
 
-    /// The heading of a column, or the name of a value, which may have less room than its longest word.
+    /// Translates a column heading or label, adding soft hyphens because it may be narrower than its longest word.
     fn column(&self, word: Word) -> String {
         match self.lang {
             Lang::Ky | Lang::Ru => hyphens::soft(self.t(word)),
@@ -355,7 +361,7 @@ impl Scene {
         &self.published.view
     }
 
-    /// An address of the site in this language; from a page about the past to others as they were then.
+    /// Returns a link within the site in this language. Links from a page about a past moment stay at that moment.
     fn link(&self, rest: &str) -> String {
         let own = format!("/{}/{rest}", self.lang.code());
         match &self.at {
@@ -364,17 +370,18 @@ impl Scene {
         }
     }
 
-    /// For forms, which drop the query of the address that they lead to: the moment of a page of the past.
+    /// Renders a hidden field that keeps a form at the page's past moment, because submitting a form replaces the
+    /// query.
     fn same_moment(&self) -> Markup {
         html! { @if let Some(at) = &self.at { input type="hidden" name="at" value=(at); } }
     }
 
-    /// A named part of the address.
+    /// Returns a path parameter, or an empty string if it is absent.
     fn segment(&self, name: &str) -> &str {
         self.segments.iter().find(|(known, _)| known == name).map_or("", |(_, value)| value)
     }
 
-    /// A parameter of the query; anything that is not known is as if it were not there.
+    /// Returns the first value of a query parameter.
     fn asked(&self, name: &str) -> Option<&str> {
         self.query.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
@@ -384,14 +391,14 @@ impl Scene {
     }
 }
 
-/// A text as one segment of an address (RFC 3986 §2.3).
+/// Percent-encodes text as one path segment (RFC 3986 §2.3).
 #[must_use]
 pub fn encoded(text: &str) -> String {
     let plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"-._~".contains(byte);
     text.bytes().map(|byte| if plain(&byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }).collect()
 }
 
-/// Headers that every answer of the site has.
+/// Adds the security headers that every response of the site has.
 fn guarded(mut response: Response, policy: &'static str) -> Response {
     let fields = response.headers_mut();
     for (name, value) in [

@@ -1,4 +1,4 @@
-//! Lists of records: what has a flag or was refused, seals, and what a station has recorded.
+//! Lists of records: flagged and refused records, seals, and each station's records.
 
 use std::collections::BTreeMap;
 
@@ -11,18 +11,18 @@ use super::lang::{Lang, Word};
 use super::{Response, Scene, codes, words};
 use crate::record_index::{self, Line, Lists};
 
-/// Records of one page.
+/// The number of records per page.
 const PAGE: usize = 100;
-/// Kinds by which organisations decide about the election as a whole; legal acts have their own list (`decisions`).
+/// The kinds of records that decide about the election as a whole. Legal acts have their own list (`decisions`).
 const DECISIONS: [Kind; 3] = [Kind::Election, Kind::Governance, Kind::Seal];
 
-/// Those that the page's state has: lists go up to the newest one.
+/// Returns the lines that the page's checkpoint covers. The lists themselves extend to the newest checkpoint.
 pub(super) fn up_to<'a>(scene: &Scene, lines: &'a [Line]) -> &'a [Line] {
     let size = scene.published.checkpoint.size.get();
     lines.get(..lines.partition_point(|line| line.leaf < size)).unwrap_or_default()
 }
 
-/// How many records of a kind have a flag, or were refused for a reason, in the page's state.
+/// Counts the records at the page's checkpoint, by record kind and flag or refusal code.
 fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
     let mut found = BTreeMap::new();
     if scene.at.is_none() {
@@ -76,13 +76,13 @@ pub(super) fn irregularities(scene: Scene) -> Response {
     Page::new("irregularities", title, main).json("/api/v1/irregularities").answer(&scene)
 }
 
-/// Voters who were identified outside the hours of their station.
+/// Counts the voters who were identified outside their station's opening hours.
 pub(super) fn late(scene: &Scene) -> u64 {
     let lists = scene.site.record_index.now();
     remarks(scene, &lists).remove(&(Kind::Identification as u16, FlagCode::OutsideHours as u16)).unwrap_or(0)
 }
 
-/// What each kind of record was flagged or refused for, and how often.
+/// Renders how often each kind of record was flagged or refused, by reason.
 fn kinds(scene: &Scene) -> Markup {
     let mut rows: Vec<((u16, u16), u64)> = {
         let lists = scene.site.record_index.now();
@@ -109,7 +109,7 @@ fn kinds(scene: &Scene) -> Markup {
     }
 }
 
-/// A flag or a refusal by its number: those of refusals begin at 100.
+/// Returns the explanation of a flag or refusal code. Refusal codes start at 100.
 fn remark(lang: Lang, code: u16) -> &'static str {
     match (Refusal::from_number(code), FlagCode::from_number(code)) {
         (Some(refusal), _) => codes::refusal_text(lang, refusal),
@@ -118,7 +118,7 @@ fn remark(lang: Lang, code: u16) -> &'static str {
     }
 }
 
-/// Whether the page's state has the seal of a stage.
+/// Returns whether a stage is sealed at the page's checkpoint.
 pub(super) fn is_sealed(scene: &Scene, stage: Stage) -> bool {
     let size = scene.published.checkpoint.size.get();
     let of_stage = |line: &Line| line.detail == stage as u8 && line.verdict < 2 && line.leaf < size;
@@ -160,7 +160,7 @@ pub(super) fn of_station(scene: &Scene, station: u32) -> Markup {
     }
 }
 
-/// Lists are made in the background; said only while it matters.
+/// Renders a notice if the lists, which are built in the background, lag behind the page's checkpoint.
 pub(super) fn behind(scene: &Scene, covered: u64) -> Markup {
     html! {
         @if covered < scene.published.checkpoint.size.get() {
@@ -169,12 +169,12 @@ pub(super) fn behind(scene: &Scene, covered: u64) -> Markup {
     }
 }
 
-/// Records of several places.
+/// Renders a table of records from several stations.
 pub(super) fn table(scene: &Scene, lines: &[Line], name: &str) -> Markup {
     records(scene, lines, name, true)
 }
 
-/// `placed` says where each of them was made, if the page does not.
+/// Renders a table of records. `placed` adds a column for the station.
 fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
     html! {
         @if lines.is_empty() { p { (scene.t(words::NONE)) } }
@@ -235,7 +235,7 @@ fn kind(scene: &Scene, line: &Line) -> String {
     detail.map_or_else(|| name.to_owned(), |detail| format!("{name}: {}", scene.t(detail)))
 }
 
-/// What a kind is called. A kind of a later version is shown as "another record" until it has a word.
+/// Returns the name of a record kind. An unknown kind from a later version is shown as "another record".
 pub(super) fn kind_word(number: u16) -> Word {
     Kind::from_number(number).map_or(words::KIND_OTHER, words::kind)
 }
@@ -249,7 +249,7 @@ pub(super) const fn basis_word(basis: ProtocolBasis) -> Word {
     }
 }
 
-/// The same in a sentence: who has counted.
+/// Returns the phrase for a protocol's basis within a sentence, such as "counted by hand".
 pub(super) const fn counted_word(basis: ProtocolBasis) -> Word {
     match basis {
         ProtocolBasis::Machine => words::COUNTED_MACHINE,

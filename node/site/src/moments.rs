@@ -1,8 +1,9 @@
-//! Published checkpoints that people come back to: "the results as of 21:00", "before the court's decision".
+//! Moments: saved past states that people refer to, such as "the results as of 21:00" or "before the court's decision".
 //!
-//! Kept is the last checkpoint before each full hour, and those before and after each legal act and each seal: whole, with their
-//! figures, so that every page can be shown as it was. They are on disk (`moment_files`); in memory are a line for each and the few
-//! that were asked for last. Simulations and mirrors have all of them in memory.
+//! The last checkpoint before each full hour is saved, as are those before and after each legal act and each seal. Each
+//! is saved with its figures, so that every page can be shown as it was. Moments are stored on disk (`moment_files`),
+//! and memory holds only a summary of each and the few most recently used. Simulations and mirrors keep all of them in
+//! memory.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -21,19 +22,19 @@ use crate::record_index::{Line, Lists};
 use crate::view::ActView;
 use crate::{Ledger, Published, Source};
 
-/// Most moments kept on disk; the oldest go first.
+/// The maximum number of moments on disk. The oldest are removed first.
 const KEPT_MAX: usize = 256;
-/// In memory.
+/// The maximum number of moments when they are stored in memory.
 pub const KEPT_IN_MEMORY_MAX: usize = 96;
-/// States read from the disk that stay in memory, beside the present one. A page needs at most two.
+/// The number of moments loaded from disk that stay in memory, besides the current state. A page needs at most two.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
 /// Bishkek has had UTC+6 without summer time since 2005.
 const BISHKEK_MS: u64 = 6 * HOUR_MS;
-/// A day.
+/// The length of a day, in ms.
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// The moments, as they are kept.
+/// The store of saved moments.
 #[derive(Debug)]
 pub struct Moments {
     files: MomentFiles,
@@ -50,7 +51,7 @@ struct Kept {
     moments: Vec<Source>,
 }
 
-/// Acts and seals below a checkpoint: what changes results at one stroke.
+/// Counts the acts and seals that a checkpoint covers. These are the records that can change results abruptly.
 fn decisions(published: &Published) -> u64 {
     let by_kind = &published.view.counts.by_kind;
     [Kind::LegalAct, Kind::Seal].iter().filter_map(|kind| by_kind.get(kind)).flatten().sum()
@@ -63,14 +64,14 @@ impl Default for Moments {
 }
 
 impl Moments {
-    /// In this folder; in memory if there is none, as for simulations.
+    /// Creates a store in `folder`, or in memory if there is none, as in simulations.
     #[must_use]
     pub fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>) -> Self {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
         Self { files, kept: RwLock::default(), open: Mutex::new(LruCache::new(OPEN_MAX)), loading: Mutex::default() }
     }
 
-    /// Finds what was kept before this start. Blocks.
+    /// Finds the moments saved by earlier runs. Blocks.
     pub fn open(&self) {
         match self.files.open() {
             Ok(found) => self.kept.write().moments = found,
@@ -78,7 +79,7 @@ impl Moments {
         }
     }
 
-    /// Sees a newly published checkpoint. What has to be kept now, for [`keep`](Self::keep).
+    /// Records a newly published checkpoint, and returns the states that should now be passed to [`keep`](Self::keep).
     pub fn follow(&self, next: &Arc<Published>) -> Vec<Arc<Published>> {
         let mut kept = self.kept.write();
         if kept.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
@@ -91,7 +92,7 @@ impl Moments {
         before.into_iter().chain(decided.then(|| Arc::clone(next))).collect()
     }
 
-    /// Writes a moment down. Blocks.
+    /// Saves a moment. Blocks.
     pub fn keep(&self, published: &Arc<Published>) {
         let size = published.checkpoint.size.get();
         if self.kept.read().moments.iter().any(|moment| moment.size == size) {
@@ -112,13 +113,15 @@ impl Moments {
         }
     }
 
-    /// The newest checkpoint, by which hours are found.
+    /// Sets the newest checkpoint, relative to which times of day are resolved.
     pub fn reach(&self, latest: &Arc<Published>) {
         self.kept.write().last = Some(Arc::clone(latest));
     }
 
-    /// Size of the latest moment kept that is not after this one: a size, a time like `2025-11-30T15:00:00Z`, or an hour of Bishkek
-    /// like `21:00`, the latest there was.
+    /// Returns the size of the moment that `asked` names.
+    ///
+    /// `asked` is an exact size, a time like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`, meaning its
+    /// most recent occurrence. A time selects the latest moment that is not after it.
     pub fn find(&self, asked: &str) -> Option<u64> {
         let kept = self.kept.read();
         let now = kept.last.as_ref()?;
@@ -138,7 +141,7 @@ impl Moments {
         kept.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
-    /// The moment since which changes are shown if the caller names none: the usual hour, or the first one kept.
+    /// Returns the default starting moment for showing changes: the one at 21:00, or else the first one saved.
     pub fn usual(&self) -> Option<u64> {
         self.find(SINCE).or_else(|| self.kept.read().moments.first().map(|first| first.size))
     }
@@ -173,34 +176,34 @@ impl Moments {
     }
 }
 
-/// `21-00` for an instant, at Bishkek.
+/// Formats an instant as a Bishkek time of day, such as `21-00`.
 pub(crate) fn clock(ms: u64) -> String {
     let minutes = (ms + BISHKEK_MS) % DAY_MS / 60_000;
     format!("{:02}-{:02}", minutes / 60, minutes % 60)
 }
 
-/// `21:00` or `21-00` in milliseconds of the day.
+/// Parses `21:00` or `21-00` as milliseconds since midnight.
 fn hour_of(text: &str) -> Option<u64> {
     let (hours, minutes) = text.split_once([':', '-'])?;
     let (hours, minutes): (u64, u64) = (hours.parse().ok()?, minutes.parse().ok()?);
     (hours < 24 && minutes < 60).then_some(hours * HOUR_MS + minutes * 60_000)
 }
 
-/// Changes are shown since this hour if the caller names none and it is kept: stations in the country have closed then.
+/// The default starting hour for showing changes. Polling stations within the country have closed by then.
 const SINCE: &str = "21:00";
 
-/// What lies between two published checkpoints.
+/// The changes between two published checkpoints.
 pub struct Changes<'a> {
     /// Legal acts.
     pub acts: Vec<&'a ActView>,
     /// Protocols that replace another one, and recounts.
     pub corrections: Vec<Line>,
-    /// Constituencies whose counts, coverage or seats are others: then and now.
+    /// The earlier and current result of each constituency whose counts, coverage or seats have changed.
     pub moved: Vec<(Option<&'a ConstituencyResult>, &'a ConstituencyResult)>,
 }
 
 impl<'a> Changes<'a> {
-    /// What is new from the first to the second.
+    /// Computes the changes from `then` to `now`.
     #[must_use]
     pub fn between(then: &'a Published, now: &'a Published, lists: &Lists) -> Self {
         let range = then.checkpoint.size.get()..now.checkpoint.size.get();

@@ -1,4 +1,4 @@
-//! Names of places and people as a reader looks for them: short, and in Latin letters on English pages.
+//! Formats the names of places and people as readers expect them: short, and transliterated on English pages.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use super::lang::Lang;
 use super::words;
 
 impl Lang {
-    /// `15 Ноокен`.
+    /// Returns a constituency's number and short name, such as `15 Ноокен`.
     pub(super) fn constituency(self, constituency: &Constituency) -> String {
         let number = constituency.number.to_string();
         let title = self.title(&constituency.title);
@@ -21,7 +21,8 @@ impl Lang {
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
     }
 
-    /// A candidate as on the ballot, which has no English: there the Kyrgyz name in Latin letters.
+    /// Returns a candidate's name as on the ballot. Ballots have no English, so English pages transliterate the Kyrgyz
+    /// name.
     pub(super) fn candidate(self, candidate: &Candidate) -> Cow<'_, str> {
         match self {
             Self::Ky => Cow::Borrowed(&candidate.name_ky),
@@ -30,7 +31,8 @@ impl Lang {
         }
     }
 
-    /// What the counts of a protocol are of, in their order: candidates with their place on the ballot, then the two that are none.
+    /// Returns the labels of a protocol's counts, in order: each candidate with their ballot position, then "against
+    /// all" and invalid ballots.
     pub(super) fn counted(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)> {
         let names = candidates.iter().map(move |one| (Some(one.position), self.candidate(one).into_owned()));
         names.chain([words::AGAINST_ALL, words::INVALID].map(|word| (None, self.of(word).to_owned())))
@@ -81,7 +83,7 @@ impl<'a> Label<'a> {
     }
 }
 
-/// Whether a text names this number.
+/// Returns whether `text` contains this number.
 pub(super) fn has_number(text: &str, number: u32) -> bool {
     text.split(|sign: char| !sign.is_ascii_digit()).any(|digits| digits.parse() == Ok(number))
 }
@@ -91,7 +93,7 @@ fn capital(text: &str) -> String {
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
-/// Kyrgyz and Russian in Latin letters, as names stand in passports and newspapers.
+/// Transliterates Kyrgyz and Russian into Latin letters, as in passports and newspapers.
 pub(super) fn latin(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
@@ -138,7 +140,7 @@ pub(super) fn latin(text: &str) -> String {
     out
 }
 
-/// A text as it is looked for: small Latin letters and digits, with one spelling for what people spell in several ways.
+/// Normalises text for searching: lower-case Latin letters and digits, with common spelling variants merged.
 pub(super) fn folded(text: &str) -> String {
     let small = latin(text).to_lowercase().replace("zh", "j").replace("kh", "h").replace("yo", "e").replace('y', "i");
     let plain: String = small.chars().map(|sign| if sign.is_alphanumeric() { sign } else { ' ' }).collect();

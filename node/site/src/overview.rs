@@ -1,4 +1,4 @@
-//! The first page: how much is counted, who has seats, the way to one's own place, what came last; then turnout.
+//! The home page: the progress of the count, decided seats, the search field, the latest protocols and turnout.
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
@@ -11,7 +11,7 @@ use super::frame::Page;
 use super::race::{self, Outlook, Race};
 use super::{Response, Scene, chart, find, lists, station, tables, words};
 
-/// Protocols that are named on the first page.
+/// The number of recent protocols listed on the home page.
 const NEWEST: usize = 5;
 
 /// `GET /{lang}/`.
@@ -33,13 +33,13 @@ pub(super) fn page(scene: Scene) -> Response {
     Page::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Whether there are figures of any count.
+/// Returns whether any machine or hand protocol has been counted.
 pub(super) fn is_counting(scene: &Scene) -> bool {
     let results = &scene.view().results;
     results.machine_protocols.n + results.hand_protocols.n > 0
 }
 
-/// Said where results will be.
+/// Renders the notice that is shown until there are results.
 pub(super) fn not_yet(scene: &Scene) -> Markup {
     html! {
         @if is_over(scene) {
@@ -49,7 +49,8 @@ pub(super) fn not_yet(scene: &Scene) -> Markup {
     }
 }
 
-/// Whether voting is over: all have closed, or the last closing hour has passed. Final reports come hours after it.
+/// Returns whether voting is over: all stations have closed, or the last closing time has passed. The closing reports
+/// can arrive hours after that time.
 fn is_over(scene: &Scene) -> bool {
     let hours = scene.definition.stations().values().map(|station| station.closes_ms);
     let longer = scene.view().decisions.acts.iter().filter(|act| act.in_force).filter_map(|act| act.until_ms);
@@ -57,12 +58,12 @@ fn is_over(scene: &Scene) -> bool {
     scene.view().voting_sealed || closed(scene) || all_passed
 }
 
-/// Whether there are such times, and `now_ms` is not before any of them.
+/// Returns whether `times_ms` is not empty and all its times have passed at `now_ms`.
 fn have_passed(mut times_ms: impl Iterator<Item = u64>, now_ms: u64) -> bool {
     times_ms.next().is_some_and(|first_ms| first_ms <= now_ms) && times_ms.all(|time_ms| time_ms <= now_ms)
 }
 
-/// Where the day stands, in one line.
+/// Returns a one-line heading for the current phase of the election.
 fn heading(scene: &Scene) -> String {
     let results = &scene.view().results;
     let (hand, has_begun) = (results.hand_protocols, has_begun(scene));
@@ -81,13 +82,13 @@ fn heading(scene: &Scene) -> String {
     }
 }
 
-/// How many protocols the figures are of. A station has one for its hall, and one for each mobile box.
+/// Describes how many protocols have been counted. A station has one for its hall and one for each mobile box.
 pub(super) fn counted(scene: &Scene, coverage: Coverage) -> String {
     let (n, of) = (scene.lang.number(coverage.n.into()), scene.lang.number(coverage.of.into()));
     say!(scene, "Counted: {n} of {of} protocols", n, of)
 }
 
-/// Seats and turnout, to pass on.
+/// Summarises seats and turnout in one line, for sharing.
 pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let (lang, turnout) = (scene.lang, &scene.view().turnout);
     let figure = |count: u32| lang.number(count.into());
@@ -108,7 +109,7 @@ pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
     }
 }
 
-/// How much is counted, how many seats are decided, and how sure that is.
+/// Renders the progress of the count, the number of decided seats, and how final they are.
 pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let (lang, results) = (scene.lang, &scene.view().results);
     let figure = |count: u32| lang.number(count.into());
@@ -123,7 +124,7 @@ pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
     ];
     html! {
         dl.figures {
-            // Machines are asked as long as people have not counted everything.
+            // Only show the machine count while the hand count is incomplete.
             @for (what, coverage) in rows.into_iter().filter(|(what, _)| !complete || *what != machine) {
                 div { dt { (what) } dd { strong { (figure(coverage.n)) } " / " (figure(coverage.of)) } }
             }
@@ -147,7 +148,7 @@ pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
     }
 }
 
-/// The country at a glance: a cell a constituency.
+/// Renders an overview of the country, with one cell per constituency.
 fn country(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let state = |race: &Race<'_>| match race.outlook {
         Outlook::Elected if race.decided() == race.constituency.seats => ("done", scene.say("decided")),
@@ -179,7 +180,7 @@ fn country(scene: &Scene, races: &[Race<'_>]) -> Markup {
     }
 }
 
-/// The protocols that came last.
+/// Renders the most recent protocols.
 fn newest(scene: &Scene) -> Markup {
     let (lines, covered) = {
         let lists = scene.site.record_index.now();
@@ -202,7 +203,7 @@ fn newest(scene: &Scene) -> Markup {
                         }
                     }
                 }
-                // After a start of the node they are not the newest yet.
+                // After a restart, the list may not have reached the newest protocols yet.
                 (lists::behind(scene, covered))
             }
         }
@@ -243,7 +244,7 @@ fn turnout(scene: &Scene) -> Markup {
     }
 }
 
-/// Polling stations whose hall has opened, of all. Mobile boxes are out the day before, and are no stations.
+/// Counts the polling stations whose hall has opened. Mobile boxes go out the day before and do not count as stations.
 fn opened(scene: &Scene) -> Coverage {
     let mut opened = Coverage::default();
     for hall in scene.view().units.iter().filter(|unit| !unit.unit.is_mobile()) {
@@ -264,12 +265,12 @@ pub(super) fn closed(scene: &Scene) -> bool {
     !units.is_empty() && units.iter().all(|unit| unit.status == UnitStatus::Closed)
 }
 
-/// How many stations have these units, which stand in their order.
+/// Counts the distinct stations of `units`, which must be sorted.
 pub(super) fn stations(units: &[UnitId]) -> u64 {
     units.chunk_by(|one, next| one.station == next.station).count() as u64
 }
 
-/// Whether the hand count is complete, in a sentence.
+/// Renders a sentence on whether the hand count is complete.
 pub(super) fn preliminary(scene: &Scene) -> Markup {
     let (results, recounts) = (&scene.view().results, scene.view().recounts());
     let lacks_remote = results.constituencies.iter().any(|row| !row.hand.remote_opened);

@@ -40,7 +40,7 @@ fn assert_still_documented(promised: &str) {
         }
     }
     let pages = PAGES.map(|(path, _)| path);
-    // The others are the node's: they lead to these.
+    // The other routes belong to the node and redirect to these.
     let before = promised["pages"].as_array().unwrap().iter().filter_map(Value::as_str);
     let before = before.filter(|page| page.starts_with("/{lang}/"));
     gone.extend(before.filter(|page| !pages.contains(page)).map(str::to_owned));
@@ -56,7 +56,8 @@ fn a_field_that_is_gone_is_noticed() {
     assert_eq!(gone.len(), 1, "{gone:?}");
 }
 
-/// Writes down what the first schema promises and the second one does not. Each comes with the named schemas of its document.
+/// Adds to `gone` everything that the first schema guarantees and the second does not. Each schema is paired with the
+/// named schemas of its document.
 fn compare(both: [(&Value, &Value); 2], place: &str, gone: &mut Vec<String>) {
     let named = |(schemas, schema): (&Value, &Value)| {
         let name = schema["$ref"].as_str().and_then(|reference| reference.rsplit('/').next());

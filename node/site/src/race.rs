@@ -1,5 +1,5 @@
-//! What is known of one constituency now: who has the seats or is ahead, by which count, what is still missing, and why somebody
-//! with fewer votes has a seat.
+//! The current state of one constituency's race: who is elected or leading, by which count, what is still missing, and
+//! why a candidate with fewer votes may have a seat.
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::{Candidate, Constituency, Stage};
@@ -11,46 +11,47 @@ use super::lang::Word;
 use super::{Scene, lists, overview, words};
 use crate::view::{ProtocolView, View};
 
-/// What can be said of those who are named first.
+/// The status of the leading candidates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outlook {
-    /// Nothing is counted.
+    /// Nothing has been counted yet.
     Nothing,
-    /// They have most votes of what is counted.
+    /// They have the most votes so far.
     Ahead,
-    /// They get the seats, as far as these are decided.
+    /// They are elected. Other seats may still be undecided.
     Elected,
-    /// They go on to a second round.
+    /// They advance to a second round.
     SecondRound,
-    /// The vote is void.
+    /// The vote is annulled.
     Annulled,
 }
 
-/// One constituency's result as people ask for it.
+/// One constituency's result, prepared for display.
 #[derive(Debug)]
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
-    /// The figures are those of the hand count; else the machine's, which are preliminary.
+    /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
-    /// In order of votes.
+    /// The leading candidates, in order of votes.
     pub(super) first: Vec<Elected>,
-    /// Those of them who have fewer votes than others without a seat, because of the rule on sexes.
+    /// The leading candidates who owe their place to the gender quota, despite having fewer votes than others.
     pub(super) by_rule: Vec<u32>,
-    /// Those others.
+    /// The candidates whom the gender quota passed over.
     pub(super) passed_over: Vec<u32>,
 }
 
 impl<'a> Race<'a> {
-    /// `same_sex_max` is the rule on sexes, 0 for none; `majority` says that the seat needs more than half of the votes.
+    /// Evaluates a race. `same_sex_max` is the gender quota, or 0 for none. `majority` means that the seat needs more
+    /// than half of the votes.
     pub(super) fn new(
         (same_sex_max, majority): (u32, bool),
         constituency: &'a Constituency,
         row: &'a ConstituencyResult,
     ) -> Self {
         let (hand, machine) = (&row.hand, &row.machine);
-        // As long as the machines have reported more, theirs are the figures that there are.
+        // Use the machine count for as long as it covers more units than the hand count.
         let by_hand = hand.is_complete() || (hand.coverage.n > 0 && hand.coverage.n >= machine.coverage.n);
         let mut counts = if by_hand { hand.counts.clone() } else { machine.counts.clone() };
         for (count, position) in counts.iter_mut().zip(1..) {
@@ -60,7 +61,7 @@ impl<'a> Race<'a> {
         }
         let candidates = &constituency.candidates[..];
         let seats = constituency.seats;
-        // Who is named first of several with as many votes is no decision: only results have lots.
+        // List tied candidates in ballot order. This is only for display: real ties are decided by lot.
         let order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
         let given = |seats, same_sex_max| match seats_with_lots(
             candidates,
@@ -75,11 +76,11 @@ impl<'a> Race<'a> {
         let most = || if majority { given(2, 0) } else { given(seats, same_sex_max) };
         let (outlook, first) = match (&row.standing.second_round, &row.seats) {
             (None, Seats::Annulled) => (Outlook::Annulled, Vec::new()),
-            // Papers that are being counted again can still give a seat to others.
+            // A recount can still change who is elected.
             _ if !row.recounts().is_empty() => (Outlook::Ahead, most()),
             (Some(second), _) => (Outlook::SecondRound, second.going_on.clone()),
             (None, Seats::Filled { elected } | Seats::NeedsLot { elected, .. }) => (Outlook::Elected, elected.clone()),
-            // Most votes alone give no seat here, so no margin between candidates makes one sure.
+            // A plurality does not win the seat here, so no margin between candidates makes it certain.
             (None, Seats::Uncertain { .. }) if majority => (Outlook::Ahead, most()),
             (None, Seats::Uncertain { papers }) => {
                 let contest = Contest { candidates, counts: &counts, seats, same_sex_max };
@@ -87,7 +88,7 @@ impl<'a> Race<'a> {
             }
             (None, Seats::Incomplete) => (Outlook::Ahead, most()),
         };
-        // Where no seat is sure yet, those with most votes are ahead and no more.
+        // If no seat is certain yet, the top candidates are only leading.
         let (outlook, first) = match outlook {
             Outlook::Elected if first.is_empty() => (Outlook::Ahead, given(seats, same_sex_max)),
             _ => (outlook, first),
@@ -110,12 +111,12 @@ impl<'a> Race<'a> {
         race
     }
 
-    /// The count that the figures are of.
+    /// Returns the count that the figures come from.
     pub(super) const fn basis(&self) -> &BasisResult {
         if self.by_hand { &self.row.hand } else { &self.row.machine }
     }
 
-    /// Whether a candidate gets a seat; none while that is open.
+    /// Returns whether a candidate is elected, or `None` while that is undecided.
     pub(super) fn is_elected(&self, position: u32) -> Option<bool> {
         let named = self.first.iter().any(|one| one.position == position);
         match self.outlook {
@@ -125,7 +126,7 @@ impl<'a> Race<'a> {
         }
     }
 
-    /// Seats that are decided.
+    /// Returns the number of decided seats.
     pub(super) fn decided(&self) -> u32 {
         if self.outlook == Outlook::Elected { self.first.len() as u32 } else { 0 }
     }
@@ -138,7 +139,8 @@ impl<'a> Race<'a> {
         self.constituency.candidates.iter().find(|candidate| candidate.position == position)
     }
 
-    /// Own papers of annulled units, by ballot position: what acts in force have taken out of the figures.
+    /// Returns the local votes of annulled units, by ballot position. The acts in force have removed these from the
+    /// figures.
     pub(super) fn taken_out(&self, view: &View) -> Vec<u64> {
         let mut sum = vec![0; self.constituency.candidates.len()];
         for id in &self.row.standing.annulled_units {
@@ -151,7 +153,7 @@ impl<'a> Race<'a> {
     }
 }
 
-/// The votes at a place of the ballot. Without any count there are none, which is not zero votes.
+/// Returns the votes at an index of the ballot, or `None` if nothing has been counted, which is not the same as zero.
 pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
 }
@@ -188,18 +190,19 @@ impl ShareBase {
     }
 }
 
-/// Candidates of a constituency for whom votes do not count, by ballot position.
+/// Returns the ballot positions of a constituency's candidates who were struck off.
 pub(super) fn struck(view: &View, constituency: u32) -> &[u32] {
     let row = view.results.constituencies.iter().find(|row| row.constituency == constituency);
     row.map_or(&[][..], |row| &row.standing.struck)
 }
 
-/// The protocol whose figures would count.
+/// Returns the unit's protocol that would count, unless it is blocked.
 fn counted(view: &View, id: UnitId, by_hand: bool) -> Option<&ProtocolView> {
     view.unit(id)?.protocol(by_hand).filter(|protocol| !protocol.blocked)
 }
 
-/// Those who keep their seat whatever is on so many papers: no difference between two candidates changes by more than these.
+/// Returns the winners who keep their seat however `papers` disputed ballots were marked. Those ballots cannot change
+/// the difference between two candidates by more than their number.
 fn certain(contest: &Contest<'_>, papers: u64, elected: Vec<Elected>) -> Vec<Elected> {
     let margins = contest.margins().unwrap_or_default();
     let sure = |one: &Elected| {
@@ -209,19 +212,19 @@ fn certain(contest: &Contest<'_>, papers: u64, elected: Vec<Elected>) -> Vec<Ele
     elected.into_iter().filter(sure).collect()
 }
 
-/// All constituencies, in their order.
+/// Evaluates the race in every constituency, in order.
 pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
     let rows = scene.view().results.constituencies.iter();
     rows.filter_map(|row| Some(of(scene, scene.definition.constituency(row.constituency)?, row))).collect()
 }
 
-/// One of them.
+/// Evaluates the race in one constituency.
 pub(super) fn of<'a>(scene: &Scene, constituency: &'a Constituency, row: &'a ConstituencyResult) -> Race<'a> {
     let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
     Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row)
 }
 
-/// What those who are named first have, in two words.
+/// Returns a short heading for the status of the leading candidates.
 pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
     let language = scene.lang.language();
     match race.outlook {
@@ -234,7 +237,7 @@ pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
     }
 }
 
-/// The same in a line: `Get a seat: A 31, B 20.`
+/// Summarises a race in one line: the heading, then each leading candidate's name and votes.
 pub(super) fn in_a_line(scene: &Scene, race: &Race<'_>) -> String {
     let one = |one: &Elected| {
         let name = race.candidate(one.position).map(|candidate| scene.lang.candidate(candidate)).unwrap_or_default();
@@ -245,7 +248,7 @@ pub(super) fn in_a_line(scene: &Scene, race: &Race<'_>) -> String {
     if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) }
 }
 
-/// Who has the seats or is ahead, with votes; what is missing, in words.
+/// Renders a race's card: the elected or leading candidates with their votes, and what is still missing.
 pub(super) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         li.race id=(format!("c{}", race.constituency.number)) {
@@ -256,13 +259,13 @@ pub(super) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Its name, which leads to its page.
+/// Renders the constituency's name as a link to its page.
 pub(super) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
     let place = scene.link(&format!("constituencies/{}", race.constituency.number));
     html! { a href=(place) { (scene.lang.constituency(race.constituency)) } }
 }
 
-/// The names alone.
+/// Renders the heading and the list of leading candidates.
 pub(super) fn first(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     html! {
@@ -285,7 +288,7 @@ pub(super) fn first(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Who holds the seats where acts have changed that since the count.
+/// Describes who holds the seats, if acts have changed that since the count.
 fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| {
@@ -306,7 +309,7 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     said
 }
 
-/// What is not known yet, and why, each in a sentence; nothing when all is.
+/// Returns one sentence for each thing that is still unknown, with the reason.
 pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let (lang, row) = (scene.lang, race.row);
     let mut said = Vec::new();
@@ -361,7 +364,8 @@ pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     said
 }
 
-/// Why somebody with fewer votes has a seat, or would have one as the count stands; nothing where nobody has.
+/// Explains why a candidate with fewer votes has a seat, or would have one on the current count. Renders nothing if
+/// there is no such candidate.
 pub(super) fn rule(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let named = |positions: &[u32]| {
@@ -487,7 +491,7 @@ mod tests {
     #[test]
     fn most_votes_are_no_majority_while_papers_are_disputed() {
         let constituency = Constituency { seats: 1, ..constituency(&[0, 1, 0]) };
-        // The first is far ahead with 40 of 100. Who goes on to a second round beside them is open.
+        // The first candidate is far ahead with 40 of 100 votes. Their opponent in the second round is undecided.
         let hand = basis(4, &[40, 29, 28, 3, 0]);
         let seats = Seats::Uncertain { papers: 5 };
         let row = ConstituencyResult { constituency: 1, hand, seats, ..ConstituencyResult::default() };

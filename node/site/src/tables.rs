@@ -1,4 +1,4 @@
-//! What the pages show as tables that open by a double click, and a feed of acts and protocols.
+//! The site's figures as downloadable spreadsheets, and a feed of acts and protocols.
 
 use http::header;
 use maud::{Markup, PreEscaped, html};
@@ -12,10 +12,10 @@ use super::frame::{Page, not_found, trouble};
 use super::race::{self, Outlook, Race, ShareBase};
 use super::{Scene, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
 
-/// Newest acts, and newest protocols, of the feed.
+/// The maximum number of acts, and of protocols, in the feed.
 const FEED_MAX: usize = 50;
 
-/// Tables by their names in addresses.
+/// The names of the tables, as used in URLs.
 pub(super) const NAMES: [&str; 5] = ["candidates", "stations", "constituencies", "turnout", "acts"];
 
 fn title(scene: &Scene, name: &str) -> &'static str {
@@ -29,7 +29,7 @@ fn title(scene: &Scene, name: &str) -> &'static str {
     }
 }
 
-/// Links below a table to the same as files.
+/// Renders the download links for a table.
 pub(super) fn links(scene: &Scene, name: &str) -> Markup {
     html! {
         p.aside.files {
@@ -81,7 +81,7 @@ pub(super) fn file(scene: Scene) -> Response {
 
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
     let columns = columns.iter().map(|(key, title)| Column::new(key, *title));
-    // Figures without the state that they are of are worth little.
+    // Every row states the ledger size, without which its figures cannot be verified.
     let proof = Column::new("size", scene.say("State of the ledger")).proof();
     Table::new(title(scene, name), scene.lang.language(), columns.chain([proof]))
 }
@@ -105,7 +105,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("share", scene.t(base.heading())),
         ("machine", scene.t(words::MACHINE)),
         ("elected", scene.t(words::ELECTED)),
-        // Votes without this are taken for all votes.
+        // Without the coverage, readers would mistake partial counts for final ones.
         ("hand_protocols", scene.say("Protocols of the hand count")),
         ("machine_protocols", scene.say("Protocols of the machine count")),
         ("protocols", scene.say("Protocols in all")),
@@ -147,7 +147,7 @@ fn stations(scene: &Scene) -> Table {
         ("hand", scene.t(words::HAND)),
         ("machine", scene.t(words::MACHINE)),
         ("annulled", scene.t(words::ANNULLED)),
-        // Without these two, sums over the table are others than the results.
+        // Without these two columns, sums over the table would not match the results.
         ("blocked", scene.say("the count by hand is in no sum")),
         ("struck", constituency::struck_out(scene)),
     ];
@@ -294,7 +294,7 @@ pub(super) fn feed(scene: Scene) -> Response {
     }
     entries.sort_by_key(|(leaf, ..)| std::cmp::Reverse(*leaf));
     let name = lang.title(&scene.site.core.trust().election().title);
-    // A mirror that does not know its own address may lie in any folder: its links hold from the feed on.
+    // A mirror that does not know its own address may be in any folder, so its links are relative to the feed.
     let address = |place: &str| if own.is_empty() { place.to_owned() } else { format!("{own}{}", scene.link(place)) };
     let feed = html! {
         (PreEscaped("<?xml version=\"1.0\" encoding=\"utf-8\"?>\n"))

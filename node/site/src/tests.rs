@@ -1,4 +1,4 @@
-//! Whole pages of a small ledger, as nodes and mirrors make them.
+//! Tests that render whole pages of a small ledger, as nodes and mirrors do.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use std::convert::Infallible;
@@ -77,7 +77,7 @@ impl Ledger for Copy {
     }
 }
 
-/// The site over all entries of this world, and what is published.
+/// Builds the site for all entries of `world`, and its published checkpoint.
 fn site_of(world: &World) -> (Arc<Site>, Arc<Published>) {
     let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
     let checkpoint = trust.verify_checkpoint(publish(&trust, world, 3).as_bytes()).unwrap();
@@ -90,13 +90,13 @@ fn site_of(world: &World) -> (Arc<Site>, Arc<Published>) {
     (Arc::new(site), latest)
 }
 
-/// The answer at this address behind `/en/`.
+/// Renders the page at `address`, relative to `/en/`.
 fn ask(site: &Arc<Site>, latest: Arc<Published>, address: &str) -> Response {
     let (page, request) = files::asked(&format!("/en/{address}"), "https://site.example").unwrap();
     Scene::new(site, latest, request).map_or_else(|refused| *refused, page)
 }
 
-/// What stands there.
+/// Renders a page, asserts that it succeeds, and returns its text.
 fn read(site: &Arc<Site>, latest: Arc<Published>, address: &str) -> String {
     let answer = ask(site, latest, address);
     assert_eq!(answer.status(), StatusCode::OK, "{address}");
@@ -134,7 +134,8 @@ fn a_mobile_box_has_a_protocol_and_is_no_polling_station() {
     assert!(page.contains("<h1>Counted: 3 of 8 protocols</h1>"), "{page}");
 }
 
-/// A protocol of a station of constituency 1 with 20 papers. `sum` is the line that has to say so.
+/// Submits a protocol with 20 ballots for a station of constituency 1. `sum` is the value of the line that should equal
+/// 20.
 fn protocol(world: &mut World, station: u32, sum: u64, first: u64) {
     let body = hand_protocol(station, [30, sum, 0, 20], &[first, 20 - first, 0, 0, 0], &[(2, [0; 5])]);
     let keys = [member_key(station, 1), member_key(station, 2)];
@@ -145,7 +146,7 @@ fn protocol(world: &mut World, station: u32, sum: u64, first: u64) {
     assert!(world.submit(&Submission::public(signed)).is_accepted());
 }
 
-/// In station 1 the protocol breaks a control relation, in station 2 it keeps them all.
+/// Builds a world in which station 1's protocol breaks a control relation and station 2's is valid.
 fn counted() -> World {
     let mut world = World::open();
     world.time_ms = EMBARGO_MS;
@@ -195,7 +196,7 @@ fn a_count_that_is_in_no_sum_says_so_in_lists_and_tables() {
     let list = read(&site, Arc::clone(&latest), "stations");
     assert_eq!(list.matches("the count by hand is in no sum").count(), 1, "{list}");
     let table = read(&site, latest, "tables/stations.csv");
-    // By hand, by machine, annulled, in no sum.
+    // The columns are: hand count, machine count, annulled, excluded from sums.
     assert!(table.contains(";12;;no;yes;") && table.contains(";12;;no;no;"), "{table}");
 }
 
@@ -275,7 +276,7 @@ fn votes_of_a_candidate_who_is_struck_out_are_marked_wherever_they_stand() {
     let mark = "struck out: votes do not count";
     let marked = |address: &str| read(&site, Arc::clone(&latest), address).matches(mark).count();
     assert_eq!(marked("chart/1.svg"), 1);
-    // In the order of votes, and beside the machine's.
+    // The mark appears in the ranking and in the comparison with the machine count.
     assert_eq!(marked("constituencies/1"), 2);
     assert_eq!((marked("stations/2"), marked("stations/3")), (1, 0));
     for name in ["candidates", "stations"] {

@@ -1,5 +1,5 @@
-//! Phrases in English that pages share, or choose from; all others stand where a page says them. `ledger/words/po` has the
-//! other languages. Plain words: what the reader needs, not what the software does.
+//! English phrases that pages share or select between. All other phrases are written where a page uses them, and the
+//! translations are in `ledger/words/po`. Use plain words that tell readers what they need, not what the software does.
 
 use tamga_ledger::balance::Term;
 use tamga_ledger::kinds::{CaseState, CustodyEvent, Issuer, Item, Kind, Phase, Stage};
@@ -7,14 +7,14 @@ use tamga_ledger::state::Stand;
 
 use super::lang::Word;
 
-/// One English text may have several meanings: what stands before the arrow says which one it is.
+/// Defines phrase constants. If an English text has several meanings, the string before the arrow gives its context.
 macro_rules! words {
     ($($name:ident: $($text:literal)=>+;)*) => {
         $(pub(super) const $name: Word = Word::said(&[$($text),+]);)*
     };
 }
 
-/// What the variants of an enumeration are called.
+/// Defines functions that return the display name of each variant of an enum.
 macro_rules! named {
     ($($function:ident($type:ident) { $($variant:ident: $($text:literal)=>+;)* })*) => {
         $(pub(super) const fn $function(one: $type) -> Word {
@@ -25,7 +25,7 @@ macro_rules! named {
     };
 }
 
-/// Names that the script knows, with what it says.
+/// Defines the messages of the verification script, by the names that it uses.
 macro_rules! script {
     ($($name:ident: $($text:literal)=>+;)*) => {
         pub(super) const SCRIPT: &[(&str, Word)] = &[$((stringify!($name), Word::said(&[$($text),+]))),*];
@@ -92,7 +92,7 @@ words! {
     COUNTED_PAPER: "site" => "typed in from paper";
     DIFFERENCE: "Difference";
     CONSTITUENCY: "Constituency";
-    // Words that names of constituencies have in common, in small letters.
+    // Generic words in the titles of constituencies, in lower case.
     TITLE_WORDS: "site" => "constituency electoral district no";
     CANDIDATE: "Candidate";
     VOTES: "Votes";
@@ -194,7 +194,7 @@ words! {
     OWN: "My identification";
 }
 
-// The names of what records say.
+// Display names for the values in records.
 named! {
     kind(Kind) {
         Election: "Genesis record";

@@ -221,7 +221,7 @@ pub struct NodeStatus {
     /// Nodes that the organisations have removed but that are still Raft voters. Their operators should keep them
     /// running until they disappear from this list.
     pub removed_voters: Vec<u32>,
-    /// What a new node is waiting for before it participates, or `None` once it does.
+    /// The condition that a new node is waiting for before it participates, or `None` once it does.
     pub unborn: Option<String>,
     /// The software version of this node.
     pub software: String,

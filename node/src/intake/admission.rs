@@ -1,9 +1,9 @@
 //! Admission: turns submitted bytes into a signed answer.
 //!
 //! ```text
-//! size, canonical ─► in the ledger? ─► authentic? ─► may it be recorded at all? ─► outbox ─┬─► verdict ─────────────────┐
-//!      │                  │ promise        │                    │ (secret counts)          └─► time is up ─► durable ─► promise
-//!      └──────────────────┴────────────────┴──► signed refusal ◄┘
+//! size, canonical ─► in the ledger? ─► authentic? ─► recordable? ─► outbox ─┬─► verdict ─────────────────┐
+//!      │                  │ promise        │           │ (secret counts)    └─► time is up ─► durable ─► promise
+//!      └──────────────────┴────────────────┴───────────┴─► signed refusal
 //! ```
 //!
 //! A submission that is refused here is only counted, and never enters the ledger. A record that the rules refuse later

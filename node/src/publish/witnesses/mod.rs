@@ -3,7 +3,7 @@
 //! ```text
 //! published ─► due? (interval, a seal, an official hour, all units closed) ─► consistency proof ─► POST add-checkpoint
 //!                                                                                   │ 200, verified
-//!                         note archived again ◄── merged into the note ◄────────────┘ 409: retry from the size it knows
+//!                         note archived again ◄── merged into the note ◄────────────┘ 409: retry from its size
 //! ```
 //!
 //! | file | contents |

@@ -120,7 +120,7 @@ impl Incarnations {
         confirmed.then_some(self.own)
     }
 
-    /// What this node waits for, while it is not confirmed.
+    /// Describes what this node is waiting for, until it is confirmed.
     pub(crate) fn waits_for(&self) -> Option<String> {
         self.waits.lock().clone()
     }
