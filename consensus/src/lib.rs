@@ -19,7 +19,7 @@
 //! Architecture invariants:
 //! - This crate knows nothing about political elections. *Election*, *vote*, *candidate* and *term* have only their
 //!   Raft meaning, and a payload is just bytes.
-//! - openraft's types do not appear in the public interface.
+//! - openraft's types do not appear in the public interface. `raft` and `network` convert them.
 //! - Only [`Consensus::compact`] purges the log. It never purges more than the caller allows or a snapshot covers.
 //! - Nothing is acknowledged before it is durable on this node's disk. Any failed write or sync stops consensus
 //!   permanently (fail-stop), and a failed sync is never retried.
