@@ -10,7 +10,7 @@ const HELD_MAX: usize = 1_000;
 const FIGURES_MAX: usize = 1_600_000;
 
 #[derive(Debug)]
-struct Stated<T> {
+struct StatedSum<T> {
     row: T,
     position: Position,
     figures: Vec<Option<u64>>,
@@ -20,8 +20,8 @@ struct Stated<T> {
 #[derive(Debug, Default)]
 pub(super) struct StatedSums {
     totals: Totals,
-    named: Vec<Stated<Place>>,
-    held: Vec<Stated<OwnedRow>>,
+    named: Vec<StatedSum<Place>>,
+    held: Vec<StatedSum<OwnedRow>>,
     /// The largest figure of any protocol.
     largest: u64,
 }
@@ -47,7 +47,7 @@ impl StatedSums {
     pub(super) fn add_named(&mut self, place: Place, figures: &[Option<u64>]) -> bool {
         let has_room = self.named.len() * figures.len().max(16) < FIGURES_MAX;
         if has_room {
-            self.named.push(Stated { row: place, position: self.totals.mark(), figures: figures.to_vec() });
+            self.named.push(StatedSum { row: place, position: self.totals.mark(), figures: figures.to_vec() });
         }
         has_room
     }
@@ -56,7 +56,7 @@ impl StatedSums {
     pub(super) fn hold(&mut self, row: &Row<'_>, figures: &[Option<u64>]) -> bool {
         let has_room = self.held.len() < HELD_MAX;
         if has_room {
-            self.held.push(Stated { row: row.into(), position: self.totals.mark(), figures: figures.to_vec() });
+            self.held.push(StatedSum { row: row.into(), position: self.totals.mark(), figures: figures.to_vec() });
         }
         has_room
     }
@@ -64,7 +64,7 @@ impl StatedSums {
     /// Returns the rows that were held back, each with whether it is a total.
     pub(super) fn release(&mut self) -> Vec<(OwnedRow, bool)> {
         let held = std::mem::take(&mut self.held);
-        let is_sum = |one: &Stated<OwnedRow>| self.totals.agrees(one.position, &one.figures) == Some(true);
+        let is_sum = |one: &StatedSum<OwnedRow>| self.totals.agrees(one.position, &one.figures) == Some(true);
         let verdicts: Vec<bool> = held.iter().map(is_sum).collect();
         for (one, _) in held.iter().zip(&verdicts).filter(|(_, is_sum)| !**is_sum) {
             self.totals.insert(one.position, &one.figures);

@@ -17,7 +17,7 @@ use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read, Write};
 use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
-use tamga_tables::read::{Format, Omitted};
+use tamga_tables::read::{Format, Omissions};
 
 const HEADER: &[u8] = b"tamga roll v1\n";
 const CONTEXT: &str = "tamga 2025 imported roll v1";
@@ -110,7 +110,7 @@ impl ImportedRoll {
         known: Option<&BTreeSet<u32>>,
         earlier: Option<Self>,
         progress: impl FnMut(u64, u64),
-    ) -> Result<(Self, RollRead, Omitted), RollFileError> {
+    ) -> Result<(Self, RollRead, Omissions), RollFileError> {
         let earlier = earlier.map_or_else(BTreeMap::new, |earlier| earlier.stations);
         let earlier =
             earlier.into_iter().flat_map(|(station, leaves)| leaves.into_iter().map(move |leaf| (leaf, station)));

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
-    Column, Defect, Format, Marks, NotWhole, Noun, Omitted, Role, Row, Screen, Table, TableError, Usage, plain,
+    Column, Defect, Format, Marks, NotWhole, Noun, Omissions, Role, Row, Screen, Table, TableError, Usage, plain,
 };
 use zeroize::Zeroizing;
 
@@ -135,7 +135,7 @@ pub struct RollFile<R> {
     screen: Option<Screen>,
     /// Unread columns that the user has confirmed.
     ignored: Vec<String>,
-    omitted: Option<Omitted>,
+    omitted: Option<Omissions>,
     /// Errors that can only be detected after the last row, in reverse order.
     late_faults: Vec<RollFault>,
 }
@@ -404,7 +404,7 @@ pub(super) fn read_roll_with(
     known: Option<&BTreeSet<u32>>,
     earlier: SortedRoll,
     mut progress: impl FnMut(u64, u64),
-) -> Result<(SortedRoll, RollRead, Omitted), RollFileError> {
+) -> Result<(SortedRoll, RollRead, Omissions), RollFileError> {
     let mut faults = Faults::default();
     // Each voter with their line number, which is 0 for those imported earlier.
     let mut voters: Vec<(RollLeaf, u32, u32)> = earlier.into_iter().map(|(leaf, station)| (leaf, station, 0)).collect();

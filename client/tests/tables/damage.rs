@@ -28,7 +28,8 @@ struct Sample {
 
 impl Kind {
     fn sample(self, seeds: &[u64]) -> Sample {
-        let (count, sum) = (seeds.len() as u64, seeds.iter().sum::<u64>());
+        let count = seeds.len() as u64;
+        let sum = seeds.iter().sum::<u64>();
         let (heading, total, number_column) = match self {
             Self::Roll => ("ПИН;Адрес;УИК;Округ", format!(";;{count};"), 2),
             Self::Stations => ("УИК;Адрес;Округ;Помещений", format!(";{count};;"), 2),

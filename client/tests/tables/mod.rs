@@ -19,7 +19,7 @@ use tamga_client::election::{ElectionPlan, FormFile, shipped_form};
 use tamga_client::protocols::{Finding, Mapping, Report, check};
 use tamga_client::registry::{CommissionKey, ImportedRoll, RegistryKey, RollColumns, RollFile, TagKeys};
 use tamga_ledger::ids::ElectionId;
-use tamga_tables::read::{Format, Omitted, Table};
+use tamga_tables::read::{Format, Omissions, Table};
 
 static SMALL: LazyLock<ElectionPlan> = LazyLock::new(|| ElectionPlan::shipped("example-small").unwrap());
 
@@ -40,18 +40,18 @@ fn open(table: &[u8]) -> Result<Table<&[u8]>, String> {
 }
 
 /// Returns the text of `constituencies.toml`. Constituencies have two seats unless the table says otherwise.
-fn candidates(table: impl AsRef<[u8]>) -> Result<(String, Omitted), String> {
+fn candidates(table: impl AsRef<[u8]>) -> Result<(String, Omissions), String> {
     let read = read_candidates(open(table.as_ref())?, &BTreeMap::new(), Some(2), &[]);
     read.map(|(ballots, omitted)| (ballots.file, omitted)).map_err(|error| error.to_string())
 }
 
 /// Returns the text of `stations.toml`.
-fn stations(table: impl AsRef<[u8]>) -> Result<(String, Omitted), String> {
+fn stations(table: impl AsRef<[u8]>) -> Result<(String, Omissions), String> {
     let read = read_stations(open(table.as_ref())?, &[]);
     read.map(|(list, omitted)| (list.file, omitted)).map_err(|error| error.to_string())
 }
 
-fn roll_ignoring(table: &[u8], ignored: &[&str]) -> Result<(ImportedRoll, Omitted), String> {
+fn roll_ignoring(table: &[u8], ignored: &[&str]) -> Result<(ImportedRoll, Omissions), String> {
     let keys = TagKeys::new(ElectionId([1; 32]), RegistryKey::new([1; 32]), CommissionKey::new([2; 32]));
     let columns = RollColumns { pin: "ПИН".to_owned(), station: "УИК".to_owned() };
     let file = RollFile::with_columns(table, Format::default(), Some(columns));
@@ -60,7 +60,7 @@ fn roll_ignoring(table: &[u8], ignored: &[&str]) -> Result<(ImportedRoll, Omitte
     read.map(|(roll, _, omitted)| (roll, omitted)).map_err(|error| error.to_string())
 }
 
-fn roll(table: impl AsRef<[u8]>) -> Result<(ImportedRoll, Omitted), String> {
+fn roll(table: impl AsRef<[u8]>) -> Result<(ImportedRoll, Omissions), String> {
     roll_ignoring(table.as_ref(), &[])
 }
 
@@ -81,8 +81,10 @@ const MAPPING: &str = "[identify]\nprecinct = 1\n[votes]\ncandidates = { from = 
 /// Returns a row that satisfies all relations, and is the sum of one protocol for each of the `seeds`.
 fn protocol_row(name: &str, seeds: &[u64]) -> String {
     let figures = |seed: &u64| {
-        let (first, second) = (200 + 7 * seed, 300 + 3 * seed);
-        let (valid, cast) = (first + second + 11, first + second + 15);
+        let first = 200 + 7 * seed;
+        let second = 300 + 3 * seed;
+        let valid = first + second + 11;
+        let cast = first + second + 15;
         [1500, cast, 0, cast, 0, 0, cast, 0, 4, valid, first, second, 11]
     };
     let sum = |column: usize| seeds.iter().map(|seed| figures(seed)[column]).sum::<u64>();

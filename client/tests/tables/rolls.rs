@@ -20,7 +20,8 @@ fn a_stray_quotation_mark_does_not_swallow_voters() {
 #[test]
 fn totals_are_compared_with_the_voters() {
     let voters = |numbers: std::ops::Range<u32>| numbers.map(|n| format!("101011990000{n:02};1\n")).collect::<String>();
-    let (first, second) = (voters(0..3), voters(3..6));
+    let first = voters(0..3);
+    let second = voters(3..6);
     assert_error(roll(format!("ПИН;УИК\n{first}{second}Всего избирателей;9\n")), "line 8: the total says 9");
     assert_error(roll(format!("ПИН;УИК\nБардыгы: 7;\n{first}{second}")), "(the table has 6)");
     let (imported, omitted) =

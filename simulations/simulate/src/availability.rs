@@ -18,7 +18,7 @@ const HEALTHY_SYNC_MS: u64 = 500;
 /// How often readiness and leadership are checked, ms.
 const CHECK_EVERY_MS: u64 = 100;
 
-/// What the checks remember between steps.
+/// The state that the checks keep between steps.
 #[derive(Debug, Default)]
 pub(crate) struct Availability {
     /// Since when each unhealthy node has been so, ms.
@@ -89,8 +89,8 @@ impl World<'_> {
 
     /// Whether the device reaches a node of a healthy majority.
     ///
-    /// The nodes of such a majority run without faults and can all call each other. The one that the device reaches must
-    /// also hear every other node that could lead, because a verdict comes only from a node's own copy of the log.
+    /// The nodes of such a majority run without faults and can all call each other. The one that the device reaches
+    /// must also hear every other node that could lead, because a verdict comes only from a node's own copy of the log.
     pub(crate) fn device_reaches_healthy_majority(&self) -> bool {
         let settled = self.changes.iter().all(|change| change.is_done());
         if !settled || !self.is_network_sound() || self.half_dead.sync_ms() > HEALTHY_SYNC_MS {

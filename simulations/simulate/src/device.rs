@@ -1,8 +1,8 @@
 //! A polling device that identifies one voter a second, and chooses nodes as the product's device client does.
 //!
 //! It starts with the node that gave the last verdict. After any other answer it asks the next node at once. If a node
-//! stays silent, it asks the next one after [`STEP_MS`] and keeps listening to the first. At [`ASK_ALL_MS`] it asks every
-//! node that has no open request.
+//! stays silent, it asks the next one after [`STEP_MS`] and keeps listening to the first. At [`ASK_ALL_MS`] it asks
+//! every node that has no open request.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ struct Submission {
     turn_ms: u64,
 }
 
-/// See the module.
+/// A simulated polling device.
 #[derive(Debug, Default)]
 pub(crate) struct Device {
     open: Vec<Submission>,

@@ -1,7 +1,7 @@
 //! A firewall that silently drops a node's connections to some of its peers, both new and established ones.
 //!
-//! It filters by who opened the connection, which turmoil's partitions cannot do. Data waits until the rule is lifted, as
-//! it does under TCP.
+//! It filters by who opened the connection, which turmoil's partitions cannot do. Data waits until the rule is lifted,
+//! as it does under TCP.
 
 use std::collections::BTreeSet;
 use std::io;

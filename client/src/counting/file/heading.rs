@@ -116,7 +116,8 @@ impl CountsHeading {
 
     /// Puts a row's counts into ballot order. `None` is a blank cell.
     pub(super) fn arrange(&self, cells: &[Option<u64>], ballot: &Constituency) -> Result<Vec<u64>, ArrangeError> {
-        let (number, due) = (ballot.number, ballot.positions());
+        let number = ballot.number;
+        let due = ballot.positions();
         let mut counts = vec![None; due];
         let mut stray = None;
         for (column, count) in cells.iter().enumerate().filter_map(|(column, cell)| Some((column, (*cell)?))) {

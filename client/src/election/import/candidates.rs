@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use std::io::Read;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{Column, NotWhole, Noun, Omitted, Record, Table, has_old_font_letters, is_garbled};
+use tamga_tables::read::{Column, NotWhole, Noun, Omissions, Record, Table, has_old_font_letters, is_garbled};
 
 const CONSTITUENCY: usize = 0;
 const PLACE: usize = 1;
@@ -193,7 +193,7 @@ pub fn read_candidates(
     known: &BTreeMap<u32, (u32, Title)>,
     seats: Option<u32>,
     ignored: &[String],
-) -> Result<(Ballots, Omitted), ImportError> {
+) -> Result<(Ballots, Omissions), ImportError> {
     let mut table = table.screen(&COLUMNS, COLUMNS.len(), ROWS_MAX)?;
     table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
     let from_above = take_from_above(&mut table, CONSTITUENCY, |_| true);

@@ -15,7 +15,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Form};
 use tamga_ledger::record::UnitId;
 use tamga_tables::read::{
-    Column, Defect, Kind, Marks, NotWhole, Noun, Omitted, Record, Table, TableContents, TableError, is_date, listed,
+    Column, Defect, Kind, Marks, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, is_date, listed,
     plain, same_heading,
 };
 
@@ -83,7 +83,7 @@ pub fn read_protocols(
     known: &Definition,
     form: &Form,
     several: bool,
-) -> Result<(TypedProtocols, Omitted), ImportError> {
+) -> Result<(TypedProtocols, Omissions), ImportError> {
     table.transpose_station_columns()?;
     let mut names = names(known, form);
     let end = names.len();

@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Read;
-use tamga_tables::read::{Column, Noun, Omitted, Record, Table, has_old_font_letters};
+use tamga_tables::read::{Column, Noun, Omissions, Record, Table, has_old_font_letters};
 
 const NUMBER: usize = 0;
 const CONSTITUENCY: usize = 1;
@@ -177,7 +177,7 @@ pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
 ///
 /// # Errors
 /// As [`stations`].
-pub fn read_stations(mut table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omitted), ImportError> {
+pub fn read_stations(mut table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omissions), ImportError> {
     let mut faults = RowFaults::default();
     if let Some(line) = first_voter(&mut table)? {
         faults.add(line, RowFault::Roll);

@@ -176,8 +176,12 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
     let mut struck_styles = BTreeSet::new();
     let mut style = String::new();
     let mut rows = 0..0_u64;
-    let (mut last_row, mut widest, mut columns, mut earlier_cells) = (0_u64, 0_u64, 0_u64, 0_u64);
-    let (mut is_hidden, mut is_struck) = (false, false);
+    let mut last_row = 0_u64;
+    let mut widest = 0_u64;
+    let mut columns = 0_u64;
+    let mut earlier_cells = 0_u64;
+    let mut is_hidden = false;
+    let mut is_struck = false;
     for_each_event(content, |event| {
         let Event::Start(element) = event else { return Ok(()) };
         let repeated = |name: &str| attribute(element, name).and_then(|count| count.parse::<u64>().ok()).unwrap_or(1);

@@ -53,7 +53,9 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
     let name = ["Workbook", "Book"].into_iter().find(|name| container.is_stream(name)).ok_or(TableError::NoTable)?;
     let mut stream = Vec::new();
     container.open_stream(name).map_err(broken)?.take(BOOK_BYTES_MAX).read_to_end(&mut stream).map_err(broken)?;
-    let (mut struck_fonts, mut struck_formats, mut starts) = (Vec::new(), Vec::new(), Vec::new());
+    let mut struck_fonts = Vec::new();
+    let mut struck_formats = Vec::new();
+    let mut starts = Vec::new();
     let mut lengths = Vec::new();
     let mut records = xls_records(&stream).take_while(|(kind, _)| *kind != xls::EOF).peekable();
     while let Some((kind, data)) = records.next() {
@@ -78,7 +80,9 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
     let mut cost = 0_u64;
     let scan_sheet = |start: usize| {
         let mut appearance = Appearance::default();
-        let (mut depth, mut formulas, mut longest_shared) = (0, 0_u64, 0_u64);
+        let mut depth = 0;
+        let mut formulas = 0_u64;
+        let mut longest_shared = 0_u64;
         for (kind, data) in xls_records(stream.get(start..).unwrap_or_default()) {
             let row = integer(data, 0, 2) as u32;
             cost += RECORD_COST + data.len() as u64;
@@ -117,7 +121,8 @@ fn string_lengths<'a>(mut data: &'a [u8], mut continued: impl Iterator<Item = &'
             let Some(next) = continued.next() else { return lengths };
             data = next;
         }
-        let (mut characters, mut flags) = (integer(data, 0, 2), integer(data, 2, 1));
+        let mut characters = integer(data, 0, 2);
+        let mut flags = integer(data, 2, 1);
         lengths.push(characters as u16);
         let runs_field = if flags & 0x08 == 0 { 0 } else { 2 };
         let extra_field = if flags & 0x04 == 0 { 0 } else { 4 };
@@ -200,7 +205,8 @@ pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
             id = relationship;
         }
     })?;
-    let (mut struck_fonts, mut struck_formats) = (Vec::new(), Vec::new());
+    let mut struck_fonts = Vec::new();
+    let mut struck_formats = Vec::new();
     if let Ok(styles) = find_part(parts, "xl/styles.bin") {
         let mut in_cell_formats = false;
         for_each_xlsb_record(parts, styles, |kind, data| match kind {

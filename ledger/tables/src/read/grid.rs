@@ -127,7 +127,7 @@ impl Grid {
     }
 
     /// Returns the grid with rows and columns swapped.
-    pub(super) fn transposed(&self) -> Result<Self, TableError> {
+    pub(super) fn transpose(&self) -> Result<Self, TableError> {
         let mut result = Self::default();
         for column in 0..self.width {
             let mut begin = 0;

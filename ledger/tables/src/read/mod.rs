@@ -34,7 +34,7 @@
 //! | title rows, merged headings, a row that only numbers the columns | [`Table::heading`] |
 //! | headings in another case, order or language, or with invisible characters | [`Column`] |
 //! | `8.0`, `1 234`, `1,234`; `1,000` depending on the rest of its column | [`Marks`] |
-//! | totals, subheadings, repeated headings, unread columns | [`Screen`] lists them in [`Omitted`] |
+//! | totals, subheadings, repeated headings, unread columns | [`Screen`] lists them in [`Omissions`] |
 //! | wrong widths, hidden rows, error values, totals that disagree | [`Screen`] reports a [`Defect`] |
 //! | `УИК № 5` is a station, `Округ № 5` is not | [`Marks::read_as`] |
 //! | one column for each station | [`Table::transpose_station_columns`] |
@@ -71,6 +71,6 @@ pub use heading::{Column, Heading, fits, listed, places_of};
 pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, station_key, words};
 pub use names::{is_total, plain, same, same_heading};
 pub use records::{Cell, Record, Records, TableContents};
-pub use screen::{Omitted, Role, Screen, UnreadColumn, Usage};
+pub use screen::{Omissions, Role, Screen, UnreadColumn, Usage};
 pub use table::{Format, Kind, OwnedRow, Row, Table};
 pub use totals::{Position, Totals};

@@ -5,7 +5,7 @@ use super::figure::{Marks, NotWhole};
 use super::heading::{Column, Heading};
 use super::labels::Noun;
 use super::names::plain;
-use super::screen::{Omitted, Role, Screen, Usage};
+use super::screen::{Omissions, Role, Screen, Usage};
 use super::table::{Kind, Table};
 use std::io::Read;
 
@@ -87,7 +87,7 @@ pub struct TableContents {
     /// The text of each subheading, with its line.
     pub subheadings: Vec<(u64, String)>,
     /// The rows and columns that were left out.
-    pub omitted: Omitted,
+    pub omitted: Omissions,
     /// Rows that cannot be trusted, by line. Nothing may be imported unless this is empty.
     pub defects: Vec<(u64, Defect)>,
 }

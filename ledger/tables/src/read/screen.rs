@@ -1,6 +1,6 @@
 //! Accounts for every row and column below a heading.
 //!
-//! Importers pass each row to a [`Screen`]. The row is then data, or is left out and listed in [`Omitted`], or has a
+//! Importers pass each row to a [`Screen`]. The row is then data, or is left out and listed in [`Omissions`], or has a
 //! [`Defect`]. No importer decides this on its own, so all of them treat a damaged table alike.
 
 use super::cut::COLUMNS_MAX;
@@ -13,7 +13,7 @@ use super::table::{Row, Table};
 use super::totals::{Position, Totals};
 use std::io::Read;
 
-/// The maximum number of lines of each kind that [`Omitted`] lists.
+/// The maximum number of lines of each kind that [`Omissions`] lists.
 const LINES_LISTED_MAX: usize = 100_000;
 /// The number of cells in an unread column that are searched for words such as "withdrawn".
 const CELLS_SEARCHED_MAX: u32 = 10_000;
@@ -73,7 +73,7 @@ impl UnreadColumn {
 /// Everything in a table that was not imported.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Omitted {
+pub struct Omissions {
     /// Lines of titles above the heading.
     pub titles: Vec<u64>,
     /// Lines of totals.
@@ -86,7 +86,7 @@ pub struct Omitted {
     pub columns: Vec<UnreadColumn>,
 }
 
-impl Omitted {
+impl Omissions {
     /// Checks that the user has confirmed every unread column that could change the result.
     ///
     /// Such a column looks like a status, or has one of the `significant` words in its heading (see [`is_one_of`]).
@@ -156,7 +156,7 @@ pub struct Screen {
     totals: Totals,
     stated: Vec<StatedTotal>,
     above_heading: Option<u64>,
-    omitted: Omitted,
+    omitted: Omissions,
 }
 
 impl Screen {
@@ -199,7 +199,8 @@ impl Screen {
                 && !cells.iter().any(|cell| is_total(cell))
         };
         let above_heading = table.titles.iter().find(|(_, cells)| looks_like_data(cells)).map(|(line, _)| *line);
-        let omitted = Omitted { titles: table.titles.iter().map(|(line, _)| *line).collect(), ..Omitted::default() };
+        let omitted =
+            Omissions { titles: table.titles.iter().map(|(line, _)| *line).collect(), ..Omissions::default() };
         Ok(Self {
             names,
             usage,
@@ -247,7 +248,7 @@ impl Screen {
 
     /// Returns what was left out, and the defects that only the whole table shows, each with its line.
     #[must_use]
-    pub fn finish(mut self) -> (Omitted, Vec<(u64, Defect)>) {
+    pub fn finish(mut self) -> (Omissions, Vec<(u64, Defect)>) {
         let mut defects: Vec<_> = self.above_heading.map(|line| (line, Defect::AboveHeading)).into_iter().collect();
         for StatedTotal { line, position, figures } in &self.stated {
             let disagrees = |figures: &[Option<u64>]| self.totals.agrees(*position, figures) == Some(false);

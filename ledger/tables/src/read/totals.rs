@@ -13,12 +13,12 @@ const TIES_MAX: usize = 64;
 pub struct Position(usize);
 
 #[derive(Debug, Clone, Default)]
-struct Running {
+struct RunningSums {
     rows: u64,
     sums: Vec<u64>,
 }
 
-impl Running {
+impl RunningSums {
     fn add(&mut self, figures: &[Option<u64>]) {
         self.rows += 1;
         if self.sums.len() < figures.len() {
@@ -37,8 +37,8 @@ impl Running {
 /// The running sums of a table's columns.
 #[derive(Debug, Clone, Default)]
 pub struct Totals {
-    current: Running,
-    saved: Vec<Running>,
+    current: RunningSums,
+    saved: Vec<RunningSums>,
     /// Columns in which some row had no readable figure. They cannot be compared.
     unknown: Vec<bool>,
 }
@@ -86,14 +86,14 @@ impl Totals {
         let figures = stated.iter().enumerate().filter_map(|(column, figure)| Some((column, (*figure)?)));
         let figures: Vec<(usize, u64)> = figures.filter(|(column, _)| is_known(*column)).collect();
         let (column, largest) = *figures.iter().max_by_key(|(_, figure)| *figure)?;
-        let covers = |from: &Running, to: &Running| {
+        let covers = |from: &RunningSums, to: &RunningSums| {
             figures.iter().all(|(column, figure)| to.sum(*column).checked_sub(from.sum(*column)) == Some(*figure))
         };
         let near = |sum: u64| {
             let first = self.saved.partition_point(|saved| saved.sum(column) < sum);
             self.saved.iter().skip(first).take(TIES_MAX)
         };
-        let start = Running::default();
+        let start = RunningSums::default();
         if covers(&start, &self.current) {
             return Some(true);
         }

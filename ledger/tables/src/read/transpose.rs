@@ -37,7 +37,8 @@ impl<R: Read> Table<R> {
             if row.line < stations.line || row.is_empty() {
                 continue;
             }
-            let (line, cells) = (row.line, row.width());
+            let line = row.line;
+            let cells = row.width();
             let expected = *expected.get_or_insert(cells);
             let has_figures = (stations.label_column + 1..cells).any(|place| !row.text(place).is_empty());
             let wrong_width = (has_figures && cells != expected).then_some(Defect::Width { cells, expected });
@@ -60,7 +61,7 @@ impl<R: Read> Table<R> {
             }
             count += 1;
         }
-        self.replace_rows(rows.transposed()?);
+        self.replace_rows(rows.transpose()?);
         Ok(true)
     }
 

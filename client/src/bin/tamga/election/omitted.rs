@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use tamga_client::evidence::Language;
-use tamga_tables::read::{Omitted, UnreadColumn};
+use tamga_tables::read::{Omissions, UnreadColumn};
 use tamga_words::say;
 
 /// The maximum number of rows listed in a message. JSON output has all of them.
@@ -17,8 +17,8 @@ pub(crate) struct OmittedView {
     unused_columns: Vec<String>,
 }
 
-impl From<Omitted> for OmittedView {
-    fn from(omitted: Omitted) -> Self {
+impl From<Omissions> for OmittedView {
+    fn from(omitted: Omissions) -> Self {
         Self {
             unused_columns: omitted.columns.iter().map(UnreadColumn::label).collect(),
             titles: omitted.titles,

@@ -14,7 +14,7 @@ use tamga_client::verify::Weight;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omitted, Table};
+use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omissions, Table};
 use tamga_words::say;
 
 /// Returns the newest version of the named form, or of the election's only form.
@@ -39,7 +39,7 @@ pub(super) struct LeftOut {
 }
 
 impl LeftOut {
-    fn new(typed: &TypedProtocols, omitted: Omitted) -> Self {
+    fn new(typed: &TypedProtocols, omitted: Omissions) -> Self {
         let omitted = OmittedView::from(omitted).with_unused_columns(typed.unused.clone());
         Self { blank: typed.blank.clone(), sums: typed.totals.clone(), omitted }
     }
