@@ -245,6 +245,14 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
     rehearsal.serves(NEW).await;
     decide(&rehearsal, &node_remove(OLD, RemovalReason::Replaced)).await;
     becomes(&rehearsal, OLD, None).await;
+    // The decision is applied before Raft has changed its voters. Until then, nodes 1 and 2 are both needed.
+    for id in [1, 2, NEW] {
+        until("the removed node to lose its vote", async || {
+            let voters = rehearsal.status(id).await?["removed_voters"].clone();
+            if voters.as_array().is_some_and(Vec::is_empty) { Ok(()) } else { Err(format!("node {id}: {voters}")) }
+        })
+        .await;
+    }
 
     // Of nodes 1, 2 and 4, two go on without the third; all three cosign.
     rehearsal.node_mut(2).kill().await;

@@ -287,7 +287,15 @@ async fn a_node_restored_from_a_backup_stops_for_good() {
     copy_folder(&data, &backup);
     rejoins(&mut rehearsal, &mut 0).await;
     rehearsal.agreed(rehearsal.ids()).await;
-    rehearsal.node_mut(VICTIM).kill().await;
+    // The other nodes restart too. In a debug build, openraft asserts that no follower loses entries that it has
+    // acknowledged to the current leader, so that leader would panic if it reached the restored node in time.
+    rehearsal.power_cut().await;
+    for id in [1, 2] {
+        rehearsal.node_mut(id).restart().unwrap();
+    }
+    for id in [1, 2] {
+        rehearsal.serves(id).await;
+    }
 
     copy_folder(&backup, &data);
     assert_needs_new_id(&mut rehearsal, "an older copy").await;
