@@ -18,6 +18,8 @@ const TIMED: Duration = Duration::from_millis(150);
 const NODE_US: f64 = 70.0;
 /// What this program does for one, µs; below the measured 250 or so, for the same reason.
 const AUTHOR_US: f64 = 150.0;
+/// How much slower that work is in a debug build, where little but the cryptography is optimised.
+const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
 /// What a node does for one voter on the roll, µs.
 const ROLL_US: f64 = 1.0;
 /// Starting a process, s a node.
@@ -51,7 +53,7 @@ impl Pace {
     }
 
     fn reckon(size: &Size, nodes: f64, cores: f64, verify_us: f64) -> Self {
-        let identification_us = nodes * (2.0 * verify_us + NODE_US) + AUTHOR_US;
+        let identification_us = nodes * (2.0 * verify_us + NODE_US * DEBUG_SLOWDOWN) + AUTHOR_US * DEBUG_SLOWDOWN;
         let patience_s = PATIENCE_S + PATIENCE_SCALED_S * size.voting as f64 / VOTED_2025 as f64;
         let rate = (cores * SHARE * 1e6 / identification_us).max(size.voting as f64 / patience_s).min(RATE_MAX);
         let keys_us = Keyring::count(size) as f64 * (nodes + 1.0) * verify_us;
