@@ -75,10 +75,11 @@ impl Ledger {
 
     /// The leaf of the record with this whole id, if it is applied. Reads the entry.
     pub(crate) fn lookup(&self, id: &RecordId) -> Option<LeafIndex> {
-        let status = self.read_status(id, self.stored_leaf(id)?).inspect_err(|error| self.read_failed(error));
-        match status.ok()? {
-            RecordStatus::Judged(judged) => Some(judged.leaf),
-            RecordStatus::Absent | RecordStatus::Collides => None,
+        let leaf = self.stored_leaf(id)?;
+        match self.read_status(id, leaf).inspect_err(|error| self.read_failed(error)) {
+            // A damaged entry must not make an acknowledged record look absent. Whoever reads the leaf gets the error.
+            Ok(RecordStatus::Judged(_)) | Err(_) => Some(leaf),
+            Ok(RecordStatus::Absent | RecordStatus::Collides) => None,
         }
     }
 
