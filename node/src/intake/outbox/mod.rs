@@ -398,7 +398,7 @@ impl Outbox {
     fn write_due(&self, mut writer: Writer, due: Due) -> io::Result<Writer> {
         let bytes = due.records.iter().map(|(_, stored)| stored.bytes.len() + FRAME_BYTES).sum();
         if !writer.segment.as_ref().is_some_and(|segment| segment.fits(bytes)) {
-            debug_assert!(((WRITE_BYTES_MAX + SUBMISSION_BYTES_MAX) as u64) < SEGMENT_BYTES / 2);
+            const { assert!(((WRITE_BYTES_MAX + SUBMISSION_BYTES_MAX) as u64) < SEGMENT_BYTES / 2) };
             writer.number += u64::from(writer.segment.is_some());
             let salt = u64::from_be_bytes(random_bytes(self.entropy.as_ref()));
             writer.segment = Some(Segment::create(self.disk.as_ref(), &self.folder, writer.number, salt)?);
