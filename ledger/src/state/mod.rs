@@ -461,6 +461,11 @@ impl State {
         self.rules() >= 3
     }
 
+    /// Whether version 4 of the rules, or a later one, judges this ledger.
+    pub(crate) fn has_rules_4(&self) -> bool {
+        self.rules() >= 4
+    }
+
     /// Returns the sequenced time that the next leaf gets from a batch dated `batch_ms`. Passing the result back in
     /// returns it unchanged.
     #[must_use]

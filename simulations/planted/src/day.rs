@@ -92,7 +92,7 @@ impl Day {
     /// The whole day; it ends early where a lie leaves nothing to go on from.
     pub(crate) fn of(seed: &str, lie: Option<Lie>) -> Self {
         let (parts, mut chance) = (parts(), Chance::of(seed, "day"));
-        let mut election = kit::version_2::election_under(tamga_ledger::judge::RULES_VERSION);
+        let mut election = kit::version_2::election_under(3);
         election.title = Title {
             ky: "Каталары бар окуу шайлоосу".to_owned(),
             ru: "Учебные выборы с ошибками".to_owned(),

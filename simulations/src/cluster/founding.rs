@@ -8,7 +8,6 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{AuthorError, GenesisDraft};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{DefinitionPart, Title};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::{Trust, TrustError};
@@ -97,7 +96,7 @@ pub fn found(
     }
     // A rehearsal shows the rules that elections are founded under next.
     let plan = definition::genesis_plan(schedule, listed);
-    let draft = GenesisDraft::under(RULES_VERSION, plan, &parts, &**entropy)?;
+    let draft = GenesisDraft::under(3, plan, &parts, &**entropy)?;
     let shares = organisations.iter().map(|organisation| draft.share(&organisation.record));
     let shares = shares.collect::<Result<Vec<_>, _>>()?;
     let genesis = draft.merge(&shares)?;
