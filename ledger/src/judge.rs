@@ -17,7 +17,7 @@ use crate::tree::{LeafIndex, TreeHead};
 use crate::verdict::{Refusal, Verdict};
 
 pub use crate::rules::ballots::{CELLS_CHANGED_MIN, REMOTE_OPENINGS_MAX, RemoteCells, RemoteChanges};
-pub use crate::rules::governance::preview_decision;
+pub use crate::rules::governance::{invalid_decision_field, preview_decision};
 pub use crate::rules::policies::{EpochObjection, check_epoch};
 pub use crate::rules::protocols::{Disclosure, broken_relations};
 pub use tamga_proof::genesis::{GenesisError, NodeRegistration, RULES_VERSION, check_genesis};
@@ -114,11 +114,14 @@ impl State {
             return None;
         }
         let time_ms = self.sequenced_ms(time_ms);
-        Some(self.decide(time_ms, authentic).map_or_else(Verdict::Refused, |(mut flags, _)| {
-            // Entries store their flags in ascending order.
-            flags.sort_unstable();
-            Verdict::Accepted(flags)
-        }))
+        Some(self.decide(time_ms, authentic).map_or_else(
+            |denial| Verdict::Refused(denial.refusal),
+            |(mut flags, _)| {
+                // Entries store their flags in ascending order.
+                flags.sort_unstable();
+                Verdict::Accepted(flags)
+            },
+        ))
     }
 
     /// Returns the verdict that an unsigned record would get now if all its signers signed it, or `None` for a
@@ -129,6 +132,13 @@ impl State {
     /// rejected, because they are drafted where they are signed.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
         Ok(self.review(time_ms, &unsigned(record, &self.election_id(), self)?))
+    }
+
+    /// Returns the field at fault if this unsigned record would now be rejected with [`Refusal::ContentInvalid`].
+    #[must_use]
+    pub fn invalid_field(&self, time_ms: u64, record: &[u8]) -> Option<&'static str> {
+        let draft = unsigned(record, &self.election_id(), self).ok()?;
+        self.decide(self.sequenced_ms(time_ms), &draft).err()?.field
     }
 
     /// Judges a record and appends it as a leaf.
@@ -228,7 +238,7 @@ impl State {
                 flags.sort_unstable();
                 (Verdict::Accepted(flags), Some(effect))
             }
-            Err(refusal) => (Verdict::Refused(refusal), None),
+            Err(denial) => (Verdict::Refused(denial.refusal), None),
         }
     }
 
@@ -243,7 +253,7 @@ impl State {
             // Roll leaves are checked in order, so one after the admitted voter's may cause a different refusal.
             (Content::RollAmendment(amendment), Verdict::Refused(Refusal::AlreadyAdmitted)) => {
                 let later = |refusal| matches!(refusal, Refusal::RollLeafMisplaced | Refusal::ContentInvalid);
-                !amendment.removed.is_empty() && decision.as_ref().err().copied().is_none_or(later)
+                !amendment.removed.is_empty() && decision.as_ref().err().is_none_or(|denial| later(denial.refusal))
             }
             _ => false,
         };

@@ -5,6 +5,7 @@
 //! computation is recorded and flagged.
 
 use super::definition::Constituency;
+use super::denial::{Denial, require};
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, RecordId};
 use crate::record::{Scope, UnitId};
@@ -368,12 +369,12 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
         state.check_quorum(record)?;
     }
     if state.acts.len() >= ACTS_MAX {
-        return Err(Refusal::TooManyActs);
+        return Err(Refusal::TooManyActs.into());
     }
-    let issuer = Issuer::from_number(act.issuer).ok_or(Refusal::ContentInvalid)?;
-    if !is_name(&act.number, ACT_NUMBER_BYTES_MAX) || !is_date(&act.date) || act.final_act > 1 {
-        return Err(Refusal::ContentInvalid);
-    }
+    let issuer = Issuer::from_number(act.issuer).ok_or(Denial::field("issuer"))?;
+    require(is_name(&act.number, ACT_NUMBER_BYTES_MAX), "number")?;
+    require(is_date(&act.date), "date")?;
+    require(act.final_act <= 1, "final")?;
     check_effect(state, &act.effect, record.scope)?;
     let mut flags = effect_flags(state, act, issuer, record.scope, time_ms);
     let same = |one: &RecordedAct| {
@@ -387,7 +388,7 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
 }
 
 /// Checks that the effect's target exists and that the scope is valid for this effect.
-fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), Refusal> {
+fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), Denial> {
     let constituency = match scope {
         Scope::Constituency(number) => state.definition.constituency(number),
         _ => None,
@@ -402,40 +403,36 @@ fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), R
         (ActEffect::Extend { until_ms }, _) if place && state.has_rules_2() => check_extension(state, scope, *until_ms),
         (ActEffect::Extend { until_ms }, _) if place && *until_ms > 0 => Ok(()),
         (ActEffect::Cancel { act } | ActEffect::Suspend { act }, _) if scope == Scope::Election => {
-            state.act(act).map(drop).ok_or(Refusal::ActUnknown)
+            state.act(act).map(drop).ok_or(Refusal::ActUnknown.into())
         }
         (ActEffect::Strike { position } | ActEffect::Withdraw { position }, Some(known)) => {
-            if on_ballot(known, *position) { Ok(()) } else { Err(Refusal::ContentInvalid) }
+            require(on_ballot(known, *position), "position")
         }
         (ActEffect::Lot { order }, Some(known)) => {
             let mut sorted = order.clone();
             sorted.sort_unstable();
             sorted.dedup();
             let valid = order.len() >= 2 && sorted.len() == order.len();
-            if valid && order.iter().all(|one| on_ballot(known, *one)) { Ok(()) } else { Err(Refusal::ContentInvalid) }
+            require(valid && order.iter().all(|one| on_ballot(known, *one)), "order")
         }
         (ActEffect::Elect { positions }, Some(known)) => {
             let valid = positions.is_sorted_by(|a, b| a < b) && positions.len() <= known.seats as usize;
-            if valid && positions.iter().all(|one| on_ballot(known, *one)) {
-                Ok(())
-            } else {
-                Err(Refusal::ContentInvalid)
-            }
+            require(valid && positions.iter().all(|one| on_ballot(known, *one)), "positions")
         }
         (ActEffect::Succeed { vacated, successor }, Some(known)) => {
-            let valid = vacated != successor && on_ballot(known, *vacated) && on_ballot(known, *successor);
-            if valid { Ok(()) } else { Err(Refusal::ContentInvalid) }
+            require(on_ballot(known, *vacated), "vacated")?;
+            require(vacated != successor && on_ballot(known, *successor), "successor")
         }
-        _ => Err(Refusal::ScopeInvalid),
+        _ => Err(Refusal::ScopeInvalid.into()),
     }
 }
 
 /// Refuses a closing time that is not an extension or is too far ahead, since it must be a typo.
-fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Refusal> {
+fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Denial> {
     let station = scope.station().and_then(|number| state.definition.station(number));
     let closes_ms = station.ok_or(Refusal::ScopeInvalid)?.closes_ms;
     let longer_ms = until_ms.saturating_sub(closes_ms);
-    if (1..=EXTENSION_MAX_MS).contains(&longer_ms) { Ok(()) } else { Err(Refusal::ContentInvalid) }
+    require((1..=EXTENSION_MAX_MS).contains(&longer_ms), "until_ms")
 }
 
 /// Flags an act that contradicts the computed result or sets aside an act of a higher-ranking issuer.

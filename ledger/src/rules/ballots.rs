@@ -6,6 +6,7 @@
 //! recorded.
 
 use super::acts::Legal;
+use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::keys::unit_of;
 use super::{Context, Decision, accept};
@@ -278,11 +279,11 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
     let unit_id = unit_of(record)?;
     let numbers = body.cells.iter().map(|cell| cell.constituency);
     if !numbers.eq(state.definition.constituencies().iter().map(|constituency| constituency.number)) || body.last > 1 {
-        return Err(Refusal::CellsInvalid);
+        return Err(Refusal::CellsInvalid.into());
     }
     let unit = state.unit_with_voters(unit_id)?;
     if unit.batches_complete {
-        return Err(Refusal::BatchAfterLast);
+        return Err(Refusal::BatchAfterLast.into());
     }
     let mut flags = Vec::new();
     if body.number != unit.last_batch.saturating_add(1) {
@@ -320,19 +321,17 @@ pub(super) fn decide_opening(
 ) -> Decision {
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     if time_ms < election.embargo_ms {
-        return Err(Refusal::Embargo);
+        return Err(Refusal::Embargo.into());
     }
-    let basis = Basis::from_number(body.basis).ok_or(Refusal::ContentInvalid)?;
+    let basis = Basis::from_number(body.basis).ok_or(Denial::field("basis"))?;
     let constituency = state.definition.constituency(body.constituency).ok_or(Refusal::ScopeInvalid)?;
-    if body.counts.len() != constituency.positions() {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(body.counts.len() == constituency.positions(), "counts")?;
     match record.scope {
         Scope::Unit(unit) => decide_own_opening(state, body, record, basis, unit),
         Scope::Constituency(number) if number == body.constituency => {
             decide_remote_opening(state, body, record, basis, time_ms)
         }
-        _ => Err(Refusal::ScopeInvalid),
+        _ => Err(Refusal::ScopeInvalid.into()),
     }
 }
 
@@ -342,7 +341,7 @@ fn decide_own_opening(state: &State, body: &TotalOpening, record: &Record, basis
     state.check_member_quorum(record)?;
     let home = state.definition.station(unit_id.station).map_or(0, |station| station.constituency);
     if basis != Basis::Machine || home != body.constituency {
-        return Err(Refusal::ScopeInvalid);
+        return Err(Refusal::ScopeInvalid.into());
     }
     let (papers, commitment) = state.own_cell_to_open(unit_id)?;
     check_opens(body, &[commitment], papers)?;
@@ -417,11 +416,11 @@ pub struct RemoteCells {
     pub commitments: Vec<Commitment>,
 }
 
-fn check_opens(body: &TotalOpening, commitments: &[Commitment], papers: u64) -> Result<(), Refusal> {
-    let counts = Counts::new(body.counts.clone()).map_err(|_| Refusal::ContentInvalid)?;
+fn check_opens(body: &TotalOpening, commitments: &[Commitment], papers: u64) -> Result<(), Denial> {
+    let counts = Counts::new(body.counts.clone()).map_err(|_| Denial::field("counts"))?;
     if body.counts.iter().sum::<u64>() != papers {
-        return Err(Refusal::OpeningInvalid);
+        return Err(Refusal::OpeningInvalid.into());
     }
     commitment::verify_opening(&commitment::sum(commitments), &counts, body.blinding.0)
-        .map_err(|_| Refusal::OpeningInvalid)
+        .map_err(|_| Refusal::OpeningInvalid.into())
 }

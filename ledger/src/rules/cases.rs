@@ -1,6 +1,7 @@
 //! Cases (complaints, incidents and disputed identifications), from filing to decision.
 
 use super::acts::ACTS_MAX;
+use super::denial::require;
 use super::keys::HolderClass;
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
@@ -125,21 +126,19 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
     if record.signers.len() != 1
         || !matches!(class, HolderClass::Organisation | HolderClass::Member | HolderClass::Observer)
     {
-        return Err(Refusal::KeyNotAuthorised);
+        return Err(Refusal::KeyNotAuthorised.into());
     }
     let next = CaseState::from_number(case.state).ok_or(Refusal::CaseStateInvalid)?;
     let known = |named: &Option<RecordId>| named.as_ref().is_none_or(|named| state.leaf_of(named).is_some());
-    if !(1..=3).contains(&case.category) || !known(&case.target.0) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require((1..=3).contains(&case.category), "category")?;
+    require(known(&case.target.0), "target")?;
     if case.act.0.as_ref().is_some_and(|act| state.act(act).is_none()) {
-        return Err(Refusal::ActUnknown);
+        return Err(Refusal::ActUnknown.into());
     }
     let Some(opened) = case.opened_by.0 else { return decide_new_case(state, case, record, id, next) };
     let open = state.cases.get(&opened).ok_or(Refusal::CaseUnknown)?;
-    if (open.category, open.scope) != (case.category, record.scope) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(open.category == case.category, "category")?;
+    require(open.scope == record.scope, "scope")?;
     let by_filer = author == open.opened_by;
     let fits = match next {
         CaseState::Filed => false,
@@ -150,7 +149,7 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
         }
     };
     if !fits {
-        return Err(Refusal::CaseStateInvalid);
+        return Err(Refusal::CaseStateInvalid.into());
     }
     let mut flags = Vec::new();
     if open.is_open() && open.deadline_ms != 0 && time_ms > open.deadline_ms {
@@ -169,13 +168,13 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
 
 fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, next: CaseState) -> Decision {
     if next != CaseState::Filed || case.act.0.is_some() {
-        return Err(Refusal::CaseStateInvalid);
+        return Err(Refusal::CaseStateInvalid.into());
     }
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let own = state.cases.values().filter(|case| case.opened_by == author).count();
     let left = ACTS_MAX.saturating_sub(state.cases.len());
     if left == 0 || !state.leaves_room(&author, own, left, CASES_OF_A_STATION_KEY_MAX) {
-        return Err(Refusal::TooManyActs);
+        return Err(Refusal::TooManyActs.into());
     }
     let opened = RecordedCase {
         leaf: 0,

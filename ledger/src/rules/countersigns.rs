@@ -3,6 +3,7 @@
 
 use super::ballots::Basis;
 use super::definition::Form;
+use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::keys::unit_of;
 use super::protocols::{LineValue, ProtocolInForce, discloses};
@@ -92,24 +93,24 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let may = matches!(class, HolderClass::Organisation | HolderClass::Member | HolderClass::Observer);
     if record.signers.len() != 1 || !may {
-        return Err(Refusal::KeyNotAuthorised);
+        return Err(Refusal::KeyNotAuthorised.into());
     }
     let id = unit_of(record)?;
-    let finding = Finding::from_number(copy.finding).ok_or(Refusal::ContentInvalid)?;
+    let finding = Finding::from_number(copy.finding).ok_or(Denial::field("finding"))?;
     let figures = !copy.lines.is_empty() || !copy.counts.is_empty();
     let unknown = copy.target.0.is_some_and(|target| state.leaf_of(&target).is_none());
     let target_due = finding == Finding::Assent && copy.target.0.is_none();
     let codes: BTreeSet<&str> = copy.lines.iter().map(|line| line.code.as_str()).collect();
     let twice = codes.len() != copy.lines.len();
-    if unknown || target_due || twice || figures != (finding == Finding::Copy) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(!unknown && !target_due, "target")?;
+    require(!twice, "lines")?;
+    require(figures == (finding == Finding::Copy), "finding")?;
     let default = UnitState::default();
     let unit = state.units.get(&id).unwrap_or(&default);
     let own = unit.countersigned.iter().filter(|one| one.by == author).count();
     let left = COUNTERSIGNS_MAX.saturating_sub(unit.countersigned.len());
     if left == 0 || !state.leaves_room(&author, own, left, COUNTERSIGNS_OF_A_STATION_KEY_MAX) {
-        return Err(Refusal::TooManyActs);
+        return Err(Refusal::TooManyActs.into());
     }
     check_copy(state, copy, id.station, time_ms)?;
 
@@ -139,14 +140,14 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
 }
 
 /// Checks that a copy discloses no more than a protocol may.
-fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Refusal> {
+fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Denial> {
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let home = state.definition.station(station).map_or(0, |station| station.constituency);
     let shows = |form: &&Form| discloses(form, &copy.lines, &copy.counts);
     let form = state.definition.forms().values().find(shows).or_else(|| state.definition.forms().values().next());
-    let Some(form) = form else { return Err(Refusal::FormUnknown) };
+    let Some(form) = form else { return Err(Refusal::FormUnknown.into()) };
     if time_ms < election.embargo_ms && discloses(form, &copy.lines, &copy.counts) {
-        return Err(Refusal::Embargo);
+        return Err(Refusal::Embargo.into());
     }
     state.check_shown(&copy.lines, &copy.counts, form, home)
 }

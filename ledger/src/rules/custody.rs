@@ -3,6 +3,7 @@
 //! Events that cannot be interpreted are refused. Events that break the chain of custody are recorded and flagged.
 
 use super::acts::is_name;
+use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::phases::{seals_digest, serial_digest};
 use super::{Context, Decision, accept};
@@ -254,17 +255,17 @@ impl State {
 
 pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Context<'_>) -> Decision {
     check_custodians(state, record)?;
-    let event = CustodyEvent::from_number(body.event).ok_or(Refusal::ContentInvalid)?;
+    let event = CustodyEvent::from_number(body.event).ok_or(Denial::field("event"))?;
     check_custody_body(state, body, event, record)?;
     let digest = serial_digest(&body.serial);
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let known = state.pieces.get(&digest);
     let Some(piece) = known else {
         if event != CustodyEvent::Enter {
-            return Err(Refusal::PieceUnknown);
+            return Err(Refusal::PieceUnknown.into());
         }
         if state.pieces.len() >= PIECES_MAX {
-            return Err(Refusal::TooManyActs);
+            return Err(Refusal::TooManyActs.into());
         }
         let seals = (!body.seals.is_empty()).then(|| seals_digest(&body.seals));
         let piece = Piece {
@@ -285,11 +286,9 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
         });
     };
     if event == CustodyEvent::Enter {
-        return Err(Refusal::PieceKnown);
+        return Err(Refusal::PieceKnown.into());
     }
-    if piece.item != body.item {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(piece.item == body.item, "item")?;
     let by_commission = state.has_commission(record);
     let flags = custody_flags(state, body, event, piece, record, by_commission);
     let next = next_piece(body, event, piece, record.scope);
@@ -309,7 +308,7 @@ fn check_custodians(state: &State, record: &Record) -> Result<(), Refusal> {
     if record.signers.len() < 2 { Err(Refusal::QuorumMissing) } else { Ok(()) }
 }
 
-fn check_custody_body(state: &State, body: &Custody, event: CustodyEvent, record: &Record) -> Result<(), Refusal> {
+fn check_custody_body(state: &State, body: &Custody, event: CustodyEvent, record: &Record) -> Result<(), Denial> {
     let giving = match (body.from.0, body.to.0) {
         (None, None) => event != CustodyEvent::HandOver,
         (Some(from), Some(to)) => {
@@ -324,17 +323,14 @@ fn check_custody_body(state: &State, body: &Custody, event: CustodyEvent, record
         event == CustodyEvent::Enter
             && state.keys.get(&id).is_some_and(|key| matches!(key.class, HolderClass::Device | HolderClass::Scanner))
     });
-    let fits = Item::from_number(body.item).is_some()
-        && is_name(&body.serial, CUSTODY_NAME_BYTES_MAX)
-        && (body.place.is_empty() || is_name(&body.place, CUSTODY_NAME_BYTES_MAX))
-        && body.seals.len() <= SEALS_MAX
-        && (event != CustodyEvent::Seal || !body.seals.is_empty())
-        && (event == CustodyEvent::Check || body.checks == 0)
-        && body.checks <= CHECKS_ALL
-        && (event != CustodyEvent::Deploy || matches!(record.scope, Scope::Unit(_)))
-        && giving
-        && key;
-    if fits { Ok(()) } else { Err(Refusal::ContentInvalid) }
+    require(Item::from_number(body.item).is_some(), "item")?;
+    require(is_name(&body.serial, CUSTODY_NAME_BYTES_MAX), "serial")?;
+    require(body.place.is_empty() || is_name(&body.place, CUSTODY_NAME_BYTES_MAX), "place")?;
+    require(body.seals.len() <= SEALS_MAX && (event != CustodyEvent::Seal || !body.seals.is_empty()), "seals")?;
+    require(body.checks <= CHECKS_ALL && (event == CustodyEvent::Check || body.checks == 0), "checks")?;
+    require(event != CustodyEvent::Deploy || matches!(record.scope, Scope::Unit(_)), "scope")?;
+    require(giving, "from, to")?;
+    require(key, "key")
 }
 
 fn custody_flags(

@@ -1,6 +1,7 @@
 //! The election definition: constituencies, stations, forms and the seat rule. It is recorded in parts, which are
 //! validated once and assembled into a [`Definition`] for judging.
 
+use super::denial::{Denial, require};
 use super::{Context, Decision, accept};
 use crate::codec;
 use crate::forms::Operand;
@@ -463,18 +464,16 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ..
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let due = election.parts.get(state.parts).ok_or(Refusal::DefinitionOrder)?;
     if part.number as usize != state.parts {
-        return Err(Refusal::DefinitionOrder);
+        return Err(Refusal::DefinitionOrder.into());
     }
     if part_digest(&record.body) != *due {
-        return Err(Refusal::DefinitionDigest);
+        return Err(Refusal::DefinitionDigest.into());
     }
-    if part.part_kind == MAJORITY_PART_KIND && election.rules_version == 1 {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(part.part_kind != MAJORITY_PART_KIND || election.rules_version != 1, "part_kind")?;
     let mut definition = (*state.definition).clone();
-    definition.add(part).map_err(|_| Refusal::ContentInvalid)?;
+    definition.add(part).map_err(|_| Denial::field("content"))?;
     if state.parts + 1 == election.parts.len() {
-        definition.check_whole().map_err(|_| Refusal::ContentInvalid)?;
+        definition.check_whole().map_err(|_| Denial::field("content"))?;
     }
     accept(Vec::new(), move |state, _| {
         let hours = state.election.as_ref().map_or(0, |election| election.official_hours.len());

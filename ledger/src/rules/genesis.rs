@@ -17,7 +17,7 @@ pub(super) fn read(record: &Record, _: u32) -> Result<Content, CodecError> {
 
 pub(super) fn decide(state: &State, genesis: &Election, &Context { record, .. }: &Context<'_>) -> Decision {
     if state.election.is_some() || !state.size().is_empty() {
-        return Err(Refusal::GenesisInvalid);
+        return Err(Refusal::GenesisInvalid.into());
     }
     check_genesis(genesis, record).map_err(|_| Refusal::GenesisInvalid)?;
     let id = ElectionId::of_genesis(&record.to_bytes());

@@ -6,6 +6,7 @@
 //! trust policy. Any two quorums intersect (checked at genesis and for every new policy), so two separate groups of
 //! organisations cannot make conflicting decisions.
 
+use super::denial::{Denial, require};
 use super::keys::{HolderClass, KeyEntry, KeyGrant, SequenceWindow};
 use super::policies::decide_epoch;
 use super::statements::decide_release;
@@ -54,10 +55,10 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
     state.check_quorum(record)?;
     match body {
         Governance::NodeAdd { organisation, role, keys } => {
-            NodeRole::from_number(*role).ok_or(Refusal::ContentInvalid)?;
+            NodeRole::from_number(*role).ok_or(Denial::field("role"))?;
             state.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
             if !state.has_signed(organisation, record) {
-                return Err(Refusal::OrganisationConsent);
+                return Err(Refusal::OrganisationConsent.into());
             }
             check_new_node(state, organisation, keys)?;
         }
@@ -66,23 +67,23 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
         Governance::NodeRotateKeys { keys, reason } => {
             let node = state.nodes.member(keys.id).ok_or(Refusal::NodeUnknown)?;
             if !state.has_signed(&node.organisation, record) {
-                return Err(Refusal::OrganisationConsent);
+                return Err(Refusal::OrganisationConsent.into());
             }
             check_rotation(state, &node.organisation, &node.keys, keys, *reason)?;
         }
         Governance::OrganisationKeys { organisation, record_key, standby_cosigner_key, possession, reason } => {
-            RotationReason::from_number(*reason).ok_or(Refusal::ContentInvalid)?;
+            RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
             check_organisation_keys(state, organisation, record_key, standby_cosigner_key, possession)?;
         }
         Governance::PolicyEpoch { .. } => return decide_epoch(state, body, record),
         Governance::ClusterEpoch { number, size, sha256, blake3, voters, learners } => {
             let head = state.head();
             if state.nodes.cluster_epoch().checked_add(1) != Some(*number) {
-                return Err(Refusal::ClusterEpochOrder);
+                return Err(Refusal::ClusterEpochOrder.into());
             }
             let roots = (&sha256.0, &blake3.0) == (head.roots.sha256.as_bytes(), head.roots.blake3.as_bytes());
             if *size != head.size.get() || !roots {
-                return Err(Refusal::ClusterEpochPlace);
+                return Err(Refusal::ClusterEpochPlace.into());
             }
             check_who_goes_on(state, voters, learners)?;
         }
@@ -91,37 +92,29 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
     change_nodes(body)
 }
 
-fn check_new_node(state: &State, organisation: &str, keys: &NodeKeys) -> Result<(), Refusal> {
-    if keys.id == 0 {
-        return Err(Refusal::ContentInvalid);
-    }
+fn check_new_node(state: &State, organisation: &str, keys: &NodeKeys) -> Result<(), Denial> {
+    require(keys.id != 0, "id")?;
     if state.nodes.get(keys.id).is_some() {
-        return Err(Refusal::NodeIdUsed);
+        return Err(Refusal::NodeIdUsed.into());
     }
     if state.nodes.len() >= NODES_MAX || state.nodes.log_keys().count() >= LOGS_MAX {
-        return Err(Refusal::TooManyNodes);
+        return Err(Refusal::TooManyNodes.into());
     }
     check_node_keys(state, organisation, keys, &[])?;
-    if state.nodes.holds_spki(&keys.tls_spki_sha256) { Err(Refusal::NodeKeyUsed) } else { Ok(()) }
+    if state.nodes.holds_spki(&keys.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
 }
 
 /// Checks a key rotation. Replacement keys must not have been used before. The batch key cannot change, because batches
 /// are verified before their position in the log is known.
-fn check_rotation(
-    state: &State,
-    organisation: &str,
-    old: &NodeKeys,
-    new: &NodeKeys,
-    reason: u8,
-) -> Result<(), Refusal> {
-    RotationReason::from_number(reason).ok_or(Refusal::ContentInvalid)?;
+fn check_rotation(state: &State, organisation: &str, old: &NodeKeys, new: &NodeKeys, reason: u8) -> Result<(), Denial> {
+    RotationReason::from_number(reason).ok_or(Denial::field("reason"))?;
     if new == old || new.batch_key != old.batch_key {
-        return Err(Refusal::KeysUnchanged);
+        return Err(Refusal::KeysUnchanged.into());
     }
     if new.log_key != old.log_key && state.nodes.log_keys().count() >= LOGS_MAX
         || state.nodes.get(new.id).is_some_and(|node| node.retired.len() >= ROTATIONS_MAX)
     {
-        return Err(Refusal::TooManyNodes);
+        return Err(Refusal::TooManyNodes.into());
     }
     let kept = [
         (old.cosigner_key, new.cosigner_key),
@@ -132,15 +125,15 @@ fn check_rotation(
     let kept: Vec<PublicKey> = kept.into_iter().filter(|(old, new)| old == new).map(|(old, _)| old).collect();
     check_node_keys(state, organisation, new, &kept)?;
     let other_pin = new.tls_spki_sha256 != old.tls_spki_sha256;
-    if other_pin && state.nodes.holds_spki(&new.tls_spki_sha256) { Err(Refusal::NodeKeyUsed) } else { Ok(()) }
+    if other_pin && state.nodes.holds_spki(&new.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
 }
 
 /// Checks that a node's signing keys are acceptable, distinct and unused, except for those in `kept`.
-fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[PublicKey]) -> Result<(), Refusal> {
-    let name = KeyName::new(&keys.cosigner_name).map_err(|_| Refusal::ContentInvalid)?;
+fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[PublicKey]) -> Result<(), Denial> {
+    let name = KeyName::new(&keys.cosigner_name).map_err(|_| Denial::field("cosigner_name"))?;
     let signing = signing_keys(keys);
     if !signing.iter().all(sign::is_acceptable) {
-        return Err(Refusal::KeyUnacceptable);
+        return Err(Refusal::KeyUnacceptable.into());
     }
     let twice = signing.iter().enumerate().any(|(place, key)| signing[..place].contains(key));
     // The standby key replaces a lost cosigner key, so it may become a node's cosigner key, but only once.
@@ -151,15 +144,13 @@ fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[P
         !free && (state.keys.contains_key(&key.id()) || state.nodes.holds_key(key))
     };
     if twice || signing.iter().any(taken) {
-        return Err(Refusal::NodeKeyUsed);
+        return Err(Refusal::NodeKeyUsed.into());
     }
     // A cosignature only counts if its name matches the name that the policy lists for the key.
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let policy: Policy = state.nodes.policy_text(election).parse().map_err(|_| Refusal::NotReady)?;
     let listed = policy.witnesses().iter().find(|witness| *witness.key.key_bytes() == keys.cosigner_key.0);
-    if listed.is_some_and(|witness| *witness.key.name() != name) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(listed.is_none_or(|witness| *witness.key.name() == name), "cosigner_name")?;
     Ok(())
 }
 
@@ -194,33 +185,32 @@ fn check_organisation_keys(
     }
 }
 
-fn check_role_change(state: &State, id: u32, role: u8) -> Result<(), Refusal> {
-    let role = NodeRole::from_number(role).ok_or(Refusal::ContentInvalid)?;
+fn check_role_change(state: &State, id: u32, role: u8) -> Result<(), Denial> {
+    let role = NodeRole::from_number(role).ok_or(Denial::field("role"))?;
     let node = state.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
     if node.role == role {
-        return Err(Refusal::NodeRoleUnchanged);
+        return Err(Refusal::NodeRoleUnchanged.into());
     }
-    check_voters_without(state, id, role)
+    Ok(check_voters_without(state, id, role)?)
 }
 
-fn check_removal(state: &State, id: u32, reason: u8) -> Result<(), Refusal> {
-    RemovalReason::from_number(reason).ok_or(Refusal::ContentInvalid)?;
+fn check_removal(state: &State, id: u32, reason: u8) -> Result<(), Denial> {
+    RemovalReason::from_number(reason).ok_or(Denial::field("reason"))?;
     state.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
-    check_voters_without(state, id, NodeRole::Learner)
+    Ok(check_voters_without(state, id, NodeRole::Learner)?)
 }
 
 /// Checks the members of a new cluster epoch: the lists are sorted and disjoint, all ids are current members, and there
 /// is at least one voter.
-fn check_who_goes_on(state: &State, voters: &[u32], learners: &[u32]) -> Result<(), Refusal> {
+fn check_who_goes_on(state: &State, voters: &[u32], learners: &[u32]) -> Result<(), Denial> {
     let ascending = |ids: &[u32]| ids.windows(2).all(|pair| matches!(pair, [one, two] if one < two));
-    if !ascending(voters) || !ascending(learners) || learners.iter().any(|id| voters.contains(id)) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(ascending(voters), "voters")?;
+    require(ascending(learners) && !learners.iter().any(|id| voters.contains(id)), "learners")?;
     if voters.is_empty() {
-        return Err(Refusal::LastVoter);
+        return Err(Refusal::LastVoter.into());
     }
     let known = |id: &u32| state.nodes.member(*id).is_some();
-    if voters.iter().chain(learners).all(known) { Ok(()) } else { Err(Refusal::NodeUnknown) }
+    if voters.iter().chain(learners).all(known) { Ok(()) } else { Err(Refusal::NodeUnknown.into()) }
 }
 
 /// Checks that at least one voting node remains after node `id` takes `role`.
@@ -240,19 +230,29 @@ fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Re
 /// # Errors
 /// Returns the refusal that the decision would get. Records of other kinds always pass.
 pub fn preview_decision(trust: &Trust, record: &Record) -> Result<(), Refusal> {
+    preview(trust, record).map_err(|denial| denial.refusal)
+}
+
+/// Returns the field at fault if [`preview_decision`] gives [`Refusal::ContentInvalid`].
+#[must_use]
+pub fn invalid_decision_field(trust: &Trust, record: &Record) -> Option<&'static str> {
+    preview(trust, record).err()?.field
+}
+
+fn preview(trust: &Trust, record: &Record) -> Result<(), Denial> {
     if record.kind != Kind::Governance as u16 {
         return Ok(());
     }
     let body = Governance::from_bytes(&record.body).and_then(|body| body.known_to(trust.election().rules_version));
-    let body = body.map_err(|_| Refusal::ContentInvalid)?;
+    let body = body.map_err(|_| Denial::field("action"))?;
     let mut state = State::empty();
     state.election_id = Some(*trust.election_id());
     state.election = Some(Arc::new(trust.election().clone()));
     state.nodes = Arc::new(trust.registry().clone());
     match decide(&state, &body, &Context { record, id: RecordId::of(&record.to_bytes()), time_ms: 0 }) {
         // This state has an empty tree, so the tree head in a cluster epoch cannot be checked.
-        Ok(_) | Err(Refusal::ClusterEpochPlace) => Ok(()),
-        Err(refusal) => Err(refusal),
+        Ok(_) | Err(Denial { refusal: Refusal::ClusterEpochPlace, .. }) => Ok(()),
+        Err(denial) => Err(denial),
     }
 }
 

@@ -4,6 +4,7 @@
 //! An online identification asks for permission, so breaking a rule refuses it. An offline identification reports
 //! something that has already happened, so it is recorded and flagged if it breaks a rule.
 
+use super::denial::{Denial, require};
 use super::keys::unit_of;
 use super::keys::{HolderClass, KeyEntry};
 use super::{Content, Context, Decision, Effect, accept};
@@ -266,7 +267,7 @@ pub(super) fn decide(
 ) -> Decision {
     let flags = public_flags(state, public, record, time_ms)?;
     let unit = unit_of(record)?;
-    let Secret::Known(secret, attestation) = secret else { return Err(Refusal::ContentInvalid) };
+    let Secret::Known(secret, attestation) = secret else { return Err(Denial::field("confidential")) };
     if public.online == 1 {
         decide_online(state, public, secret, *attestation, unit, flags, time_ms)
     } else {
@@ -281,15 +282,14 @@ pub(crate) fn public_flags(
     public: &Identification,
     record: &Record,
     time_ms: u64,
-) -> Result<Vec<Flag>, Refusal> {
+) -> Result<Vec<Flag>, Denial> {
     let device = state.check_single(record, HolderClass::Device)?;
     let unit_id = unit_of(record)?;
-    if public.mode > 1 || public.online > 1 {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(public.mode <= 1, "mode")?;
+    require(public.online <= 1, "online")?;
     if public.online == 1 {
         if state.units.get(&unit_id).map(|unit| unit.status) != Some(UnitStatus::Open) {
-            return Err(Refusal::UnitNotOpen);
+            return Err(Refusal::UnitNotOpen.into());
         }
         return Ok(online_flags(state, public, unit_id, device, time_ms));
     }
@@ -321,11 +321,11 @@ fn decide_online(
     let attestation = check_attestation(state, secret, check, time_ms)?;
     let (position, first) = on_roll(state, secret).ok_or(Refusal::NotOnRoll)?;
     if first.is_some() {
-        return Err(Refusal::AlreadyAdmitted);
+        return Err(Refusal::AlreadyAdmitted.into());
     }
     let remote = serves(state, unit, secret.home_station)?;
     if remote != (public.mode == 1) {
-        return Err(Refusal::ModeMismatch);
+        return Err(Refusal::ModeMismatch.into());
     }
     let identify = Identify {
         unit,
@@ -368,11 +368,11 @@ fn decide_offline(
 pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_two_members(record)?;
     let id = unit_of(record)?;
-    let ballot = VoidedBallot::from_number(void.ballot).ok_or(Refusal::ContentInvalid)?;
+    let ballot = VoidedBallot::from_number(void.ballot).ok_or(Denial::field("ballot"))?;
     let unit = state.units.get(&id).ok_or(Refusal::UnitNotOpen)?;
     let leaf = state.leaf_with(&void.target.short()).ok_or(Refusal::VoidTargetInvalid)?;
     if state.admitted_at(leaf) != Some(id) || unit.voided.contains_key(&leaf) {
-        return Err(Refusal::VoidTargetInvalid);
+        return Err(Refusal::VoidTargetInvalid.into());
     }
     let closed = unit.status == UnitStatus::Closed;
     let flags = closed.then(|| Flag::new(FlagCode::UnitNotOpen)).into_iter().collect();

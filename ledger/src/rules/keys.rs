@@ -17,6 +17,7 @@ use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::Refusal;
 
+use super::denial::{Denial, require};
 use super::{Context, Decision, Level, Special, accept, kinds_of, row};
 
 /// A record that registers keys.
@@ -209,16 +210,14 @@ impl SequenceWindow {
 
 pub(super) fn decide(state: &State, registration: &KeyRegistration, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_commission(record)?;
-    if registration.grants.is_empty() || registration.grants.len() > GRANTS_MAX {
-        return Err(Refusal::ContentInvalid);
-    }
+    require((1..=GRANTS_MAX).contains(&registration.grants.len()), "grants")?;
     let mut entries = Vec::with_capacity(registration.grants.len());
     let mut seen = BTreeSet::new();
     for grant in &registration.grants {
         let id = grant.key.id();
         let taken = state.keys.contains_key(&id) || state.nodes.holds_key(&grant.key);
         if taken || !seen.insert(id) {
-            return Err(Refusal::KeyAlreadyRegistered);
+            return Err(Refusal::KeyAlreadyRegistered.into());
         }
         entries.push((id, check_grant(state, grant)?));
     }
@@ -234,25 +233,21 @@ pub(super) fn decide_revocation(
         state.check_quorum(record)?;
     }
     let KeyRevocation { keys, reason } = revocation;
-    if keys.is_empty() || keys.len() > GRANTS_MAX || !keys.is_sorted_by(|a, b| a < b) {
-        return Err(Refusal::ContentInvalid);
-    }
-    RotationReason::from_number(*reason).ok_or(Refusal::ContentInvalid)?;
+    require((1..=GRANTS_MAX).contains(&keys.len()) && keys.is_sorted_by(|a, b| a < b), "keys")?;
+    RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
     for id in keys {
         let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
         // These keys are changed by Governance records instead.
-        if matches!(key.class, HolderClass::Organisation | HolderClass::Node) {
-            return Err(Refusal::ContentInvalid);
-        }
+        require(!matches!(key.class, HolderClass::Organisation | HolderClass::Node), "keys")?;
     }
     let keys = keys.clone();
     accept(Vec::new(), move |state, leaf| keys.iter().for_each(|id| state.revoke(id, leaf)))
 }
 
-fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Refusal> {
-    let class = HolderClass::from_number(grant.class).ok_or(Refusal::ContentInvalid)?;
+fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
+    let class = HolderClass::from_number(grant.class).ok_or(Denial::field("class"))?;
     if !sign::is_acceptable(&grant.key) {
-        return Err(Refusal::KeyUnacceptable);
+        return Err(Refusal::KeyUnacceptable.into());
     }
     let allowed = kinds_of(class, state.rules());
     let kinds_fit = !grant.kinds.is_empty()
@@ -279,12 +274,12 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Refusal> {
                 && (!state.is_defined() || state.definition.constituency(number).is_some())
         }
     };
-    if !kinds_fit || !scope_fits || grant.valid_from_ms > grant.valid_until_ms {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(kinds_fit, "kinds")?;
+    require(scope_fits, "scope")?;
+    require(grant.valid_from_ms <= grant.valid_until_ms, "valid_until_ms")?;
     let message = KeyGrant::possession_message(&state.election_id(), &grant.key, grant.class, grant.scope);
     if !sign::verify(&grant.key, Domain::Possession, &message, &grant.possession) {
-        return Err(Refusal::PossessionInvalid);
+        return Err(Refusal::PossessionInvalid.into());
     }
     Ok(KeyEntry {
         key: grant.key,

@@ -29,6 +29,7 @@ pub(crate) mod cases;
 pub(crate) mod countersigns;
 pub(crate) mod custody;
 pub mod definition;
+pub(crate) mod denial;
 mod genesis;
 pub(crate) mod governance;
 pub(crate) mod identification;
@@ -47,13 +48,14 @@ use crate::codec::CodecError;
 use crate::ids::RecordId;
 use crate::record::{Body, Kind, Record};
 use crate::state::State;
-use crate::verdict::{Flag, Refusal};
+use crate::verdict::Flag;
 use acts::LegalAct;
 use ballots::{BallotBatch, TotalOpening};
 use cases::Case;
 use countersigns::Countersign;
 use custody::Custody;
 use definition::DefinitionPart;
+use denial::Denial;
 use identification::{Identification, IdentificationVoid, Secret};
 use keys::{HolderClass, KeyRegistration, KeyRevocation};
 use phases::{StationPhase, UnitClosure};
@@ -75,7 +77,7 @@ pub(crate) struct Context<'a> {
 }
 
 /// The outcome of a kind's rules: flags and an effect, or a refusal.
-pub(crate) type Decision = Result<(Vec<Flag>, Effect), Refusal>;
+pub(crate) type Decision = Result<(Vec<Flag>, Effect), Denial>;
 
 /// The change that an accepted record makes to the state, given its leaf index. It is separate from the decision so
 /// that a verdict can be previewed without changing anything.

@@ -1,6 +1,7 @@
 //! Phase reports, which a unit's members send from the zero report to the final report, and the closure of a unit by
 //! the commission when its members do not close it.
 
+use super::denial::{Denial, require};
 use super::keys::unit_of;
 use super::seals::Stage;
 use super::{Context, Decision, accept};
@@ -169,21 +170,19 @@ const NAMED_MAX: usize = 64;
 pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
     state.check_member_quorum(record)?;
     let unit_id = unit_of(record)?;
-    let phase = Phase::from_number(body.phase).ok_or(Refusal::ContentInvalid)?;
+    let phase = Phase::from_number(body.phase).ok_or(Denial::field("phase"))?;
     let known_roles = body.roles.iter().all(|role| (1..=3).contains(&role.role) && state.keys.contains_key(&role.key));
-    if !known_roles || body.seals.len() > NAMED_MAX || body.equipment.len() > NAMED_MAX {
-        return Err(Refusal::ContentInvalid);
-    }
-    if phase == Phase::Replace && replaced(body).is_none() {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(known_roles, "roles")?;
+    require(body.seals.len() <= NAMED_MAX, "seals")?;
+    require(body.equipment.len() <= NAMED_MAX, "equipment")?;
+    require(phase != Phase::Replace || replaced(body).is_some(), "equipment")?;
     let default = UnitState::default();
     let unit = state.units.get(&unit_id).unwrap_or(&default);
     let reopens = phase == Phase::Resume && may_reopen(state, unit_id, unit, time_ms);
     let next = if reopens { Some((UnitStatus::Open, false)) } else { next_status(unit, phase) };
     let (status, offline) = next.ok_or(Refusal::PhaseInvalid)?;
     if phase == Phase::Open && state.has_rules_2() && !state.seals.contains_key(&Stage::Roll) {
-        return Err(Refusal::RollNotSealed);
+        return Err(Refusal::RollNotSealed.into());
     }
     let mut flags = phase_flags(body, phase, unit);
     if phase == Phase::Open && !is_list_total(state, unit_id.station, body.list_total) {
@@ -318,7 +317,7 @@ pub(super) fn decide_closure(
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
     state.check_commission(record)?;
-    let reason = ClosureReason::from_number(body.reason).ok_or(Refusal::ContentInvalid)? as u8;
+    let reason = ClosureReason::from_number(body.reason).ok_or(Denial::field("reason"))? as u8;
     let id = unit_of(record)?;
     let unit = state.units.get(&id).filter(|unit| matches!(unit.status, UnitStatus::Open | UnitStatus::Suspended));
     let unit = unit.ok_or(Refusal::PhaseInvalid)?;

@@ -121,6 +121,6 @@ impl State {
 pub(super) fn decide_epoch(state: &State, change: &Governance, record: &Record) -> Decision {
     match state.epoch_objection(change, record) {
         None => change_nodes(change),
-        Some(objection) => Err(objection.refusal()),
+        Some(objection) => Err(objection.refusal().into()),
     }
 }

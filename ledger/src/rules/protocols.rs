@@ -7,6 +7,7 @@
 use super::acts::{ActEffect, Issuer, in_force};
 use super::ballots::{Basis, Cell};
 use super::definition::Form;
+use super::denial::{Denial, require};
 use super::keys::unit_of;
 use super::{Context, Decision, accept};
 use crate::commitment::Commitment;
@@ -194,23 +195,19 @@ impl State {
         counts: &[u64],
         form: &Form,
         home: u32,
-    ) -> Result<(), Refusal> {
-        if lines.iter().any(|line| line.value > u64::from(u32::MAX)) {
-            return Err(Refusal::ContentInvalid);
-        }
+    ) -> Result<(), Denial> {
+        require(lines.iter().all(|line| line.value <= u64::from(u32::MAX)), "lines")?;
         if counts.is_empty() {
-            return if discloses(form, lines, counts) { Err(Refusal::SmallCell) } else { Ok(()) };
+            return if discloses(form, lines, counts) { Err(Refusal::SmallCell.into()) } else { Ok(()) };
         }
         let positions = self.definition.constituency(home).map_or(0, crate::kinds::Constituency::positions);
-        if counts.len() != positions || counts.iter().any(|count| *count > u64::from(u32::MAX)) {
-            return Err(Refusal::ContentInvalid);
-        }
-        if self.may_show(counts.iter().sum()) { Ok(()) } else { Err(Refusal::SmallCell) }
+        require(counts.len() == positions && counts.iter().all(|count| *count <= u64::from(u32::MAX)), "counts")?;
+        if self.may_show(counts.iter().sum()) { Ok(()) } else { Err(Refusal::SmallCell.into()) }
     }
 }
 
 pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
-    let stated = ProtocolBasis::from_number(body.basis).ok_or(Refusal::ContentInvalid)?;
+    let stated = ProtocolBasis::from_number(body.basis).ok_or(Denial::field("basis"))?;
     // A paper protocol may arrive without its precinct commission, in which case the higher commission types it in.
     if stated != ProtocolBasis::Transcribed || state.check_commission(record).is_err() {
         state.check_member_quorum(record)?;
@@ -219,21 +216,19 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let basis = stated.side();
     let scan_due = stated == ProtocolBasis::Transcribed && body.scan.0.is_none();
-    if scan_due || body.explanation > EXPLANATION_MAX {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(!scan_due, "scan")?;
+    require(body.explanation <= EXPLANATION_MAX, "explanation")?;
     let form = state.definition.form(&body.form, body.form_version).ok_or(Refusal::FormUnknown)?;
     if !body.lines.iter().map(|line| &line.code).eq(form.lines.iter().map(|line| &line.code)) {
-        return Err(Refusal::LinesMissing);
+        return Err(Refusal::LinesMissing.into());
     }
     if time_ms < election.embargo_ms && discloses(form, &body.lines, &body.counts) {
-        return Err(Refusal::Embargo);
+        return Err(Refusal::Embargo.into());
     }
     let home = state.definition.station(unit_id.station).map_or(0, |station| station.constituency);
-    let named = body.seals.len().max(body.present.len()).max(body.dissenting.len());
-    if named > SEALS_MAX {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(body.seals.len() <= SEALS_MAX, "seals")?;
+    require(body.present.len() <= SEALS_MAX, "present")?;
+    require(body.dissenting.len() <= SEALS_MAX, "dissenting")?;
     state.check_shown(&body.lines, &body.counts, form, home)?;
     check_cells(state, body, basis, home)?;
     let default = UnitState::default();
@@ -242,7 +237,7 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     let replaced = check_supersedes(record, unit.protocol(basis), rank)?;
     let late = replaced.is_none() && comes_after_total(state, unit_id, body);
     if basis == Basis::Hand && (late || moves_own_papers(state, unit_id, home, body)) {
-        return Err(Refusal::OpeningExists);
+        return Err(Refusal::OpeningExists.into());
     }
 
     let mut flags = Vec::new();

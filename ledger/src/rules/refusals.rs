@@ -1,10 +1,10 @@
 //! A node's own count of the submissions it refused at admission. The summary is recorded if it is well-formed and
 //! signed by that node, and it does not change the state.
 
+use super::denial::require;
 use super::{Context, Decision, accept};
 use crate::ids::{KeyId, Maybe};
 use crate::state::State;
-use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
 /// The number of submissions that one node refused at admission during a period, without their contents. Scope: the
@@ -76,5 +76,7 @@ impl RefusalSummary {
 
 pub(super) fn decide(state: &State, summary: &RefusalSummary, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_node(record, summary.node)?;
-    if summary.is_well_formed() { accept(Vec::new(), |_, _| {}) } else { Err(Refusal::ContentInvalid) }
+    require(summary.from_ms < summary.until_ms, "until_ms")?;
+    require(summary.is_well_formed(), "rows")?;
+    accept(Vec::new(), |_, _| {})
 }

@@ -1,5 +1,6 @@
 //! Voter rolls: their chunks and amendments, and voters who are listed at more than one station.
 
+use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::seals::Stage;
 use super::{Context, Decision, accept};
@@ -258,8 +259,8 @@ impl State {
 
 pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_single(record, HolderClass::Registry)?;
-    let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid) };
-    let leaves = chunk.roll_leaves().ok_or(Refusal::ContentInvalid)?;
+    let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
+    let leaves = chunk.roll_leaves().ok_or(Denial::field("leaves"))?;
     let default = StationRoll::default();
     let roll = state.rolls.get(&station).unwrap_or(&default);
     let first = roll.received == 0;
@@ -270,13 +271,11 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
     let ascending =
         leaves.is_sorted_by(|a, b| a < b) && highest.zip(leaves.first()).is_none_or(|(last, next)| last < *next);
     if !follows || !ascending || leaves.len() > ROLL_CHUNK_LEAVES_MAX {
-        return Err(Refusal::RollOrder);
+        return Err(Refusal::RollOrder.into());
     }
     let count = roll.voters.len() + leaves.len();
     let last = chunk.number + 1 == chunk.chunks;
-    if count > chunk.total as usize || (last && count != chunk.total as usize) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(if last { count == chunk.total as usize } else { count <= chunk.total as usize }, "total")?;
     let (list_version, chunks, total) = (chunk.list_version, chunk.chunks, chunk.total);
     accept(Vec::new(), move |state, _| {
         let roll = state.rolls.entry(station).or_default();
@@ -290,36 +289,31 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
 /// Judges a roll amendment. It must not put a voter on a second roll or remove a voter who has been admitted.
 pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_single(record, HolderClass::Registry)?;
-    let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid) };
-    let (removed, added) = body.roll_leaves().ok_or(Refusal::ContentInvalid)?;
+    let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
+    let (removed, added) = body.roll_leaves().ok_or(Denial::field("removed, added"))?;
     let sealed = state.seals.contains_key(&Stage::Roll);
     let late = AmendmentBasis::from_number(body.basis).is_some_and(AmendmentBasis::adds_to_a_sealed_roll);
     if sealed && !(late && removed.is_empty()) {
-        return Err(Refusal::StageClosed);
+        return Err(Refusal::StageClosed.into());
     }
     let ascending = |leaves: &[RollLeaf]| leaves.is_sorted_by(|a, b| a < b);
     let named = removed.len() + added.len();
-    let content_holds = AmendmentBasis::from_number(body.basis).is_some()
-        && (1..=ROLL_AMENDMENT_LEAVES_MAX).contains(&named)
-        && ascending(&removed)
-        && ascending(&added);
-    if !content_holds {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(AmendmentBasis::from_number(body.basis).is_some(), "basis")?;
+    require((1..=ROLL_AMENDMENT_LEAVES_MAX).contains(&named), "removed, added")?;
+    require(ascending(&removed), "removed")?;
+    require(ascending(&added), "added")?;
     let whole = |roll: &&StationRoll| roll.is_complete() && roll.list_version == body.list_version;
     let roll = state.rolls.get(&station).filter(whole).ok_or(Refusal::RollOrder)?;
     for leaf in &removed {
         let position = roll.voters.find(leaf).ok_or(Refusal::RollLeafMisplaced)?;
         if roll.voters.admission(position, leaf).is_some() {
-            return Err(Refusal::AlreadyAdmitted);
+            return Err(Refusal::AlreadyAdmitted.into());
         }
     }
     if state.rolls.values().any(|roll| roll.voters.has_any(&added)) {
-        return Err(Refusal::RollLeafMisplaced);
+        return Err(Refusal::RollLeafMisplaced.into());
     }
-    if roll.voters.len() - removed.len() + added.len() != body.total as usize {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(roll.voters.len() - removed.len() + added.len() == body.total as usize, "total")?;
     let flags = sealed.then(|| Flag::with(FlagCode::LateAddition, added.len() as u64));
     accept(flags.into_iter().collect(), move |state, _| {
         state.counts.roll += added.len() as u64;

@@ -1,6 +1,7 @@
 //! Stage seals. A seal ends a stage of the election and refers to an earlier tree head that was cut for a checkpoint.
 
 use super::cases::open_cases;
+use super::denial::{Denial, require};
 use super::rolls::{OnTwoRolls, StationRoll};
 use super::{Context, Decision, accept};
 use crate::codec::CodecError;
@@ -113,9 +114,8 @@ const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 /// Judges a version 2 Voting seal, which lists the units that never opened.
 pub(super) fn decide_voting(state: &State, body: &VotingSeal, context: &Context<'_>) -> Decision {
     state.check_commission(context.record)?;
-    if body.seal.stage != Stage::Voting as u8 || !body.units.is_sorted_by(|a, b| a < b) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(body.seal.stage == Stage::Voting as u8, "stage")?;
+    require(body.units.is_sorted_by(|a, b| a < b), "units")?;
     decide_stage(state, &body.seal, &body.units, context)
 }
 
@@ -131,23 +131,22 @@ fn decide_stage(
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
     state.check_commission(record)?;
-    let stage = Stage::from_number(seal.stage).ok_or(Refusal::ContentInvalid)?;
+    let stage = Stage::from_number(seal.stage).ok_or(Denial::field("stage"))?;
     if state.seals.contains_key(&stage) {
-        return Err(Refusal::StageClosed);
+        return Err(Refusal::StageClosed.into());
     }
     check_seal_head(state, seal, time_ms)?;
     let admitted_due = stage == Stage::Voting;
     let tally_due = stage == Stage::Results;
-    if seal.admitted_root.0.is_some() != admitted_due || seal.tally.0.is_some() != tally_due {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(seal.admitted_root.0.is_some() == admitted_due, "admitted_root")?;
+    require(seal.tally.0.is_some() == tally_due, "tally")?;
     let mut on_several = Vec::new();
     match stage {
         Stage::Roll => on_several = check_rolls(state)?,
         Stage::Voting if state.has_rules_2() => check_voting_sealable(state, seal, never_opened, time_ms)?,
         Stage::Voting => check_voting_over(state, seal)?,
         Stage::Results => check_results(state, seal, time_ms)?,
-        Stage::Archive if !state.seals.contains_key(&Stage::Results) => return Err(Refusal::SealPremature),
+        Stage::Archive if !state.seals.contains_key(&Stage::Results) => return Err(Refusal::SealPremature.into()),
         Stage::Archive => {}
     }
     let open = if stage == Stage::Results { open_cases(state) } else { 0 };

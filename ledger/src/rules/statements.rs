@@ -2,6 +2,7 @@
 //! version 2). Nodes' statements about their software are compared with the releases. Both are recorded but have no
 //! other effect.
 
+use super::denial::require;
 use super::keys::HolderClass;
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe};
@@ -106,7 +107,7 @@ const EXECUTABLES_MAX: usize = 16;
 pub(super) fn decide(state: &State, statement: &Statement, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
     let class = state.signer_class(record)?;
     if record.signers.len() != 1 {
-        return Err(Refusal::KeyNotAuthorised);
+        return Err(Refusal::KeyNotAuthorised.into());
     }
     let Statement { topic, subject, text } = statement;
     let readable = text.len() <= STATEMENT_TEXT_BYTES_MAX && !text.chars().any(char::is_control);
@@ -115,9 +116,8 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
         Some(Topic::Probe) => subject.0.is_some(),
         None => (1..=TOPICS_MAX).contains(topic),
     };
-    if !readable || !fits {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(readable, "text")?;
+    require(fits, "topic")?;
     let (key, scope) = (record.author_key().ok_or(Refusal::KeyNotAuthorised)?, record.scope);
     let statement = statement.clone();
     accept(Vec::new(), move |state, leaf| {
@@ -131,11 +131,10 @@ pub(super) fn decide_release(state: &State, version: &str, digests: &[Digest]) -
     let letter = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '+');
     let named = (1..=VERSION_BYTES_MAX).contains(&version.len()) && version.chars().all(letter);
     let ascending = digests.is_sorted_by(|a, b| a < b);
-    if !named || !ascending || !(1..=EXECUTABLES_MAX).contains(&digests.len()) {
-        return Err(Refusal::ContentInvalid);
-    }
+    require(named, "version")?;
+    require(ascending && (1..=EXECUTABLES_MAX).contains(&digests.len()), "digests")?;
     if state.releases.len() >= RELEASES_MAX {
-        return Err(Refusal::TooManyActs);
+        return Err(Refusal::TooManyActs.into());
     }
     let (version, digests) = (version.to_owned(), digests.to_vec());
     accept(Vec::new(), move |state, leaf| state.releases.push(RecordedRelease { leaf, version, digests }))

@@ -4,6 +4,7 @@
 use super::acts::Legal;
 use super::ballots::Basis;
 use super::definition::Form;
+use super::denial::require;
 use super::protocols::{LineValue, ProtocolInForce, discloses};
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
@@ -77,34 +78,30 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
     let form = state.definition.form(&table.form, table.form_version).ok_or(Refusal::FormUnknown)?;
     if !table.lines.iter().map(|line| &line.code).eq(form.lines.iter().map(|line| &line.code)) {
-        return Err(Refusal::LinesMissing);
+        return Err(Refusal::LinesMissing.into());
     }
     if time_ms < election.embargo_ms && discloses(form, &table.lines, &table.counts) {
-        return Err(Refusal::Embargo);
+        return Err(Refusal::Embargo.into());
     }
     let positions = match record.scope {
         Scope::Constituency(number) => state.definition.constituency(number).map_or(0, |one| one.positions()),
         _ => 0,
     };
     let counts_fit = table.counts.is_empty() || table.counts.len() == positions;
-    if table.sources.is_empty()
-        || table.sources.len() > SUMMARY_SOURCES_MAX
-        || !counts_fit
-        || table.dissenting.len() > 64
-    {
-        return Err(Refusal::ContentInvalid);
-    }
+    require((1..=SUMMARY_SOURCES_MAX).contains(&table.sources.len()), "sources")?;
+    require(counts_fit, "counts")?;
+    require(table.dissenting.len() <= 64, "dissenting")?;
     let replaced = match record.supersedes.0 {
         Some(id) => {
             Some(state.tables.get(&id).filter(|old| old.scope == record.scope).ok_or(Refusal::SupersedesInvalid)?)
         }
-        None if state.tables.len() >= SUMMARIES_MAX => return Err(Refusal::TooManyActs),
+        None if state.tables.len() >= SUMMARIES_MAX => return Err(Refusal::TooManyActs.into()),
         None => None,
     };
     let check = check_table(state, record.scope, table, &state.legal_at(time_ms));
     if check.hides && (!check.counts.is_empty() || check.lines.iter().any(|(code, ..)| is_disclosing(form, code))) {
         // Subtracting the computed sum from the table's figures would reveal the votes in a withheld unit.
-        return Err(Refusal::SmallCell);
+        return Err(Refusal::SmallCell.into());
     }
     let figures = [
         (FlagCode::SourceVoid, check.void_sources.len()),

@@ -1,0 +1,29 @@
+//! A refusal together with the field that caused it.
+
+use crate::verdict::Refusal;
+
+/// Why the rules reject a record. Only the code is part of the verdict; the field helps the author find the mistake.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Denial {
+    pub(crate) refusal: Refusal,
+    /// For [`Refusal::ContentInvalid`], the field of the body, named as in docs/tamga.cddl.
+    pub(crate) field: Option<&'static str>,
+}
+
+impl Denial {
+    /// Rejects a record because of the value in `field` of its body.
+    pub(crate) const fn field(field: &'static str) -> Self {
+        Self { refusal: Refusal::ContentInvalid, field: Some(field) }
+    }
+}
+
+impl From<Refusal> for Denial {
+    fn from(refusal: Refusal) -> Self {
+        Self { refusal, field: None }
+    }
+}
+
+/// Rejects a record because of `field` unless `condition` holds.
+pub(crate) const fn require(condition: bool, field: &'static str) -> Result<(), Denial> {
+    if condition { Ok(()) } else { Err(Denial::field(field)) }
+}
