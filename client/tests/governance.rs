@@ -61,6 +61,7 @@ fn organisations_name_the_programs_that_nodes_should_run() {
     assert!(drafted.out.contains(own) && drafted.out.contains(&known), "{drafted:?}");
     let refused = room.draft(&["release", "two words", "--digest", &known]);
     assert!(refused.code == 2 && refused.err.contains("content-invalid"), "{refused:?}");
+    assert!(refused.err.contains("Check this field: version."), "{refused:?}");
     let refused = Room::of(1).draft(&["release", "2.0.0", "--digest", &known]);
     assert!(refused.code == 2 && refused.err.contains("version 1 of the rules"), "{refused:?}");
 }

@@ -43,6 +43,11 @@ pub(crate) fn refusal_text(headers: &HeaderMap, refusal: Refusal) -> &'static st
     tamga_site::refusal_text(asked(headers), refusal)
 }
 
+/// Returns a sentence in the caller's language that names the field at fault in an invalid body.
+pub(crate) fn field_hint(headers: &HeaderMap, field: &str) -> String {
+    tamga_site::field_hint(asked(headers), field)
+}
+
 /// Returns the explanation of a flag in the caller's language, which defaults to English.
 pub(crate) fn flag_text(headers: &HeaderMap, code: FlagCode) -> &'static str {
     tamga_site::flag_text(asked(headers), code)

@@ -7,6 +7,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use tamga_ledger::codec;
+use tamga_ledger::kinds::{Body as _, KeyRegistration};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_tests::desk::{Desk, Person};
@@ -540,6 +543,14 @@ async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
         let answer = http::post(rehearsal.public(2), &path, "application/json", question.as_bytes()).await.unwrap();
         assert_eq!(answer.status, 200, "{answer:?}");
     }
+    let mut empty: Record = codec::decode(&std::fs::read(out).unwrap(), RECORD_BYTES_MAX).unwrap();
+    empty.body = KeyRegistration { grants: Vec::new() }.to_bytes();
+    let question = json!({ "record": BASE64.encode(empty.to_bytes()) }).to_string();
+    let path = format!("/api/v1/authors/{author}/drafts");
+    let answer = http::post(rehearsal.public(2), &path, "application/json", question.as_bytes()).await.unwrap().json();
+    assert_eq!(answer["refusal"]["field"], "grants", "an invalid body names its field: {answer:#}");
+    assert!(answer["refusal"]["text"].as_str().unwrap().ends_with("Check this field: grants."), "{answer:#}");
+
     let highest = *numbers.last().unwrap();
     let signed = draft(6, &["--reserve-with", &commission]).await;
     assert!(signed.0 > highest + 64, "out of the reserve that no stranger reaches: {signed:?}");

@@ -19,6 +19,7 @@ impl Denial {
 
 impl From<Refusal> for Denial {
     fn from(refusal: Refusal) -> Self {
+        debug_assert_ne!(refusal, Refusal::ContentInvalid, "an invalid body must name its field");
         Self { refusal, field: None }
     }
 }

@@ -10,6 +10,11 @@ pub fn refusal_text(lang: Lang, refusal: Refusal) -> &'static str {
     lang.language().say(refusal.text())
 }
 
+/// Returns a translated sentence that names the field at fault in an invalid body.
+pub fn field_hint(lang: Lang, field: &str) -> String {
+    tamga_words::say!(lang.language(), "Check this field: {field}.", field)
+}
+
 /// Returns the translated message for a flag.
 pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
     lang.language().say(code.text())

@@ -73,7 +73,7 @@ mod words;
 
 pub use answer::{Response, tag_of};
 pub use assets::asset;
-pub use codes::{flag_text, refusal_text};
+pub use codes::{field_hint, flag_text, refusal_text};
 pub use frame::{damaged, lost, not_kept, nothing_yet};
 pub use lang::Lang;
 pub use record::qr_svg;

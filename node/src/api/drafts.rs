@@ -18,7 +18,7 @@ use super::SiteState;
 use super::entries::verdict_name;
 use super::problem::Problem;
 use crate::core::DraftFailed;
-use crate::site::{flag_text, refusal_text};
+use crate::site::{field_hint, flag_text, refusal_text};
 
 /// The route for drafts.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";
@@ -59,26 +59,33 @@ pub(super) async fn ask(
     }
     let reservation = reservation.map(|signed| BASE64.decode(signed)).transpose();
     let reservation = reservation.map_err(|_| Problem::bad_draft("The field reservation is not base64."))?;
-    let drafted =
-        site.core.drafted(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(|error| match error {
+    let (drafted, field) = site.core.review_draft(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(
+        |error| match error {
             DraftFailed::Unavailable(why) => Problem::no_quorum_now(&why.to_string()),
             refused => Problem::bad_draft(&refused.to_string()),
-        })?;
+        },
+    )?;
     let mut answer = json!({ "sequence": drafted.sequence, "verdict": null, "refusal": null, "flags": null });
     if let Some(root) = &drafted.admitted_root {
         answer["admitted_root"] = root.to_string().into();
     }
     if let Some(verdict) = &drafted.verdict {
         answer["verdict"] = verdict_name(verdict.number()).into();
-        answer["refusal"] = refusal(verdict, &headers);
+        answer["refusal"] = refusal(verdict, field, &headers);
         answer["flags"] = flags(verdict, &headers);
     }
     Ok(Json(answer))
 }
 
-fn refusal(verdict: &Verdict, headers: &HeaderMap) -> Value {
+fn refusal(verdict: &Verdict, field: Option<&str>, headers: &HeaderMap) -> Value {
     let Verdict::Refused(refusal) = verdict else { return Value::Null };
-    json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal_text(headers, *refusal) })
+    let mut answer =
+        json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal_text(headers, *refusal) });
+    if let Some(field) = field {
+        answer["text"] = format!("{} {}", refusal_text(headers, *refusal), field_hint(headers, field)).into();
+        answer["field"] = field.into();
+    }
+    answer
 }
 
 fn flags(verdict: &Verdict, headers: &HeaderMap) -> Value {

@@ -396,6 +396,16 @@ impl Core {
         numbers: u32,
         reservation: Option<Bytes>,
     ) -> Result<Drafted, DraftFailed> {
+        self.review_draft(record, numbers, reservation).await.map(|(drafted, _)| drafted)
+    }
+
+    /// Like [`drafted`](Self::drafted), but also returns the field at fault in an invalid body.
+    pub(crate) async fn review_draft(
+        &self,
+        record: Bytes,
+        numbers: u32,
+        reservation: Option<Bytes>,
+    ) -> Result<(Drafted, Option<&'static str>), DraftFailed> {
         self.parts.drafts.drafted(record, numbers, reservation).await
     }
 

@@ -83,13 +83,14 @@ impl Drafts {
     /// Answers a query about a draft.
     ///
     /// `numbers` is how many consecutive sequence numbers to allocate, or 0 if the record already has one.
-    /// `reservation` is the optional signature on the query.
+    /// `reservation` is the optional signature on the query. If the body is invalid, the answer comes with the field at
+    /// fault.
     pub(crate) async fn drafted(
         self: &Arc<Self>,
         record: Bytes,
         numbers: u32,
         reservation: Option<Bytes>,
-    ) -> Result<Drafted, DraftFailed> {
+    ) -> Result<(Drafted, Option<&'static str>), DraftFailed> {
         let mut record: Record = codec::decode(&record, RECORD_BYTES_MAX)?;
         let author = record.author_key().ok_or(DraftFailed::Author)?;
         let unavailable = |what: String| DraftFailed::Unavailable(BarrierError(what));
@@ -126,7 +127,9 @@ impl Drafts {
             let verdict = if told { state.review_draft(now_ms, &record.to_bytes())? } else { None };
             // The root is checked last, so only an author who could seal voting now learns it.
             let due = matches!(verdict, Some(Verdict::Refused(Refusal::SealRootMismatch)));
-            Ok(Drafted { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) })
+            let is_invalid = matches!(verdict, Some(Verdict::Refused(Refusal::ContentInvalid)));
+            let field = is_invalid.then(|| state.invalid_field(now_ms, &record.to_bytes())).flatten();
+            Ok((Drafted { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) }, field))
         };
         let drafted = self.context.seams.blocking.run(review).await;
         let damaged = |_| unavailable("a file of this node is damaged; ask another node".to_owned());

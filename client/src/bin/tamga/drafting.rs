@@ -157,7 +157,12 @@ pub(crate) fn scribe_of_list(
         None => {
             match ask(opened, first, u32::try_from(due.len()).unwrap_or(u32::MAX), Some(signer), output.language())? {
                 Some(answer) => match answer.refusal.and_then(|refusal| Refusal::from_number(refusal.code)) {
-                    Some(refusal) => return Ok(Err(refusal)),
+                    Some(refusal) => {
+                        if refusal == Refusal::ContentInvalid {
+                            print_invalid_field(opened, first, output.language());
+                        }
+                        return Ok(Err(refusal));
+                    }
                     None => answer.sequence,
                 },
                 None => after_published(opened, &author, output)?,
@@ -295,10 +300,23 @@ fn after_published(opened: &Opened<'_>, author: &KeyId, output: &Output) -> Resu
     Ok(next)
 }
 
-/// Returns the message for an objection, falling back to the node's text if the code is unknown.
+/// Returns the message for an objection, falling back to the node's text if the code is unknown. For an invalid body,
+/// the node's text comes first, because it names the field.
 pub(crate) fn sentence(objection: &Objection, language: Language) -> &str {
     let known = Refusal::from_number(objection.code).map(|refusal| language.say(refusal.text()));
-    known.or(objection.text.as_deref()).unwrap_or_default()
+    let of_node = objection.text.as_deref();
+    let names_field = objection.code == Refusal::ContentInvalid.number();
+    if names_field { of_node.or(known) } else { known.or(of_node) }.unwrap_or_default()
+}
+
+/// Prints which field is at fault, if a node says that the body of a rejected record is invalid.
+pub(crate) fn print_invalid_field(opened: &Opened<'_>, record: &Record, language: Language) {
+    // The record may have used up its sequence number, so ask about it under a new one.
+    let answer = answer_of(opened, record, 1, None, language).ok().flatten();
+    let refusal = answer.and_then(|answer| answer.refusal);
+    if let Some(refusal) = refusal.filter(|refusal| refusal.code == Refusal::ContentInvalid.number()) {
+        eprintln!("tamga: {}", sentence(&refusal, language));
+    }
 }
 
 fn name(objection: &Objection) -> String {

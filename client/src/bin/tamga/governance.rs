@@ -25,7 +25,7 @@ use tamga_client::evidence::Language;
 use tamga_client::verify::Opened;
 use tamga_keys::{Key, KeyFile, Purpose, check_mode};
 use tamga_ledger::ids::{Digest, PublicKey};
-use tamga_ledger::judge::{check_epoch, preview_decision};
+use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
 use tamga_ledger::kinds::{Governance as Decision, KeyRevocation, NodeKeys, RemovalReason, RotationReason};
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::disk::Disk;
@@ -288,7 +288,10 @@ pub(crate) fn draft(
     };
     let draft = draft.map_err(failed)?;
     if let Err(refusal) = preview_decision(trust, draft.record()) {
-        let why = refusal.text();
+        let mut why = output.language().say(refusal.text()).to_owned();
+        if let Some(field) = invalid_decision_field(trust, draft.record()) {
+            why = format!("{why} {}", say!(output.language(), "Check this field: {field}.", field));
+        }
         return Err(said!("the ledger will refuse this decision ({refusal}): {why}", refusal, why));
     }
     written(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)

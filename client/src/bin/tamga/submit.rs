@@ -3,7 +3,7 @@
 
 use crate::args::{NodeAddresses, Submit, SubmitAll};
 use crate::counts::embargoed;
-use crate::drafting::{ask, discloses_counts, scribe_of_list, tells_too_early};
+use crate::drafting::{ask, discloses_counts, print_invalid_field, scribe_of_list, tells_too_early};
 use crate::duplicates::ensure_new;
 use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
 use crate::governance::{read, record_key};
@@ -203,6 +203,9 @@ fn submit_by(
     };
     // Print the verdict now, because publication may take a minute.
     output.say(&verdict_in(&content, language));
+    if content.verdict.ends_with(Refusal::ContentInvalid.slug()) {
+        print_invalid_field(opened, &parsed, language);
+    }
     let Publication { size, waits_for } = sender.published(&record, leaf, output);
     (content.published, content.waits_for) = (size, waits_for);
     let text = || publication_in(&content, language);
@@ -348,6 +351,9 @@ pub(crate) fn submit_all(
         // A refused record also uses up its sequence number, so the next draft needs it to be published too.
         last = Some((submission.signed.id(), judged.leaf));
         if !judged.accepted {
+            if judged.verdict.ends_with(Refusal::ContentInvalid.slug()) {
+                print_invalid_field(opened, &submission.signed.parse().map_err(failed)?, output.language());
+            }
             let says = due
                 .get(position)
                 .map_or_else(String::new, |draft| place_in_words(draft.record().scope, output.language()));
