@@ -14,6 +14,7 @@
 //! | layer | modules | contents |
 //! |---|---|---|
 //! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, form relations, authentication |
+//! | cryptography | [`hidden`] | proofs of hidden cells, and the holders' shares |
 //! | rules | [`rules`], [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | kinds, verdicts, results |
 //! | messages | [`batch`], [`inquiry`], [`reservation`] | messages between nodes, and requests from devices |
 //! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | ledger files, the saved judging state, audits |
@@ -32,6 +33,7 @@ pub mod commitment;
 pub mod court;
 pub mod evidence;
 pub mod forms;
+pub mod hidden;
 pub mod inquiry;
 pub mod judge;
 pub mod kinds;

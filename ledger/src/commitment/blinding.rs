@@ -85,7 +85,7 @@ impl Blinding {
         Self(Scalar::ZERO)
     }
 
-    pub(super) const fn scalar(&self) -> &Scalar {
+    pub(crate) const fn scalar(&self) -> &Scalar {
         &self.0
     }
 }

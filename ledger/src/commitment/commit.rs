@@ -64,7 +64,7 @@ impl Commitment {
         self.encoded
     }
 
-    fn of(point: RistrettoPoint) -> Self {
+    pub(crate) fn of(point: RistrettoPoint) -> Self {
         Self { encoded: point.compress().to_bytes(), point: Some(point) }
     }
 
@@ -75,7 +75,7 @@ impl Commitment {
         Self { encoded, point: None }
     }
 
-    fn point(&self) -> RistrettoPoint {
+    pub(crate) fn point(&self) -> RistrettoPoint {
         let decode = || CompressedRistretto(self.encoded).decompress();
         // The invariant guarantees that the bytes decode. If they did not, they would count as zero, and this node's
         // roots would diverge from the other nodes'.

@@ -1,6 +1,6 @@
 //! The generators: points whose discrete logarithms relative to each other are unknown.
 //!
-//! Each generator is derived from a label, which is either `G` ‖ position (two bytes, big-endian) or `H`. The label is
+//! Each generator is derived from a label, which is `G` ‖ position (two bytes, big-endian), `H` or `V`. The label is
 //! hashed with BLAKE3 in `derive_key` mode, with context `tamga 2025 commitment generator v1`. The first 64 bytes of
 //! output are mapped to ristretto255 as in RFC 9496 §4.3.4 (two Elligator halves).
 
@@ -24,7 +24,7 @@ static G: LazyLock<Vec<RistrettoPoint>> = LazyLock::new(|| {
 /// A precomputed table for H. Every commitment needs one multiplication by H, and most cells need nothing else.
 static H: LazyLock<RistrettoBasepointTable> = LazyLock::new(|| RistrettoBasepointTable::create(&hash_to_group(b"H")));
 
-fn hash_to_group(label: &[u8]) -> RistrettoPoint {
+pub(crate) fn hash_to_group(label: &[u8]) -> RistrettoPoint {
     let mut uniform = [0; 64];
     blake3::Hasher::new_derive_key(CONTEXT).update(label).finalize_xof().fill(&mut uniform);
     RistrettoPoint::from_uniform_bytes(&uniform)
@@ -43,10 +43,10 @@ pub fn blinding_generator() -> [u8; 32] {
     H.basepoint().compress().to_bytes()
 }
 
-pub(super) fn g() -> &'static [RistrettoPoint] {
+pub(crate) fn g() -> &'static [RistrettoPoint] {
     &G
 }
 
-pub(super) fn h() -> &'static RistrettoBasepointTable {
+pub(crate) fn h() -> &'static RistrettoBasepointTable {
     &H
 }

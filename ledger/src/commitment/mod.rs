@@ -10,7 +10,7 @@
 //! No relation between the generators is known, because each is hashed to the group from its label ([`generator`],
 //! [`blinding_generator`]).
 //!
-//! There are no range proofs, so nothing here shows that the counts in an unopened cell are non-negative (SECURITY.md).
+//! A commitment alone does not show that its counts are non-negative. The proofs in [`crate::hidden`] do.
 //!
 //! | file | contents |
 //! |---|---|
@@ -28,3 +28,4 @@ pub use blinding::{Blinding, BlindingError, BlindingPurpose};
 pub use commit::{Commitment, CommitmentError, OpeningError, commit, sum, sum_openings, verify_opening};
 pub use counts::{COUNT_MAX, Counts, CountsError, POSITIONS_MAX};
 pub use generators::{blinding_generator, generator};
+pub(crate) use generators::{g, h, hash_to_group};

@@ -1,0 +1,160 @@
+//! The public part of a CellProof record: its wire format, shape and verification.
+
+use curve25519_dalek::ristretto::RistrettoPoint;
+use curve25519_dalek::scalar::Scalar;
+use minicbor::bytes::ByteVec;
+use minicbor::{Decode, Encode};
+use tari_bulletproofs_plus::Transcript;
+
+use super::HiddenError::{self, Malformed};
+use super::group::{ELEMENT_BYTES, b, decode_points};
+use super::holders::{HolderSet, check_threshold};
+use super::keys::EncryptionKey;
+use super::shares::Sharing;
+use super::{ensure, link, range};
+use crate::commitment::{Commitment, POSITIONS_MAX};
+use crate::ids::Digest;
+use crate::record::UnitId;
+
+/// Maximum number of cells in one record.
+pub const CELLS_MAX: usize = 48;
+/// Maximum number of positions in all cells of one record.
+pub const RECORD_POSITIONS_MAX: usize = 768;
+/// Maximum number of ballots in a hidden cell.
+pub const CELL_BALLOTS_MAX: u32 = 65_535;
+/// An upper bound on the encoded size of any [`ProvenCells`] with a valid shape. It leaves room in a record for the
+/// header and 32 signers.
+pub const PROOF_BYTES_MAX: usize = 55_400;
+
+/// One hidden cell, with the commitments that its proofs and shares refer to.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct ProvenCell {
+    /// The constituency's number.
+    #[n(0)]
+    pub constituency: u32,
+    /// The number of ballots, which is public.
+    #[n(1)]
+    pub ballots: u32,
+    /// The commitment to the counts, as in the protocol.
+    #[n(2)]
+    pub commitment: Commitment,
+    /// A commitment to each count but the last, concatenated. The verifier derives the last from `ballots`.
+    #[cbor(n(3), with = "minicbor::bytes")]
+    pub value_commitments: Vec<u8>,
+    /// A commitment to the sharing polynomials' coefficients of each degree from 1, concatenated.
+    #[cbor(n(4), with = "minicbor::bytes")]
+    pub share_commitments: Vec<u8>,
+}
+
+/// Hidden cells of one unit, with the proof that their counts are non-negative and add up to their ballots.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct ProvenCells {
+    /// The cells, in ascending order of constituency.
+    #[n(0)]
+    pub cells: Vec<ProvenCell>,
+    /// The single-use key with which the shares are encrypted.
+    #[n(1)]
+    pub ephemeral_key: EncryptionKey,
+    /// The range proofs: first those for cells with fewer than 16 ballots, then those for the others.
+    #[n(2)]
+    pub range_proofs: Vec<ByteVec>,
+    /// The proof that both kinds of commitment hold the same counts, and that the author knows the ephemeral secret.
+    #[cbor(n(3), with = "minicbor::bytes")]
+    pub link_proof: Vec<u8>,
+    /// The digest of each holder's ciphertext.
+    #[n(4)]
+    pub ciphertext_digests: Vec<Digest>,
+}
+
+impl ProvenCell {
+    /// Returns the number of ballot positions. The caller must compare it with the constituency's ballot.
+    #[must_use]
+    pub fn positions(&self) -> usize {
+        self.value_commitments.len() / ELEMENT_BYTES + 1
+    }
+
+    /// Returns the commitments that shares of this cell are checked against.
+    #[must_use]
+    pub fn sharing(&self) -> Sharing {
+        Sharing([self.commitment.to_bytes().as_slice(), &self.share_commitments].concat())
+    }
+
+    fn check_shape(&self, threshold: u8) -> Result<(), HiddenError> {
+        ensure((1..=CELL_BALLOTS_MAX).contains(&self.ballots), Malformed("ballots"))?;
+        let is_whole = self.value_commitments.len().is_multiple_of(ELEMENT_BYTES);
+        ensure(is_whole && self.positions() <= POSITIONS_MAX, Malformed("value_commitments"))?;
+        let sharing_len = self.share_commitments.len() + ELEMENT_BYTES;
+        ensure(sharing_len == usize::from(threshold) * ELEMENT_BYTES, Malformed("share_commitments"))
+    }
+
+    /// Returns a commitment for every position. The last is derived, so the counts add up to `ballots`.
+    fn decode_values(&self) -> Result<Vec<RistrettoPoint>, HiddenError> {
+        let mut values = decode_points(&self.value_commitments).ok_or(Malformed("value_commitments"))?;
+        values.push(b() * &Scalar::from(self.ballots) - values.iter().sum::<RistrettoPoint>());
+        Ok(values)
+    }
+}
+
+impl ProvenCells {
+    /// Checks limits, order and lengths for `threshold` of `holders` holders. It does no group arithmetic, so it is
+    /// cheap enough to run while records are judged.
+    ///
+    /// # Errors
+    /// [`HiddenError::Malformed`], with the first field that is wrong.
+    pub fn check_shape(&self, threshold: u8, holders: usize) -> Result<(), HiddenError> {
+        check_threshold(threshold, holders)?;
+        ensure((1..=CELLS_MAX).contains(&self.cells.len()), Malformed("cells"))?;
+        ensure(self.cells.is_sorted_by(|one, next| one.constituency < next.constituency), Malformed("cells"))?;
+        self.cells.iter().try_for_each(|cell| cell.check_shape(threshold))?;
+        ensure(self.positions() <= RECORD_POSITIONS_MAX, Malformed("cells"))?;
+        let lengths = self.range_proofs.iter().map(|proof| proof.len());
+        ensure(lengths.eq(range::proof_lengths(&self.cells)), Malformed("range_proofs"))?;
+        ensure(self.link_proof.len() == link::proof_len(&self.cells), Malformed("link_proof"))?;
+        ensure(self.ciphertext_digests.len() == holders, Malformed("ciphertext_digests"))
+    }
+
+    /// Verifies the shape and every proof. The result depends only on the arguments.
+    ///
+    /// # Errors
+    /// [`HiddenError::Malformed`], [`HiddenError::LinkProof`] or [`HiddenError::RangeProof`].
+    pub fn verify(&self, holders: &HolderSet, unit: UnitId) -> Result<(), HiddenError> {
+        self.check_shape(holders.threshold(), holders.count())?;
+        let values: Vec<_> = self.cells.iter().map(ProvenCell::decode_values).collect::<Result<_, _>>()?;
+        for cell in &self.cells {
+            decode_points(&cell.share_commitments).ok_or(Malformed("share_commitments"))?;
+        }
+        let ephemeral_key = self.decode_ephemeral_key()?;
+        let statement = self.statement(holders, unit);
+        link::verify(&statement, &self.cells, &values, ephemeral_key, &self.link_proof)?;
+        range::verify(&statement, &self.cells, &values, &self.range_proofs)
+    }
+
+    pub(super) fn positions(&self) -> usize {
+        self.cells.iter().map(ProvenCell::positions).sum()
+    }
+
+    pub(super) fn decode_ephemeral_key(&self) -> Result<RistrettoPoint, HiddenError> {
+        self.ephemeral_key.decode().ok_or(Malformed("ephemeral_key"))
+    }
+
+    /// Returns the transcript of everything but the proofs. Each proof continues its own copy.
+    pub(super) fn statement(&self, holders: &HolderSet, unit: UnitId) -> Transcript {
+        let mut transcript = holders.start_unit_transcript(b"tamga cell proof v1", unit);
+        transcript.append_u64(b"cells", self.cells.len() as u64);
+        for cell in &self.cells {
+            transcript.append_u64(b"constituency", cell.constituency.into());
+            transcript.append_u64(b"positions", cell.positions() as u64);
+            transcript.append_u64(b"ballots", cell.ballots.into());
+            transcript.append_message(b"C", &cell.commitment.to_bytes());
+            transcript.append_message(b"V", &cell.value_commitments);
+            transcript.append_message(b"A", &cell.share_commitments);
+        }
+        transcript.append_message(b"E", &self.ephemeral_key.0);
+        for digest in &self.ciphertext_digests {
+            transcript.append_message(b"ciphertext", &digest.0);
+        }
+        transcript
+    }
+}

@@ -1,0 +1,120 @@
+//! Complaints: public evidence that a station sent a holder a bad share.
+
+use std::fmt;
+
+use minicbor::{Decode, Encode};
+use tari_bulletproofs_plus::Transcript;
+
+use super::HiddenError;
+use super::cells::ProvenCells;
+use super::encryption::ShareCipher;
+use super::group::b;
+use super::holders::HolderSet;
+use super::keys::{EncryptionKey, HolderSecret, KeyProof};
+use super::shares::Share;
+use crate::ids::RecordId;
+use crate::record::UnitId;
+
+/// A holder's ciphertext with the key that decrypts it. Anyone who has it can read that holder's shares of the record.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Complaint {
+    /// The holder's ciphertext.
+    #[cbor(n(0), with = "minicbor::bytes")]
+    pub ciphertext: Vec<u8>,
+    /// The Diffie-Hellman key of the holder and the record.
+    #[n(1)]
+    pub shared_key: EncryptionKey,
+    /// The proof that `shared_key` is correct.
+    #[n(2)]
+    pub proof: KeyProof,
+}
+
+/// A false complaint exposes a good share, so its contents must not reach a log.
+impl fmt::Debug for Complaint {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "Complaint({} bytes of ciphertext)", self.ciphertext.len())
+    }
+}
+
+fn complaint_transcript(holders: &HolderSet, unit: UnitId, record: RecordId, holder: u8) -> Transcript {
+    let mut transcript = holders.start_unit_transcript(b"tamga share complaint v1", unit);
+    transcript.append_message(b"record", &record.0);
+    transcript.append_u64(b"holder", holder.into());
+    transcript
+}
+
+/// Succeeds if the result of decrypting shows a bad share.
+fn require_bad_share(decrypted: Result<Vec<Share>, HiddenError>) -> Result<(), HiddenError> {
+    match decrypted {
+        Ok(_) => Err(HiddenError::FalseComplaint),
+        Err(HiddenError::BadShare) => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+impl Complaint {
+    /// Creates a complaint without checking that there are grounds for it, or that it is safe to publish.
+    pub(super) fn new_unchecked(
+        secret: &HolderSecret,
+        holders: &HolderSet,
+        unit: UnitId,
+        record: RecordId,
+        proof: &ProvenCells,
+        ciphertext: &[u8],
+    ) -> Result<Self, HiddenError> {
+        let transcript = complaint_transcript(holders, unit, record, secret.number_in(holders)?);
+        let ephemeral_key = proof.decode_ephemeral_key()?;
+        Ok(Self {
+            ciphertext: ciphertext.to_vec(),
+            shared_key: EncryptionKey::from_point(&secret.multiply(&ephemeral_key)),
+            proof: secret.prove_knowledge(transcript, &[b().basepoint(), ephemeral_key]),
+        })
+    }
+
+    /// Verifies that the CellProof with id `record` gave `holder` a bad share. The caller must also check that `proof`
+    /// is valid, with [`ProvenCells::verify`] or from a cache.
+    ///
+    /// # Errors
+    /// [`HiddenError::CiphertextMismatch`] or [`HiddenError::KeyProof`] if the evidence is not authentic, and
+    /// [`HiddenError::FalseComplaint`] if the share is good. Other errors mean that an argument is malformed.
+    pub fn verify(
+        &self,
+        holders: &HolderSet,
+        unit: UnitId,
+        record: RecordId,
+        proof: &ProvenCells,
+        holder: u8,
+    ) -> Result<(), HiddenError> {
+        proof.check_shape(holders.threshold(), holders.count())?;
+        proof.check_ciphertext(holder, &self.ciphertext)?;
+        let shared_key = self.shared_key.decode().ok_or(HiddenError::KeyProof)?;
+        let pairs = [(b().basepoint(), holders.point(holder)?), (proof.decode_ephemeral_key()?, shared_key)];
+        self.proof.verify(complaint_transcript(holders, unit, record, holder), &pairs)?;
+        let cipher = ShareCipher::new(holders, unit, holder, &proof.ephemeral_key, &shared_key);
+        require_bad_share(cipher.decrypt(proof, &self.ciphertext))
+    }
+}
+
+impl HolderSecret {
+    /// Creates a complaint about this holder's share in the CellProof with id `record`.
+    ///
+    /// The record's proofs are verified first. An invalid record may have copied another unit's ephemeral key, and a
+    /// complaint about it would then expose that unit's share.
+    ///
+    /// # Errors
+    /// [`HiddenError::FalseComplaint`] if the share is good, or an error of [`ProvenCells::verify`] or
+    /// [`decrypt_shares`](Self::decrypt_shares).
+    pub fn complain(
+        &self,
+        holders: &HolderSet,
+        unit: UnitId,
+        record: RecordId,
+        proof: &ProvenCells,
+        ciphertext: &[u8],
+    ) -> Result<Complaint, HiddenError> {
+        proof.verify(holders, unit)?;
+        require_bad_share(self.decrypt_shares(holders, unit, proof, ciphertext))?;
+        Complaint::new_unchecked(self, holders, unit, record, proof, ciphertext)
+    }
+}

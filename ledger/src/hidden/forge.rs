@@ -1,0 +1,62 @@
+//! Dishonest records, for tests of the code that must catch them. Nothing in the product calls this module.
+
+use zeroize::Zeroizing;
+
+use super::prover::{Prover, split_into_records};
+use super::{CellOpening, Complaint, HiddenError, HolderSecret, HolderSet, ProvenCells, ProvenRecord, ensure};
+use crate::commitment::{Blinding, BlindingPurpose, POSITIONS_MAX};
+use crate::ids::RecordId;
+use crate::record::UnitId;
+
+/// Creates one record with valid proofs, in which the holder `victim` gets a bad share of the first cell.
+///
+/// # Errors
+/// [`HiddenError::Malformed`] unless the cells fill exactly one record.
+pub fn prove_with_bad_share(
+    holders: &HolderSet,
+    unit: UnitId,
+    cells: &[CellOpening],
+    seed: &[u8; 32],
+    victim: u8,
+) -> Result<ProvenRecord, HiddenError> {
+    holders.point(victim)?;
+    match split_into_records(cells)?.as_slice() {
+        [cells] => Prover::new(holders, unit, cells, seed, Some(victim)).finish(),
+        _ => Err(HiddenError::Malformed("cells")),
+    }
+}
+
+/// Runs the prover on cells given as `(constituency, ballots, counts)`, without any of its checks. The shares are good.
+/// A negative count fails the range proof, and counts that do not add up to the ballots fail the link proof.
+///
+/// # Errors
+/// [`HiddenError::Malformed`] unless every cell has 1 to 64 counts.
+pub fn prove_counts(
+    holders: &HolderSet,
+    unit: UnitId,
+    cells: &[(u32, u32, &[i64])],
+    seed: &[u8; 32],
+) -> Result<ProvenRecord, HiddenError> {
+    let mut openings = Vec::new();
+    for &(constituency, ballots, counts) in cells {
+        ensure((1..=POSITIONS_MAX).contains(&counts.len()), HiddenError::Malformed("positions"))?;
+        let blinding = Blinding::derive(seed, constituency.into(), 0, BlindingPurpose::Protocol);
+        openings.push(CellOpening { constituency, ballots, counts: Zeroizing::new(counts.to_vec()), blinding });
+    }
+    Prover::new(holders, unit, &openings.iter().collect::<Vec<_>>(), seed, None).finish()
+}
+
+/// Creates a complaint with a correct key and proof, whether or not the share is bad.
+///
+/// # Errors
+/// [`HiddenError::NotAHolder`], or [`HiddenError::Malformed`] if the record's ephemeral key is invalid.
+pub fn complain(
+    secret: &HolderSecret,
+    holders: &HolderSet,
+    unit: UnitId,
+    record: RecordId,
+    proof: &ProvenCells,
+    ciphertext: &[u8],
+) -> Result<Complaint, HiddenError> {
+    Complaint::new_unchecked(secret, holders, unit, record, proof, ciphertext)
+}

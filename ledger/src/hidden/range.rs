@@ -1,0 +1,163 @@
+//! Bulletproofs+ range proofs, which show that no count is negative.
+//!
+//! Counts are grouped by bit length and packed into proofs of 512 bits. The last proof of each group is only as long as
+//! it needs to be: its number of values is padded with identity commitments to the next power of two.
+
+use std::sync::OnceLock;
+
+use curve25519_dalek::ristretto::RistrettoPoint;
+use curve25519_dalek::scalar::Scalar;
+use curve25519_dalek::traits::Identity;
+use minicbor::bytes::ByteVec;
+use rand_core::CryptoRng;
+use tari_bulletproofs_plus::commitment_opening::CommitmentOpening;
+use tari_bulletproofs_plus::generators::pedersen_gens::ExtensionDegree;
+use tari_bulletproofs_plus::range_parameters::RangeParameters;
+use tari_bulletproofs_plus::range_proof::VerifyAction;
+use tari_bulletproofs_plus::range_statement::RangeStatement;
+use tari_bulletproofs_plus::range_witness::RangeWitness;
+use tari_bulletproofs_plus::ristretto::RistrettoRangeProof;
+use tari_bulletproofs_plus::{PedersenGens, Transcript};
+
+use super::HiddenError::{self, RangeProof};
+use super::cells::ProvenCell;
+use super::group::{ELEMENT_BYTES, b, commit_value};
+use super::prover::CellWitness;
+use crate::commitment::h;
+
+/// The bit lengths of counts, in the order of their proofs.
+const BIT_LENGTHS: [usize; 2] = [4, 16];
+/// The number of bits in a full proof.
+const PROOF_BITS: usize = 512;
+/// Records with proofs of at most this many bits use smaller generator tables, which are quicker to build.
+const SHORT_PROOF_BITS: usize = 128;
+
+const fn bit_length(ballots: u32) -> usize {
+    if ballots < 16 { 4 } else { 16 }
+}
+
+/// Returns generators for a group of `values` counts. Tables take 20 KiB for each bit, so they are built on first use.
+/// A smaller table is a prefix of a larger one, so the choice does not affect proofs.
+fn parameters(bits: usize, values: usize) -> Result<&'static RangeParameters<RistrettoPoint>, HiddenError> {
+    static TABLES: [[OnceLock<Option<RangeParameters<RistrettoPoint>>>; 2]; 2] =
+        [const { [const { OnceLock::new() }; 2] }; 2];
+    let is_short = bits * values <= SHORT_PROOF_BITS;
+    let table = TABLES[usize::from(bits == BIT_LENGTHS[0])][usize::from(is_short)].get_or_init(|| {
+        // The library calls the base of the value `h` and the base of the blinding factor `g`.
+        let bases = PedersenGens {
+            h_base: b().basepoint(),
+            h_base_compressed: b().basepoint().compress(),
+            g_base_vec: vec![h().basepoint()],
+            g_base_compressed_vec: vec![h().basepoint().compress()],
+            extension_degree: ExtensionDegree::DefaultPedersen,
+        };
+        let capacity = if is_short { SHORT_PROOF_BITS } else { PROOF_BITS };
+        RangeParameters::init(bits, capacity / bits, bases).ok()
+    });
+    table.as_ref().ok_or(RangeProof)
+}
+
+/// Returns the length in bytes of each range proof that these cells need.
+pub(super) fn proof_lengths(cells: &[ProvenCell]) -> Vec<usize> {
+    let mut lengths = Vec::new();
+    for bits in BIT_LENGTHS {
+        let group = cells.iter().filter(|cell| bit_length(cell.ballots) == bits);
+        let total_bits = bits * group.map(ProvenCell::positions).sum::<usize>();
+        for start in (0..total_bits).step_by(PROOF_BITS) {
+            let rounds = (total_bits - start).min(PROOF_BITS).next_power_of_two().ilog2() as usize;
+            lengths.push(1 + ELEMENT_BYTES * (6 + 2 * rounds));
+        }
+    }
+    lengths
+}
+
+fn fork_transcript(statement: &Transcript, index: usize) -> Transcript {
+    let mut transcript = statement.clone();
+    transcript.append_message(b"proof", b"range");
+    transcript.append_u64(b"index", index as u64);
+    transcript
+}
+
+fn pad_statement(
+    parameters: &RangeParameters<RistrettoPoint>,
+    mut commitments: Vec<RistrettoPoint>,
+) -> Result<RangeStatement<RistrettoPoint>, HiddenError> {
+    let padded = commitments.len().next_power_of_two();
+    commitments.resize(padded, RistrettoPoint::identity());
+    // A seed nonce would let its owner recover a blinding factor, so there is none.
+    RangeStatement::init(parameters.clone(), commitments, vec![None; padded], None).map_err(|_| RangeProof)
+}
+
+/// Creates the range proofs. The library's prover is not constant-time, so it must only run at the station.
+pub(super) fn prove(
+    statement: &Transcript,
+    cells: &[CellWitness<'_>],
+    rng: &mut impl CryptoRng,
+) -> Result<Vec<ByteVec>, HiddenError> {
+    let mut proofs = Vec::new();
+    for bits in BIT_LENGTHS {
+        let group = cells.iter().filter(|cell| bit_length(cell.opening.ballots) == bits);
+        let values: Vec<(&i64, &Scalar)> =
+            group.flat_map(|cell| cell.values.iter().zip(cell.value_blindings.iter())).collect();
+        for chunk in values.chunks(PROOF_BITS / bits) {
+            let transcript = fork_transcript(statement, proofs.len());
+            proofs.push(prove_chunk(transcript, parameters(bits, values.len())?, chunk, rng)?);
+        }
+    }
+    Ok(proofs)
+}
+
+fn prove_chunk(
+    mut transcript: Transcript,
+    parameters: &RangeParameters<RistrettoPoint>,
+    values: &[(&i64, &Scalar)],
+    rng: &mut impl CryptoRng,
+) -> Result<ByteVec, HiddenError> {
+    let padded = values.len().next_power_of_two();
+    let mut commitments = Vec::with_capacity(padded);
+    let mut openings = Vec::with_capacity(padded);
+    for &(value, blinding) in values {
+        // This only changes a forged count, whose proof is then about another commitment than the record's.
+        let value = value.cast_unsigned() & ((1 << parameters.bit_length()) - 1);
+        commitments.push(commit_value(&Scalar::from(value), blinding));
+        openings.push(CommitmentOpening::new(value, vec![*blinding]));
+    }
+    openings.resize(padded, CommitmentOpening::new(0, vec![Scalar::ZERO]));
+    let witness = RangeWitness::init(openings).map_err(|_| RangeProof)?;
+    let statement = pad_statement(parameters, commitments)?;
+    let proof = RistrettoRangeProof::prove_with_rng(&mut transcript, &statement, &witness, rng);
+    Ok(proof.map_err(|_| RangeProof)?.to_bytes().into())
+}
+
+/// Verifies the range proofs of a record with a valid shape. `values` holds each cell's value commitments.
+///
+/// A batch is always one record's proofs of one bit length, and the library derives its weights from the transcripts.
+/// Every verifier therefore evaluates the same equation.
+pub(super) fn verify(
+    statement: &Transcript,
+    cells: &[ProvenCell],
+    values: &[Vec<RistrettoPoint>],
+    proofs: &[ByteVec],
+) -> Result<(), HiddenError> {
+    let mut remaining = proofs.iter().enumerate();
+    for bits in BIT_LENGTHS {
+        let group = cells.iter().zip(values).filter(|(cell, _)| bit_length(cell.ballots) == bits);
+        let commitments: Vec<RistrettoPoint> = group.flat_map(|(_, values)| values).copied().collect();
+        if commitments.is_empty() {
+            continue;
+        }
+        let parameters = parameters(bits, commitments.len())?;
+        let mut transcripts = Vec::new();
+        let mut statements = Vec::new();
+        let mut batch = Vec::new();
+        for chunk in commitments.chunks(PROOF_BITS / bits) {
+            let (index, bytes) = remaining.next().ok_or(RangeProof)?;
+            transcripts.push(fork_transcript(statement, index));
+            statements.push(pad_statement(parameters, chunk.to_vec())?);
+            batch.push(RistrettoRangeProof::from_bytes(bytes).map_err(|_| RangeProof)?);
+        }
+        RistrettoRangeProof::verify_batch(&mut transcripts, &statements, &batch, VerifyAction::VerifyOnly)
+            .map_err(|_| RangeProof)?;
+    }
+    Ok(())
+}
