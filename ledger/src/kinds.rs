@@ -14,7 +14,9 @@ pub use crate::rules::definition::{
 pub use crate::rules::identification::{
     Attestation, AttestedVoter, Identification, IdentificationSecret, IdentificationVoid, VoidedBallot,
 };
-pub use crate::rules::keys::{GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyRevocation};
+pub use crate::rules::keys::{
+    CarriedRevocation, GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyRevocation, territory_scope,
+};
 pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
 pub use crate::rules::protocols::{EXPLANATION_MAX, LineValue, Protocol, ProtocolBasis};
 pub use crate::rules::refusals::{REFUSAL_CODE_BYTES_MAX, REFUSAL_ROWS_MAX, RefusalCount, RefusalSummary};
@@ -23,7 +25,7 @@ pub use crate::rules::rolls::{
 };
 pub use crate::rules::seals::{Seal, Stage, VotingSeal};
 pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_MAX, Topic};
-pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable};
+pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
 pub use tamga_proof::genesis::{Decree, Election, NodeKeys, OfficialHour, Organisation};
 pub use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
 pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, Title};

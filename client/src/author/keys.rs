@@ -15,7 +15,8 @@ use tamga_ledger::submission::Submission;
 pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     match class {
         // Organisations get their permissions from the genesis record. Grants for these classes are refused.
-        HolderClass::Organisation | HolderClass::Node => &[],
+        HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder => &[],
+        HolderClass::Territorial => &[Kind::Key, Kind::SummaryTable, Kind::Case],
         HolderClass::Registry => &[Kind::RollChunk, Kind::RollAmendment, Kind::Identification],
         HolderClass::Device => &[Kind::Identification],
         HolderClass::Scanner => &[Kind::BallotBatch],
@@ -37,7 +38,8 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
 #[must_use]
 pub const fn place_fits(class: HolderClass, scope: Scope) -> bool {
     match class {
-        HolderClass::Organisation | HolderClass::Node => false,
+        HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder => false,
+        HolderClass::Territorial => matches!(scope, Scope::Constituency(_)),
         HolderClass::Registry => matches!(scope, Scope::Election),
         HolderClass::Device | HolderClass::Scanner => matches!(scope, Scope::Unit(_)),
         HolderClass::Member => !matches!(scope, Scope::Election),

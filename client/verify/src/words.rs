@@ -309,6 +309,8 @@ pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -
         Some(HolderClass::Node) => language.say("node"),
         Some(HolderClass::Observer) => language.say("observer"),
         Some(HolderClass::Custodian) => language.say("custodian"),
+        Some(HolderClass::ShareHolder) => language.say("holder of shares"),
+        Some(HolderClass::Territorial) => language.say("territorial commission"),
         None => "?",
     }
 }

@@ -127,6 +127,9 @@ codes! {
         CaseStateInvalid = 223, "case-state-invalid", "The case cannot go to this state from the one it is in, or not by this signer.";
         PieceUnknown = 230, "piece-unknown", "No piece of equipment with this serial number is in the inventory.";
         PieceKnown = 231, "piece-known", "A piece of equipment with this serial number is in the inventory already.";
+        SecondSignatureMissing = 280, "second-signature-missing", "A second organisation must also sign this record.";
+        RevokedInFirstRound = 281, "revoked-in-first-round", "The key was revoked in the first round and cannot be registered again.";
+        FirstRoundReceiptInvalid = 282, "first-round-receipt-invalid", "The receipt does not prove a revocation in this election's first round.";
     }
 }
 
@@ -183,6 +186,8 @@ codes! {
         ClosedByCommission = 48, "closed-by-commission", "The commission closed the unit (detail: the reason's number).";
         Reopened = 49, "reopened", "Voting goes on in a unit that was closed.";
         UnitsNeverOpened = 50, "units-never-opened", "Units never opened (detail: how many).";
+        ComplaintLate = 73, "complaint-late", "The complaint was filed after the deadline (detail: the deadline, ms).";
+        ResultLate = 74, "result-late", "The results were sealed after the deadline (detail: the deadline, ms).";
     }
 }
 

@@ -1,7 +1,7 @@
 //! Verification of a court bundle. It is all or nothing: if any part is invalid, the whole file proves nothing.
 
 use super::{CourtBundle, Subject};
-use crate::definition::Definition;
+use crate::definition::{CarriedKeys, Definition};
 use crate::entry::{Entry, EntryError, Payload};
 use crate::history::HistoryError;
 use crate::ids::{ElectionId, KeyId, PublicKey, RecordId};
@@ -180,7 +180,12 @@ impl CourtBundle {
                     }
                     // Earlier parts of the definition may be missing from the bundle. Use whatever can be added and
                     // ignore the rest.
-                    Content::DefinitionPart(part) => drop(definition.add(part)),
+                    Content::DefinitionPart(part) => {
+                        drop(definition.add(part));
+                        for carried in CarriedKeys::from_part(part).into_iter().flat_map(|part| part.keys) {
+                            keys.extend([(&carried.key.id(), &carried.key)]);
+                        }
+                    }
                     _ => {}
                 }
             }

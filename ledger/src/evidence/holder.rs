@@ -119,17 +119,17 @@ impl Holders {
                 Some(HolderClass::Registry) => KeyUse::Registry,
                 Some(HolderClass::Device) => KeyUse::Device,
                 Some(HolderClass::Scanner) => KeyUse::Scanner,
-                Some(HolderClass::Member) => KeyUse::Member,
+                Some(HolderClass::Member | HolderClass::Territorial) => KeyUse::Member,
                 Some(HolderClass::Observer) => KeyUse::Observer,
                 Some(HolderClass::Custodian) => KeyUse::Custodian,
-                Some(HolderClass::Organisation | HolderClass::Node) | None => continue,
+                Some(HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder) | None => continue,
             };
             self.0.entry(grant.key).or_insert_with(|| Holder {
                 key: grant.key.id(),
                 key_use,
                 organisation: None,
                 node: None,
-                place: place(grant.scope),
+                place: grant.territory().map_or_else(|| place(grant.scope), |number| format!("territory {number}")),
             });
         }
         Ok(())

@@ -14,10 +14,14 @@ use std::collections::BTreeMap;
 /// Maximum number of cases that one station member or observer can open (since rules version 3).
 const CASES_OF_A_STATION_KEY_MAX: usize = 256;
 
+/// The category of complaints, which are the only cases with legal deadlines.
+const COMPLAINT: u8 = 1;
+
 /// One step in a case: a complaint, an incident or a disputed identification. Scope: the subject of the case.
 ///
 /// It has no free text and refers to documents by digest. An organisation, a member or an observer opens a case, and
-/// the commission decides it.
+/// the commission decides it. Since rules version 4, a territorial commission can open and decide the cases of its own
+/// stations, but an appeal goes to the central commission.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Case {
@@ -123,9 +127,11 @@ impl State {
 pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
     let class = state.signer_class(record)?;
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
-    if record.signers.len() != 1
-        || !matches!(class, HolderClass::Organisation | HolderClass::Member | HolderClass::Observer)
-    {
+    let may_sign = matches!(
+        class,
+        HolderClass::Organisation | HolderClass::Member | HolderClass::Observer | HolderClass::Territorial
+    );
+    if record.signers.len() != 1 || !may_sign {
         return Err(Refusal::KeyNotAuthorised.into());
     }
     let next = CaseState::from_number(case.state).ok_or(Refusal::CaseStateInvalid)?;
@@ -135,7 +141,7 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
     if case.act.0.as_ref().is_some_and(|act| state.act(act).is_none()) {
         return Err(Refusal::ActUnknown.into());
     }
-    let Some(opened) = case.opened_by.0 else { return decide_new_case(state, case, record, id, next) };
+    let Some(opened) = case.opened_by.0 else { return decide_new_case(state, case, record, id, time_ms) };
     let open = state.cases.get(&opened).ok_or(Refusal::CaseUnknown)?;
     require(open.category == case.category, "category")?;
     require(open.scope == record.scope, "scope")?;
@@ -145,7 +151,7 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
         CaseState::Withdrawn => by_filer && open.is_open(),
         CaseState::Appealed => !open.is_open() && (by_filer || state.check_commission(record).is_ok()),
         CaseState::Examined | CaseState::Granted | CaseState::Dismissed => {
-            open.is_open() && state.check_commission(record).is_ok()
+            open.is_open() && may_decide(state, record, &opened)
         }
     };
     if !fits {
@@ -155,19 +161,35 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
     if open.is_open() && open.deadline_ms != 0 && time_ms > open.deadline_ms {
         flags.push(Flag::with(FlagCode::DeadlinePassed, open.deadline_ms));
     }
-    let step = RecordedCase {
-        state: case.state,
-        deadline_ms: if case.deadline_ms == 0 { open.deadline_ms } else { case.deadline_ms },
-        act: case.act.0.or(open.act),
-        ..open.clone()
+    let is_appeal = next == CaseState::Appealed;
+    let deadline_ms = match legal_deadline_ms(state, case, time_ms) {
+        Some(restarted_ms) if is_appeal => restarted_ms,
+        None if case.deadline_ms != 0 => case.deadline_ms,
+        _ => open.deadline_ms,
     };
+    let step = RecordedCase { state: case.state, deadline_ms, act: case.act.0.or(open.act), ..open.clone() };
     accept(flags, move |state, leaf| {
         state.cases.insert(opened, RecordedCase { last_leaf: leaf, ..step });
+        if is_appeal && state.has_rules_4() {
+            state.territorial.get_or_insert_default().appealed.insert(opened);
+        }
     })
 }
 
-fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, next: CaseState) -> Decision {
-    if next != CaseState::Filed || case.act.0.is_some() {
+/// Returns whether the record's signer may examine and decide the case that the record `opened` began.
+fn may_decide(state: &State, record: &Record, opened: &RecordId) -> bool {
+    let was_appealed = state.territorial.as_ref().is_some_and(|territorial| territorial.appealed.contains(opened));
+    if was_appealed { state.check_commission(record) } else { state.check_commission_or_territory(record) }.is_ok()
+}
+
+/// Returns the legal deadline for a case that is filed or appealed at `time_ms`. It overrides the one in the body, so
+/// that neither the filer nor the commission can move it.
+fn legal_deadline_ms(state: &State, case: &Case, time_ms: u64) -> Option<u64> {
+    state.decision_deadline_ms(time_ms).filter(|_| case.category == COMPLAINT)
+}
+
+fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, time_ms: u64) -> Decision {
+    if case.state != CaseState::Filed as u8 || case.act.0.is_some() {
         return Err(Refusal::CaseStateInvalid.into());
     }
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
@@ -182,11 +204,12 @@ fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, ne
         scope: record.scope,
         category: case.category,
         state: case.state,
-        deadline_ms: case.deadline_ms,
+        deadline_ms: legal_deadline_ms(state, case, time_ms).unwrap_or(case.deadline_ms),
         last_leaf: 0,
         act: None,
     };
-    accept(Vec::new(), move |state, leaf| {
+    let late = state.late_complaint_flag(time_ms).filter(|_| case.category == COMPLAINT);
+    accept(late.into_iter().collect(), move |state, leaf| {
         state.cases.insert(id, RecordedCase { leaf, last_leaf: leaf, ..opened });
     })
 }

@@ -1,5 +1,24 @@
 //! The election definition: constituencies, stations, forms and the seat rule. It is recorded in parts, which are
 //! validated once and assembled into a [`Definition`] for judging.
+//!
+//! The submodules have the parts that rules version 4 adds (docs/reference/definition-v4.md).
+
+mod carried;
+mod choices;
+mod extra_parts;
+mod law;
+mod territories;
+
+pub use carried::{CarriedKey, CarriedKeys};
+pub use choices::{
+    AgainstAllOption, AgainstAllRule, Base, CancelledLimit, Choice, ChoiceSource, Confirmation, DURATION_MS_MAX,
+    Deadlines, EmbargoRule, LegalChoices, OneSexRule, Round, SOURCE_BYTES_MAX, SecondRoundRule, StruckVotes, TieRule,
+    VisitorCounts, Visitors, WinningRule,
+};
+pub use extra_parts::{
+    CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, TERRITORIES_PART_KIND,
+};
+pub use territories::{TERRITORIES_MAX, Territory};
 
 use super::denial::{Denial, require};
 use super::{Context, Decision, accept};
@@ -17,13 +36,15 @@ use std::sync::Arc;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct DefinitionPart {
-    /// 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule (since rules version 2).
+    /// 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule (since rules version 2). Since
+    /// version 4: 6 legal choices, 7 territories, 8 units without a scanner, 9 carried keys.
     #[n(0)]
     pub part_kind: u8,
     /// Position among all parts, from 0.
     #[n(1)]
     pub number: u32,
-    /// Canonical bytes of `Vec<Constituency>`, `Vec<Station>`, `Vec<Form>`, `SeatRule` or `MajorityRule`.
+    /// Canonical bytes of `Vec<Constituency>`, `Vec<Station>`, `Vec<Form>`, `SeatRule`, `MajorityRule`,
+    /// `LegalChoices`, `Vec<Territory>`, `Vec<UnitId>` or `CarriedKeys`.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub content: Vec<u8>,
@@ -227,6 +248,14 @@ pub struct Definition {
     // Omitted from the encoding when `None`, so that caches written by older versions can still be read.
     #[n(4)]
     majority: Option<MajorityRule>,
+    #[n(5)]
+    choices: Option<Box<LegalChoices>>,
+    #[n(6)]
+    territories: Option<territories::Territories>,
+    #[n(7)]
+    without_scanner: Option<Vec<UnitId>>,
+    #[n(8)]
+    carried_keys: Option<Box<CarriedKeys>>,
 }
 
 /// An error in a definition part.
@@ -279,12 +308,12 @@ impl Definition {
                 self.majority = Some(rule);
                 Ok(())
             }
-            other => Err(error(format!("part kind {other} does not exist"))),
+            _ => self.add_extra_part(part).map_err(error),
         }
     }
 
-    /// Checks the complete definition after its last part: there must be a seat rule, and a majority rule requires
-    /// single-seat constituencies.
+    /// Checks the complete definition after its last part: there must be a seat rule, a majority rule requires
+    /// single-seat constituencies, and the parts of version 4 must fit the others.
     ///
     /// # Errors
     /// Returns a human-readable description of the failed check.
@@ -292,6 +321,7 @@ impl Definition {
         if self.seat_rule.is_none() {
             return Err("no part has the seat rule".to_owned());
         }
+        self.check_extra_parts()?;
         let several = self.constituencies.iter().find(|one| self.majority.is_some() && one.seats != 1);
         several.map_or(Ok(()), |one| {
             Err(format!("constituency {} has {} seats: a majority is for one seat", one.number, one.seats))
@@ -470,16 +500,20 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ..
         return Err(Refusal::DefinitionDigest.into());
     }
     require(part.part_kind != MAJORITY_PART_KIND || election.rules_version != 1, "part_kind")?;
+    require(part.part_kind < CHOICES_PART_KIND || state.has_rules_4(), "part_kind")?;
     let mut definition = (*state.definition).clone();
     definition.add(part).map_err(|_| Denial::field("content"))?;
     if state.parts + 1 == election.parts.len() {
         definition.check_whole().map_err(|_| Denial::field("content"))?;
     }
-    accept(Vec::new(), move |state, _| {
+    accept(Vec::new(), move |state, leaf| {
         let hours = state.election.as_ref().map_or(0, |election| election.official_hours.len());
         let rows = definition.constituencies().len() + 1;
         state.turnout = vec![vec![HourCount::default(); hours + 1]; rows];
         state.definition = Arc::new(definition);
         state.parts += 1;
+        if state.is_defined() {
+            state.register_carried_keys(leaf);
+        }
     })
 }

@@ -3,22 +3,26 @@
 //! This module also has the checks that apply to every record after leaf 0: the election is defined, the keys may sign
 //! the record, its sequence number is unused, and its stage is still open.
 
-use std::collections::BTreeSet;
+mod carry_over;
+mod grants;
+mod revocations;
+
+pub(super) use grants::decide;
+pub(crate) use grants::may_have;
+pub use revocations::CarriedRevocation;
+pub(super) use revocations::{decide_carried_revocation, decide_revocation};
 
 use minicbor::{Decode, Encode};
-use tamga_proof::governance::RotationReason;
 
 use crate::codec;
 use crate::entry::Stub;
 use crate::ids::{KeyId, PublicKey, Signature};
 use crate::record::{Kind, Record, Scope, UnitId};
-use crate::sign::{self, Domain};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::Refusal;
 
-use super::denial::{Denial, require};
-use super::{Context, Decision, Level, Special, accept, kinds_of, row};
+use super::{Level, Special, row};
 
 /// A record that registers keys.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -38,6 +42,7 @@ pub const GRANTS_MAX: usize = 64;
 /// valid.
 ///
 /// It is signed by the commission, which registered them, or by a quorum of organisations under the trust policy.
+/// Only a quorum can revoke the key of a holder of shares.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRevocation {
@@ -72,6 +77,27 @@ tamga_proof::numbered! {
         Observer = 7,
         /// A person responsible for equipment.
         Custodian = 8,
+        /// A holder of shares of hidden cells (Holders records only).
+        ShareHolder = 9,
+        /// A territorial commission (since rules version 4). Its scope comes from [`territory_scope`].
+        Territorial = 10,
+    }
+}
+
+/// Returns the scope of a territorial commission's key.
+///
+/// A [`Scope`] has no level for territories, so this class puts the territory's number where other classes put a
+/// constituency's. The proof of possession thereby covers the territory. Such a key has no rights in the constituency
+/// of that number.
+#[must_use]
+pub const fn territory_scope(territory: u32) -> Scope {
+    Scope::Constituency(territory)
+}
+
+const fn territory_in(class: u8, scope: Scope) -> Option<u32> {
+    match scope {
+        Scope::Constituency(number) if class == HolderClass::Territorial as u8 => Some(number),
+        _ => None,
     }
 }
 
@@ -109,6 +135,18 @@ impl KeyGrant {
     pub fn possession_message(election: &crate::ids::ElectionId, key: &PublicKey, class: u8, scope: Scope) -> Vec<u8> {
         codec::encode(&(election, key, class, scope))
     }
+
+    /// Returns the territory, if this is a territorial commission's key.
+    #[must_use]
+    pub const fn territory(&self) -> Option<u32> {
+        territory_in(self.class, self.scope)
+    }
+
+    /// Returns whether rules version 4 require a second organisation to sign this grant.
+    #[must_use]
+    pub const fn needs_second_signature(&self) -> bool {
+        !matches!(HolderClass::from_number(self.class), Some(HolderClass::Observer | HolderClass::Custodian))
+    }
 }
 
 /// A registered key.
@@ -143,6 +181,14 @@ pub struct KeyEntry {
     pub(crate) sequences: SequenceWindow,
     #[n(9)]
     pub(crate) device_counter: u64,
+}
+
+impl KeyEntry {
+    /// Returns the territory, if this is a territorial commission's key.
+    #[must_use]
+    pub const fn territory(&self) -> Option<u32> {
+        territory_in(self.class as u8, self.scope)
+    }
 }
 
 /// A sliding window that tracks which of an author's latest 256 sequence numbers have been used.
@@ -208,93 +254,6 @@ impl SequenceWindow {
     }
 }
 
-pub(super) fn decide(state: &State, registration: &KeyRegistration, &Context { record, .. }: &Context<'_>) -> Decision {
-    state.check_commission(record)?;
-    require((1..=GRANTS_MAX).contains(&registration.grants.len()), "grants")?;
-    let mut entries = Vec::with_capacity(registration.grants.len());
-    let mut seen = BTreeSet::new();
-    for grant in &registration.grants {
-        let id = grant.key.id();
-        let taken = state.keys.contains_key(&id) || state.nodes.holds_key(&grant.key);
-        if taken || !seen.insert(id) {
-            return Err(Refusal::KeyAlreadyRegistered.into());
-        }
-        entries.push((id, check_grant(state, grant)?));
-    }
-    accept(Vec::new(), move |state, leaf| state.insert_keys(entries, leaf))
-}
-
-pub(super) fn decide_revocation(
-    state: &State,
-    revocation: &KeyRevocation,
-    &Context { record, .. }: &Context<'_>,
-) -> Decision {
-    if state.check_commission(record).is_err() {
-        state.check_quorum(record)?;
-    }
-    let KeyRevocation { keys, reason } = revocation;
-    require((1..=GRANTS_MAX).contains(&keys.len()) && keys.is_sorted_by(|a, b| a < b), "keys")?;
-    RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
-    for id in keys {
-        let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
-        // These keys are changed by Governance records instead.
-        require(!matches!(key.class, HolderClass::Organisation | HolderClass::Node), "keys")?;
-    }
-    let keys = keys.clone();
-    accept(Vec::new(), move |state, leaf| keys.iter().for_each(|id| state.revoke(id, leaf)))
-}
-
-fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
-    let class = HolderClass::from_number(grant.class).ok_or(Denial::field("class"))?;
-    if !sign::is_acceptable(&grant.key) {
-        return Err(Refusal::KeyUnacceptable.into());
-    }
-    let allowed = kinds_of(class, state.rules());
-    let kinds_fit = !grant.kinds.is_empty()
-        && grant.kinds.is_sorted_by(|a, b| a < b)
-        && grant.kinds.iter().all(|kind| allowed.contains(kind));
-    let registry = class == HolderClass::Registry;
-    let observer = class == HolderClass::Observer;
-    let custodian = class == HolderClass::Custodian;
-    let table = [Kind::SummaryTable as u16];
-    let scope_fits = match grant.scope {
-        Scope::Election => registry || observer || custodian,
-        Scope::Station(station) => {
-            (class == HolderClass::Member || observer || custodian)
-                && (!state.is_defined() || state.definition.station(station).is_some())
-        }
-        Scope::Unit(unit) => {
-            (observer || matches!(class, HolderClass::Device | HolderClass::Scanner | HolderClass::Member))
-                && (!state.is_defined() || state.definition.has_unit(unit))
-        }
-        // A commission above the precinct level may only sign summary tables.
-        Scope::Constituency(number) => {
-            class == HolderClass::Member
-                && grant.kinds == table
-                && (!state.is_defined() || state.definition.constituency(number).is_some())
-        }
-    };
-    require(kinds_fit, "kinds")?;
-    require(scope_fits, "scope")?;
-    require(grant.valid_from_ms <= grant.valid_until_ms, "valid_until_ms")?;
-    let message = KeyGrant::possession_message(&state.election_id(), &grant.key, grant.class, grant.scope);
-    if !sign::verify(&grant.key, Domain::Possession, &message, &grant.possession) {
-        return Err(Refusal::PossessionInvalid.into());
-    }
-    Ok(KeyEntry {
-        key: grant.key,
-        class,
-        scope: grant.scope,
-        kinds: grant.kinds.clone(),
-        valid_from_ms: grant.valid_from_ms,
-        valid_until_ms: grant.valid_until_ms,
-        leaf: 0,
-        revoked: None,
-        sequences: SequenceWindow::default(),
-        device_counter: 0,
-    })
-}
-
 impl State {
     pub(super) fn insert_keys(&mut self, keys: Vec<(KeyId, KeyEntry)>, leaf: u64) {
         self.keys.extend(keys.into_iter().map(|(id, entry)| (id, KeyEntry { leaf, ..entry })));
@@ -346,7 +305,8 @@ impl State {
     fn check_keys(&self, time_ms: u64, signers: &[KeyId], scope: Option<&Scope>, kind: Kind) -> Result<(), Refusal> {
         for id in signers {
             let key = self.keys.get(id).ok_or(Refusal::KeyNotAuthorised)?;
-            if scope.is_some_and(|scope| !key.scope.covers(scope)) || key.kinds.binary_search(&(kind as u16)).is_err() {
+            let is_in_scope = scope.is_none_or(|scope| self.key_covers(key, scope, kind));
+            if !is_in_scope || key.kinds.binary_search(&(kind as u16)).is_err() {
                 return Err(Refusal::KeyNotAuthorised);
             }
             if key.revoked.is_some() {
@@ -357,6 +317,15 @@ impl State {
             }
         }
         Ok(())
+    }
+
+    fn key_covers(&self, key: &KeyEntry, scope: &Scope, kind: Kind) -> bool {
+        let Some(territory) = key.territory() else { return key.scope.covers(scope) };
+        match scope.station() {
+            Some(station) => self.definition.territory_contains(territory, station),
+            // The rules of registrations and tables check the territory against the body.
+            None => *scope == Scope::Election && matches!(kind, Kind::Key | Kind::SummaryTable | Kind::Statement),
+        }
     }
 
     fn check_sequence(&self, author: Option<KeyId>, sequence: u64) -> Result<(), Refusal> {

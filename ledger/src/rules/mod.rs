@@ -28,6 +28,7 @@ pub(crate) mod ballots;
 pub(crate) mod cases;
 pub(crate) mod countersigns;
 pub(crate) mod custody;
+mod deadlines;
 pub mod definition;
 pub(crate) mod denial;
 mod genesis;
@@ -41,6 +42,7 @@ pub(crate) mod refusals;
 pub(crate) mod rolls;
 pub(crate) mod seals;
 mod secrecy;
+mod signers;
 pub(crate) mod statements;
 pub mod summary;
 
@@ -57,14 +59,14 @@ use custody::Custody;
 use definition::DefinitionPart;
 use denial::Denial;
 use identification::{Identification, IdentificationVoid, Secret};
-use keys::{HolderClass, KeyRegistration, KeyRevocation};
+use keys::{CarriedRevocation, HolderClass, KeyRegistration, KeyRevocation};
 use phases::{StationPhase, UnitClosure};
 use protocols::Protocol;
 use refusals::RefusalSummary;
 use rolls::{RollAmendment, RollChunk};
 use seals::{Seal, Stage, VotingSeal};
 use statements::Statement;
-use summary::SummaryTable;
+use summary::{SummaryTable, TerritorialTable};
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 
@@ -104,6 +106,8 @@ enum By {
     Commission,
     /// Any organisation.
     Organisation,
+    /// Any organisation, but only since rules version 4.
+    Second,
     Holder(HolderClass),
 }
 
@@ -141,6 +145,7 @@ const ANY: &[Level] = &[Level::Election, Level::Constituency, Level::Station, Le
 
 const COMMISSION: By = By::Commission;
 const ORGANISATION: By = By::Organisation;
+const SECOND: By = By::Second;
 const REGISTRY: By = By::Holder(HolderClass::Registry);
 const DEVICE: By = By::Holder(HolderClass::Device);
 const SCANNER: By = By::Holder(HolderClass::Scanner);
@@ -148,7 +153,8 @@ const NODE: By = By::Holder(HolderClass::Node);
 const MEMBER: By = By::Holder(HolderClass::Member);
 const OBSERVER: By = By::Holder(HolderClass::Observer);
 const CUSTODIAN: By = By::Holder(HolderClass::Custodian);
-const ANY_HOLDER: [By; 8] = [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN];
+const TERRITORIAL: By = By::Holder(HolderClass::Territorial);
+const ANY_HOLDER: [By; 9] = [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN, TERRITORIAL];
 
 const ROLL: [Option<Stage>; 2] = [Some(Stage::Roll); 2];
 /// After version 1 of the rules, omitted voters can still be added to the sealed roll.
@@ -227,8 +233,10 @@ kinds! {
     2 DefinitionPart 1: DefinitionPart(body: DefinitionPart) => definition::decide;
         ELECTION, [COMMISSION], ROLL, [Early, Background];
     3 Key 1: Key(body: KeyRegistration) => keys::decide;
-        ELECTION, [COMMISSION], NEVER, [Early, Background];
+        ELECTION, [COMMISSION, SECOND, TERRITORIAL], NEVER, [Early, Background];
     4 KeyRevocation 1: KeyRevocation(body: KeyRevocation) => keys::decide_revocation;
+        ELECTION, [ORGANISATION], NEVER, [Early, Background];
+    4 KeyRevocation 2: CarriedRevocation(body: CarriedRevocation) => keys::decide_carried_revocation;
         ELECTION, [ORGANISATION], NEVER, [Early, Background];
     5 RollChunk 1: RollChunk(body: RollChunk) => rolls::decide;
         STATION, [REGISTRY], ROLL, [];
@@ -249,11 +257,13 @@ kinds! {
     13 Countersign 1: Countersign(body: Countersign) => countersigns::decide;
         UNIT, [ORGANISATION, MEMBER, OBSERVER], ARCHIVE, [];
     15 SummaryTable 1: SummaryTable(body: SummaryTable) => summary::decide;
-        TABLES, [COMMISSION, MEMBER], RESULTS, [Corrects];
+        TABLES, [COMMISSION, MEMBER, TERRITORIAL], RESULTS, [Corrects];
+    15 SummaryTable 2: TerritorialTable(body: TerritorialTable) => summary::decide_territorial;
+        TABLES, [COMMISSION, MEMBER, TERRITORIAL], RESULTS, [Corrects];
     16 LegalAct 1: LegalAct(body: LegalAct) => acts::decide;
         ANY, [ORGANISATION], ARCHIVE, [ReachesStations];
     17 Case 1: Case(body: Case) => cases::decide;
-        ANY, [ORGANISATION, MEMBER, OBSERVER], ARCHIVE, [ReachesStations];
+        ANY, [ORGANISATION, MEMBER, OBSERVER, TERRITORIAL], ARCHIVE, [ReachesStations];
     18 Custody 1: Custody(body: Custody) => custody::decide;
         PLACES, [COMMISSION, MEMBER, CUSTODIAN], ARCHIVE, [Background];
     20 Governance 1: Governance(body: Governance) read governance::read => governance::decide;
@@ -291,6 +301,7 @@ pub(crate) fn reaches_stations(kind: Kind) -> bool {
 fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
     let may = |by: &By| match by {
         By::Commission | By::Organisation => class == HolderClass::Organisation,
+        By::Second => class == HolderClass::Organisation && rules >= 4,
         By::Holder(holder) => *holder == class,
     };
     signed_by(may, rules)
@@ -298,7 +309,7 @@ fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
 
 /// Returns the numbers of the kinds that organisations other than the commission may sign.
 fn kinds_of_organisations(rules: u32) -> Vec<u16> {
-    signed_by(|by| *by == By::Organisation, rules)
+    signed_by(|by| *by == By::Organisation || (*by == By::Second && rules >= 4), rules)
 }
 
 fn signed_by(may: impl Fn(&By) -> bool, rules: u32) -> Vec<u16> {

@@ -1,18 +1,24 @@
 //! Summary tables from commissions above the precinct level. A table is compared with its sources when it is judged,
 //! and can be compared again later, since a protocol may be corrected after the table was signed.
 
+mod compare;
+mod territorial;
+
+pub(crate) use territorial::TerritorialState;
+pub(super) use territorial::decide_territorial;
+pub use territorial::{TerritorialTable, TerritorialTableInForce, check_territorial_table, compute_territorial_table};
+
 use super::acts::Legal;
-use super::ballots::Basis;
-use super::definition::Form;
-use super::denial::require;
-use super::protocols::{LineValue, ProtocolInForce, discloses};
+use super::definition::{EmbargoRule, Form};
+use super::denial::{Denial, require};
+use super::protocols::{LineValue, discloses};
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
 use crate::record::{Scope, UnitId};
 use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
+use compare::{Area, compare};
 use minicbor::{Decode, Encode};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of sources per table. Their ids take 1,500 × 34 = 51,000 bytes of a record.
 pub const SUMMARY_SOURCES_MAX: usize = 1_500;
@@ -23,7 +29,7 @@ pub const SUMMARIES_MAX: usize = 4_096;
 /// A summary table, signed by the commission alone or by a quorum of the constituency commission's members.
 ///
 /// With a constituency scope (ОИК, ТИК), it sums the hand protocols of that constituency's units. With the election
-/// scope (ЦИК), it sums tables and protocols.
+/// scope (ЦИК), it sums tables and protocols. Since rules version 4, both can also sum [`TerritorialTable`]s.
 ///
 /// Results are always computed from protocols, never from tables. A table is recorded so that its arithmetic can be
 /// checked.
@@ -75,22 +81,11 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     if state.check_commission(record).is_err() {
         state.check_member_quorum(record)?;
     }
-    let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
-    let form = state.definition.form(&table.form, table.form_version).ok_or(Refusal::FormUnknown)?;
-    if !table.lines.iter().map(|line| &line.code).eq(form.lines.iter().map(|line| &line.code)) {
-        return Err(Refusal::LinesMissing.into());
-    }
-    if time_ms < election.embargo_ms && discloses(form, &table.lines, &table.counts) {
-        return Err(Refusal::Embargo.into());
-    }
-    let positions = match record.scope {
-        Scope::Constituency(number) => state.definition.constituency(number).map_or(0, |one| one.positions()),
+    let constituency = match record.scope {
+        Scope::Constituency(number) => number,
         _ => 0,
     };
-    let counts_fit = table.counts.is_empty() || table.counts.len() == positions;
-    require((1..=SUMMARY_SOURCES_MAX).contains(&table.sources.len()), "sources")?;
-    require(counts_fit, "counts")?;
-    require(table.dissenting.len() <= 64, "dissenting")?;
+    let form = check_shape(state, table, constituency, time_ms)?;
     let replaced = match record.supersedes.0 {
         Some(id) => {
             Some(state.tables.get(&id).filter(|old| old.scope == record.scope).ok_or(Refusal::SupersedesInvalid)?)
@@ -98,10 +93,59 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
         None if state.tables.len() >= SUMMARIES_MAX => return Err(Refusal::TooManyActs.into()),
         None => None,
     };
-    let check = check_table(state, record.scope, table, &state.legal_at(time_ms));
-    if check.hides && (!check.counts.is_empty() || check.lines.iter().any(|(code, ..)| is_disclosing(form, code))) {
-        // Subtracting the computed sum from the table's figures would reveal the votes in a withheld unit.
-        return Err(Refusal::SmallCell.into());
+    let mut flags = check_figures(state, Area::from_scope(record.scope), table, form, time_ms)?;
+    flags.extend(replaced.map(|old| Flag::with(FlagCode::Correction, old.leaf)));
+    let replaces = record.supersedes.0;
+    let scope = record.scope;
+    let table = table.clone();
+    accept(flags, move |state, leaf| {
+        if let Some(replaced) = replaces {
+            state.tables.remove(&replaced);
+        }
+        state.tables.insert(id, TableInForce { leaf, scope, table });
+    })
+}
+
+/// Checks a table's form, the embargo and the lengths of its lists, and returns the form. `constituency` is the one
+/// whose counts the table may hold, or 0.
+fn check_shape<'a>(
+    state: &'a State,
+    table: &SummaryTable,
+    constituency: u32,
+    time_ms: u64,
+) -> Result<&'a Form, Denial> {
+    let form = state.definition.form(&table.form, table.form_version).ok_or(Refusal::FormUnknown)?;
+    if !table.lines.iter().map(|line| &line.code).eq(form.lines.iter().map(|line| &line.code)) {
+        return Err(Refusal::LinesMissing.into());
+    }
+    let waits_for_all = state.definition.choices().embargo == EmbargoRule::LastStation;
+    if waits_for_all && is_embargoed(state, time_ms) && discloses(form, &table.lines, &table.counts) {
+        return Err(Refusal::Embargo.into());
+    }
+    let positions = state.definition.constituency(constituency).map_or(0, |one| one.positions());
+    require((1..=SUMMARY_SOURCES_MAX).contains(&table.sources.len()), "sources")?;
+    require(table.counts.is_empty() || table.counts.len() == positions, "counts")?;
+    require(table.dissenting.len() <= 64, "dissenting")?;
+    Ok(form)
+}
+
+/// Compares a table with its sources and returns its flags. Rejects it if a difference could reveal secret votes.
+fn check_figures(
+    state: &State,
+    area: Area,
+    table: &SummaryTable,
+    form: &Form,
+    time_ms: u64,
+) -> Result<Vec<Flag>, Refusal> {
+    let check = compare(state, area, table, &state.legal_at(time_ms));
+    let votes_differ = !check.counts.is_empty() || check.lines.iter().any(|(code, ..)| is_disclosing(form, code));
+    // While some stations are still embargoed, a table may only repeat what its sources have published.
+    if votes_differ && is_embargoed(state, time_ms) && discloses(form, &table.lines, &table.counts) {
+        return Err(Refusal::Embargo);
+    }
+    // Subtracting the computed sum from the table's figures would reveal the votes in a withheld unit.
+    if votes_differ && check.hides {
+        return Err(Refusal::SmallCell);
     }
     let figures = [
         (FlagCode::SourceVoid, check.void_sources.len()),
@@ -109,16 +153,11 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
         (FlagCode::SummaryIncomplete, check.uncovered.len()),
         (FlagCode::Dissent, table.dissenting.len()),
     ];
-    let mut flags: Vec<Flag> =
-        figures.iter().filter(|(_, many)| *many > 0).map(|(code, many)| Flag::with(*code, *many as u64)).collect();
-    flags.extend(replaced.map(|old| Flag::with(FlagCode::Correction, old.leaf)));
-    let (replaces, scope, table) = (record.supersedes.0, record.scope, table.clone());
-    accept(flags, move |state, leaf| {
-        if let Some(replaced) = replaces {
-            state.tables.remove(&replaced);
-        }
-        state.tables.insert(id, TableInForce { leaf, scope, table });
-    })
+    Ok(figures.iter().filter(|(_, many)| *many > 0).map(|(code, many)| Flag::with(*code, *many as u64)).collect())
+}
+
+fn is_embargoed(state: &State, time_ms: u64) -> bool {
+    state.election.as_ref().is_none_or(|election| time_ms < election.embargo_ms)
 }
 
 fn is_disclosing(form: &Form, code: &str) -> bool {
@@ -156,102 +195,10 @@ impl TableCheck {
     }
 }
 
-/// One source's contribution to a table.
-struct Part<'a> {
-    lines: &'a [LineValue],
-    counts: &'a [u64],
-    hides: bool,
-    units: BTreeSet<UnitId>,
-}
-
 /// Compares a table of this scope with the protocols and tables in force now.
 #[must_use]
 pub fn check_table(state: &State, scope: Scope, table: &SummaryTable, legal: &Legal) -> TableCheck {
-    let protocols = protocols_by_id(state, legal);
-    let mut check = TableCheck::default();
-    let mut lines: BTreeMap<&str, u64> = BTreeMap::new();
-    let (mut counts, mut covered, mut seen) = (vec![0_u64; table.counts.len()], BTreeSet::new(), BTreeSet::new());
-    for source in &table.sources {
-        let part = seen.insert(source).then(|| part_of(state, scope, table, source, &protocols)).flatten();
-        let Some(part) = part.filter(|part| part.units.is_disjoint(&covered)) else {
-            check.void_sources.push(*source);
-            continue;
-        };
-        for line in part.lines {
-            let sum = lines.entry(line.code.as_str()).or_default();
-            *sum = sum.saturating_add(line.value);
-        }
-        for (sum, count) in counts.iter_mut().zip(part.counts) {
-            *sum = sum.saturating_add(*count);
-        }
-        check.hides |= part.hides;
-        covered.extend(part.units);
-    }
-    for line in &table.lines {
-        let due = lines.get(line.code.as_str()).copied().unwrap_or(0);
-        if line.value != due {
-            check.lines.push((line.code.clone(), line.value, due));
-        }
-    }
-    let counts = (1..).zip(table.counts.iter().zip(counts)).filter(|(_, (said, due))| **said != *due);
-    check.counts = counts.map(|(position, (said, due))| (position, *said, due)).collect();
-    let due = state.definition().units().filter(|id| in_scope(state, scope, *id) && state.is_due(*id, Basis::Hand));
-    let left_out: Vec<UnitId> = due.filter(|id| !covered.contains(id)).collect();
-    // The table's figures might still include the ballots of a unit that it omits (since rules version 3).
-    check.hides |= state.has_rules_3() && left_out.iter().any(|id| !shows_counts(state, *id));
-    check.uncovered = left_out.into_iter().filter(|id| !legal.is_annulled(*id)).collect();
-    check
-}
-
-fn shows_counts(state: &State, unit: UnitId) -> bool {
-    let protocol = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
-    protocol.is_some_and(|protocol| !protocol.counts.is_empty())
-}
-
-fn in_scope(state: &State, scope: Scope, unit: UnitId) -> bool {
-    match scope {
-        Scope::Constituency(number) => {
-            state.definition().station(unit.station).is_some_and(|station| station.constituency == number)
-        }
-        _ => true,
-    }
-}
-
-/// Indexes the hand protocols in force by record id, excluding blocked protocols and annulled units.
-fn protocols_by_id<'a>(state: &'a State, legal: &Legal) -> BTreeMap<RecordId, (UnitId, &'a ProtocolInForce)> {
-    let units = state.units().iter().filter(|(id, _)| !legal.is_annulled(**id));
-    let protocol = |(id, unit): (&UnitId, &'a crate::state::UnitState)| {
-        let protocol = unit.protocol(Basis::Hand).filter(|protocol| !protocol.blocked)?;
-        Some((protocol.id, (*id, protocol)))
-    };
-    units.filter_map(protocol).collect()
-}
-
-fn part_of<'a>(
-    state: &'a State,
-    scope: Scope,
-    table: &SummaryTable,
-    source: &RecordId,
-    protocols: &BTreeMap<RecordId, (UnitId, &'a ProtocolInForce)>,
-) -> Option<Part<'a>> {
-    let same_form =
-        |lines: &[LineValue]| lines.iter().map(|line| &line.code).eq(table.lines.iter().map(|line| &line.code));
-    if let Some((unit, protocol)) = protocols.get(source) {
-        let fits = in_scope(state, scope, *unit) && same_form(&protocol.lines);
-        return fits.then(|| Part {
-            lines: &protocol.lines,
-            counts: &protocol.counts,
-            hides: protocol.counts.is_empty(),
-            units: BTreeSet::from([*unit]),
-        });
-    }
-    let other = state.tables().get(source).filter(|_| scope == Scope::Election)?;
-    if other.scope == Scope::Election || !same_form(&other.table.lines) {
-        return None;
-    }
-    // Only protocols still in force count as covered. Later corrections are reported when `other` itself is checked.
-    let units = other.table.sources.iter().filter_map(|id| protocols.get(id)).map(|(unit, _)| *unit).collect();
-    Some(Part { lines: &other.table.lines, counts: &[], hides: true, units })
+    compare(state, Area::from_scope(scope), table, legal)
 }
 
 /// Returns the short code that is printed on a paper protocol for people to read aloud.

@@ -45,7 +45,7 @@ pub use crate::rules::phases::ClosedByCommission;
 pub use crate::rules::protocols::ProtocolInForce;
 pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
-pub use crate::rules::summary::TableInForce;
+pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub(crate) use records::RecordIndex;
 pub use units::{UnitState, UnitStatus};
 pub(crate) use voters::Voters;
@@ -135,6 +135,9 @@ pub struct State {
     /// without it still load.
     #[n(27)]
     pub(crate) steps_back: Option<Vec<StepBack>>,
+    /// Territorial tables and appeals (rules version 4).
+    #[n(30)]
+    pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,
 }
 
 /// How far a batch's time may lag behind the last leaf's and still count as clock skew between honest nodes, during

@@ -143,7 +143,7 @@ impl<'a> Content<'a> {
 fn decided(record: &Record, language: Language) -> Result<String, Failure> {
     let unknown = |_| said!("this program does not know what the record says: do not sign it");
     let said = if record.kind == Kind::KeyRevocation as u16 {
-        governance::revocation_in_words(&KeyRevocation::from_bytes(&record.body).map_err(unknown)?, language)
+        governance::revocation_in_words(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
     } else if record.kind == Kind::LegalAct as u16 {
         act::in_words(record.scope, &LegalAct::from_bytes(&record.body).map_err(unknown)?, language)
     } else if record.kind == Kind::Case as u16 {

@@ -65,6 +65,8 @@ pub(crate) const fn holder_word(class: HolderClass, language: Language) -> &'sta
         HolderClass::Node => language.say("a node"),
         HolderClass::Observer => language.say("an observer"),
         HolderClass::Custodian => language.say("a custodian"),
+        HolderClass::ShareHolder => language.say("a holder of shares"),
+        HolderClass::Territorial => language.say("a territorial commission"),
     }
 }
 

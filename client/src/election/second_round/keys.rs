@@ -38,7 +38,9 @@ pub(super) fn list(state: &State, renumbered: &BTreeMap<u32, u32>, stations: &[S
 /// the genesis record.
 const fn class_word(class: HolderClass) -> Option<&'static str> {
     Some(match class {
-        HolderClass::Organisation | HolderClass::Node => return None,
+        HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder | HolderClass::Territorial => {
+            return None;
+        }
         HolderClass::Registry => "registry",
         HolderClass::Device => "device",
         HolderClass::Scanner => "scanner",

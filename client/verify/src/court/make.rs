@@ -11,7 +11,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body, Custody, DefinitionPart, HolderClass, KeyRegistration, KeyRevocation, Kind, Seal, Stage, StationPhase,
+    Body, CarriedRevocation, Custody, DefinitionPart, HolderClass, KeyRegistration, KeyRevocation, Kind, Seal, Stage,
+    StationPhase,
 };
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::submission::record_of;
@@ -199,6 +200,7 @@ fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, F
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
         }),
         Some(Kind::KeyRevocation) => body::<KeyRevocation>(found, Kind::KeyRevocation)
+            .or_else(|| body::<CarriedRevocation>(found, Kind::KeyRevocation).map(|copy| copy.revocation))
             .is_some_and(|revocation| revocation.keys.iter().any(|key| needed.contains(key))),
         Some(Kind::Custody) => piece(found),
         _ => true,

@@ -269,7 +269,7 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
     let signed: BTreeSet<KeyId> = asked.flat_map(|record| record.signers.iter().copied()).collect();
     let of_signers = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| record.kind == Kind::KeyRevocation as u16)?;
-        let mut revocation = KeyRevocation::from_bytes(&record.body).ok()?;
+        let mut revocation = KeyRevocation::from_any_version(&record.body).ok()?;
         revocation.keys.retain(|key| signed.contains(key));
         (item.entry.verdict.is_accepted() && !revocation.keys.is_empty()).then_some(revocation)
     };

@@ -113,6 +113,8 @@ impl AnomalyKind {
             | FlagCode::LotNotDue
             | FlagCode::SuccessionDiffers
             | FlagCode::DeadlinePassed
+            | FlagCode::ComplaintLate
+            | FlagCode::ResultLate
             | FlagCode::CasesOpen => Self::ActFlagged,
             FlagCode::BoxNotBack
             | FlagCode::SealsDiffer

@@ -71,6 +71,7 @@ impl Kind {
     pub const fn rules_of(self, version: u16) -> Option<u32> {
         match (self, version) {
             (Self::UnitClosure | Self::Statement, 1) | (Self::Seal, 2) => Some(2),
+            (Self::KeyRevocation | Self::SummaryTable, 2) => Some(4),
             (_, 1) => Some(1),
             _ => None,
         }

@@ -1,0 +1,139 @@
+//! Definition part 9: keys that a second round takes over from the first, so that nobody has to request them again.
+//!
+//! A verdict cannot read another ledger. The list is trusted because every founder signs its digest, after recomputing
+//! it from their own audit of the first round ([`crate::state::State::keys_to_carry`]).
+
+use super::Definition;
+use crate::ids::{Digest, ElectionId, KeyId, PublicKey};
+use crate::record::Scope;
+use crate::rules::keys::{HolderClass, may_have};
+use crate::sign;
+use minicbor::{Decode, Encode};
+
+/// The first rules version with carried keys, which decides the kinds that they may sign.
+const CARRIED_KEYS_RULES: u32 = 4;
+
+/// A key of the first round, with the permissions that it had there.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct CarriedKey {
+    /// The public key.
+    #[n(0)]
+    pub key: PublicKey,
+    /// The role of its holder.
+    #[n(1)]
+    pub class: HolderClass,
+    /// The scope within which the key may sign.
+    #[n(2)]
+    pub scope: Scope,
+    /// The numbers of the record kinds that it may sign, in ascending order.
+    #[n(3)]
+    pub kinds: Vec<u16>,
+}
+
+impl CarriedKey {
+    /// Creates an entry of the list.
+    #[must_use]
+    pub const fn new(key: PublicKey, class: HolderClass, scope: Scope, kinds: Vec<u16>) -> Self {
+        Self { key, class, scope, kinds }
+    }
+}
+
+/// The keys of a first round at one of its checkpoints. Long lists take several parts, which repeat the other fields.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct CarriedKeys {
+    /// The id of the first round.
+    #[n(0)]
+    pub election: ElectionId,
+    /// The size of the first round's checkpoint.
+    #[n(1)]
+    pub size: u64,
+    /// The BLAKE3 root of that checkpoint.
+    #[n(2)]
+    pub blake3_root: Digest,
+    /// The first sequenced time at which the keys are valid in this election, in milliseconds.
+    #[n(3)]
+    pub valid_from_ms: u64,
+    /// The last such time.
+    #[n(4)]
+    pub valid_until_ms: u64,
+    /// The keys that were valid at the checkpoint, ascending by public key.
+    #[n(5)]
+    pub keys: Vec<CarriedKey>,
+    /// The keys that had been revoked by then, ascending. They can never be registered in this election.
+    #[n(6)]
+    pub revoked: Vec<KeyId>,
+}
+
+impl CarriedKeys {
+    /// Creates an empty list for this checkpoint of the first round. Keys added to it never expire.
+    #[must_use]
+    pub const fn new(election: ElectionId, size: u64, blake3_root: Digest) -> Self {
+        Self {
+            election,
+            size,
+            blake3_root,
+            valid_from_ms: 0,
+            valid_until_ms: crate::codec::INTEGER_MAX,
+            keys: Vec::new(),
+            revoked: Vec::new(),
+        }
+    }
+
+    /// Returns whether the first round had revoked this key by the checkpoint.
+    #[must_use]
+    pub fn is_revoked(&self, id: &KeyId) -> bool {
+        self.revoked.binary_search(id).is_ok()
+    }
+
+    /// Returns a copy with both lists empty.
+    pub(super) const fn header(&self) -> Self {
+        let mut header = Self::new(self.election, self.size, self.blake3_root);
+        header.valid_from_ms = self.valid_from_ms;
+        header.valid_until_ms = self.valid_until_ms;
+        header
+    }
+
+    /// Checks every key's permissions against the complete definition, and that no key is in both lists.
+    pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
+        let is_allowed = |key: &&CarriedKey| {
+            may_have(key.class, key.scope, &key.kinds, CARRIED_KEYS_RULES, Some(definition)).is_ok()
+                && !self.is_revoked(&key.key.id())
+        };
+        match self.keys.iter().find(|key| !is_allowed(key)) {
+            Some(key) => Err(format!("carried key {} is revoked or cannot have these permissions", key.key.id())),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Definition {
+    pub(super) fn add_carried_keys(&mut self, part: CarriedKeys) -> Result<(), String> {
+        let header = part.header();
+        let earlier = self.carried_keys.as_deref().unwrap_or(&header);
+        if earlier.header() != header || header.valid_from_ms > header.valid_until_ms {
+            return Err("all carried keys must have one checkpoint and one valid period".to_owned());
+        }
+        let keys = earlier.keys.last().into_iter().chain(&part.keys);
+        let revoked = earlier.revoked.last().into_iter().chain(&part.revoked);
+        if !keys.is_sorted_by(|a, b| a.key < b.key) || !revoked.is_sorted_by(|a, b| a < b) {
+            return Err("carried keys must be in ascending order, without duplicates".to_owned());
+        }
+        if let Some(key) = part.keys.iter().find(|key| !sign::is_acceptable(&key.key)) {
+            return Err(format!("carried key {} is not an acceptable public key", key.key.id()));
+        }
+        let carried = self.carried_keys.get_or_insert_with(|| Box::new(header));
+        carried.keys.extend(part.keys);
+        carried.revoked.extend(part.revoked);
+        Ok(())
+    }
+
+    /// Returns the keys taken over from a first round, if the definition lists any.
+    #[must_use]
+    pub fn carried_keys(&self) -> Option<&CarriedKeys> {
+        self.carried_keys.as_deref()
+    }
+}

@@ -1,0 +1,486 @@
+//! Definition part 6: the legal choices and limits of an election (docs/reference/legal-choices.md).
+//!
+//! Articles refer to constitutional law No. 68 of 2011 as secondary sources report it. None has been checked against
+//! the current text, which is why each rule is a choice in the definition. Every default is what version 3 does.
+
+use super::{CANDIDATES_MAX, Constituency, Definition};
+use minicbor::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+
+/// The longest deadline or grace period: 366 days.
+pub const DURATION_MS_MAX: u64 = 366 * 86_400_000;
+
+/// The maximum length of a choice's article or source, in bytes.
+pub const SOURCE_BYTES_MAX: usize = 400;
+
+/// Declares the values of one choice. Exactly one variant must be marked `#[default]`.
+macro_rules! choice {
+    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $number:literal,)+ }) => {
+        tamga_proof::numbered! {
+            $(#[$doc])*
+            #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+            #[serde(rename_all = "kebab-case")]
+            pub enum $name: u8 {
+                $($(#[$variant_doc])* $variant = $number,)+
+            }
+        }
+    };
+}
+
+choice! {
+    /// Which voters of other stations an ordinary station admits. Remote stations and stations abroad admit everybody.
+    Visitors {
+        /// Only the voters on the station's own roll may vote there.
+        Nobody = 1,
+        /// Voters of other constituencies are admitted.
+        #[default]
+        OtherConstituencies = 2,
+        /// Every voter may vote at any station.
+        Everybody = 3,
+    }
+}
+
+choice! {
+    /// Whether stations without a constituency show their counts (article 39: each station's result is published).
+    VisitorCounts {
+        /// A station shows only the counts of its own constituency. All other ballots are in hidden cells.
+        #[default]
+        Hidden = 1,
+        /// Everybody has the same ballot, so every station shows all its ballots together, also abroad.
+        Joined = 2,
+    }
+}
+
+choice! {
+    /// When a unit may show its counts (article 39). Totals of hidden cells always wait for the last station.
+    EmbargoRule {
+        /// At the time in the genesis record, after the last station has closed.
+        #[default]
+        LastStation = 1,
+        /// As soon as the unit's own station has closed.
+        OwnStation = 2,
+    }
+}
+
+choice! {
+    /// The effect of votes against all candidates (article 37(3)).
+    AgainstAllRule {
+        /// They cannot make the election fail.
+        #[default]
+        Ignored = 1,
+        /// The election fails if the leading candidate has fewer votes than "against all".
+        FailsIfAhead = 2,
+    }
+}
+
+choice! {
+    /// Whether votes struck from a candidate count as cancelled votes.
+    StruckVotes {
+        /// Only the votes of annulled units count.
+        #[default]
+        Ignored = 1,
+        /// Struck votes count as well.
+        Counted = 2,
+    }
+}
+
+choice! {
+    /// How a tie is decided.
+    TieRule {
+        /// By a lot, which a legal act records.
+        #[default]
+        Lot = 1,
+        /// In favour of the candidate who was registered first.
+        EarlierRegistration = 2,
+    }
+}
+
+choice! {
+    /// What happens in a constituency whose candidates all have one sex, if the seat rule limits each sex.
+    OneSexRule {
+        /// It votes, and some seats stay empty.
+        #[default]
+        Votes = 1,
+        /// It does not vote.
+        DoesNotVote = 2,
+    }
+}
+
+choice! {
+    /// Which round of an election a definition describes.
+    Round {
+        /// The first or only round.
+        #[default]
+        First = 1,
+        /// The second round, which is the last.
+        Second = 2,
+    }
+}
+
+choice! {
+    /// What it takes to win the second round.
+    WinningRule {
+        /// More votes than any other candidate.
+        #[default]
+        MostVotes = 1,
+        /// More than half of the majority's base. Otherwise the election fails.
+        Majority = 2,
+    }
+}
+
+choice! {
+    /// Whether the second round's ballot offers "against all".
+    AgainstAllOption {
+        /// It does.
+        #[default]
+        OnBallot = 1,
+        /// It does not. Count vectors keep the position, with zero votes.
+        NotOnBallot = 2,
+    }
+}
+
+choice! {
+    /// Whether a lawyer has checked a choice against the law in force.
+    Confirmation {
+        /// Nobody has.
+        #[default]
+        Unconfirmed = 0,
+        /// The founders state that a lawyer has.
+        Confirmed = 1,
+    }
+}
+
+choice! {
+    /// Identifies a legal choice, for citing its source.
+    Choice {
+        /// [`LegalChoices::visitors`].
+        #[default]
+        Visitors = 1,
+        /// [`LegalChoices::visitor_counts`].
+        VisitorCounts = 2,
+        /// [`LegalChoices::embargo`].
+        Embargo = 3,
+        /// [`LegalChoices::majority_base`].
+        MajorityBase = 4,
+        /// [`LegalChoices::share_base`].
+        ShareBase = 5,
+        /// [`LegalChoices::turnout_base`].
+        TurnoutBase = 6,
+        /// [`LegalChoices::against_all`].
+        AgainstAll = 7,
+        /// [`LegalChoices::cancelled`].
+        CancelledVotes = 8,
+        /// [`LegalChoices::ties`].
+        Ties = 9,
+        /// [`LegalChoices::one_sex`].
+        OneSex = 10,
+        /// [`LegalChoices::second_round`].
+        SecondRound = 11,
+        /// [`LegalChoices::deadlines`].
+        Deadlines = 12,
+    }
+}
+
+/// The number that a majority, a share or the turnout is computed from (articles 37 and 55).
+///
+/// It is encoded as a number and a line code. The code is empty except for [`Base::Line`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Base {
+    /// Votes for candidates and against all.
+    ValidBallots,
+    /// All ballots counted, including invalid ones.
+    AllBallots,
+    /// The sum of this protocol line, such as the signatures for ballots received. Needs a single constituency.
+    Line(String),
+    /// Voters on the roll. Not for turnout, which is always divided by the roll.
+    Roll,
+    /// Voters whom the ledger admitted. Only for turnout.
+    IdentifiedVoters,
+}
+
+impl<C> Encode<C> for Base {
+    fn encode<W: minicbor::encode::Write>(
+        &self,
+        encoder: &mut minicbor::Encoder<W>,
+        context: &mut C,
+    ) -> Result<(), minicbor::encode::Error<W::Error>> {
+        let fields: (u8, &str) = match self {
+            Self::ValidBallots => (1, ""),
+            Self::AllBallots => (2, ""),
+            Self::Line(code) => (3, code),
+            Self::Roll => (4, ""),
+            Self::IdentifiedVoters => (5, ""),
+        };
+        fields.encode(encoder, context)
+    }
+}
+
+impl<'b, C> Decode<'b, C> for Base {
+    fn decode(decoder: &mut minicbor::Decoder<'b>, context: &mut C) -> Result<Self, minicbor::decode::Error> {
+        match <(u8, &str)>::decode(decoder, context)? {
+            (1, "") => Ok(Self::ValidBallots),
+            (2, "") => Ok(Self::AllBallots),
+            (3, code) => Ok(Self::Line(code.to_owned())),
+            (4, "") => Ok(Self::Roll),
+            (5, "") => Ok(Self::IdentifiedVoters),
+            _ => Err(minicbor::decode::Error::message("a base is a number from 1 to 5, with a line code only for 3")),
+        }
+    }
+}
+
+/// The share of cancelled votes above which an election fails. Press reports give one third.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct CancelledLimit {
+    /// The fraction's numerator, or 0 if there is no limit.
+    #[n(0)]
+    pub numerator: u32,
+    /// The fraction's denominator, or 0 if there is no limit.
+    #[n(1)]
+    pub denominator: u32,
+    /// Whether votes struck from a candidate count.
+    #[n(2)]
+    pub struck_votes: StruckVotes,
+}
+
+impl CancelledLimit {
+    /// Creates a limit of `numerator / denominator` of all who voted.
+    #[must_use]
+    pub const fn new(numerator: u32, denominator: u32, struck_votes: StruckVotes) -> Self {
+        Self { numerator, denominator, struck_votes }
+    }
+}
+
+/// The rules of a second round. The article that sets them was not found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct SecondRoundRule {
+    /// How many candidates advance; at least 2.
+    #[n(0)]
+    pub candidates: u32,
+    /// What it takes to win.
+    #[n(1)]
+    pub winning_rule: WinningRule,
+    /// Whether the ballot offers "against all".
+    #[n(2)]
+    pub against_all: AgainstAllOption,
+}
+
+impl Default for SecondRoundRule {
+    fn default() -> Self {
+        Self { candidates: 2, winning_rule: WinningRule::default(), against_all: AgainstAllOption::default() }
+    }
+}
+
+/// Legal deadlines, as durations in milliseconds (articles 37, 39 and 55). Zero means that there is none. A late record
+/// is flagged, never rejected.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct Deadlines {
+    /// From the last scheduled closing hour to the Results seal.
+    #[n(0)]
+    pub result_ms: u64,
+    /// From the result to its official publication. Publication happens outside the ledger, so this is only displayed.
+    #[n(1)]
+    pub publication_ms: u64,
+    /// From the last scheduled closing hour to the filing of a complaint.
+    #[n(2)]
+    pub complaint_filing_ms: u64,
+    /// From the filing or appeal of a complaint to its decision.
+    #[n(3)]
+    pub complaint_decision_ms: u64,
+}
+
+/// The legal basis that the founders cite for one choice. No verdict depends on it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct ChoiceSource {
+    /// The choice.
+    #[n(0)]
+    pub choice: Choice,
+    /// The article, or empty if none is known.
+    #[n(1)]
+    pub article: String,
+    /// Where the rule was read.
+    #[n(2)]
+    pub source: String,
+    /// Whether a lawyer has checked it.
+    #[n(3)]
+    pub confirmation: Confirmation,
+}
+
+/// The legal choices and limits of an election.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct LegalChoices {
+    /// Which voters of other stations an ordinary station admits.
+    #[n(0)]
+    pub visitors: Visitors,
+    /// Whether stations without a constituency show their counts.
+    #[n(1)]
+    pub visitor_counts: VisitorCounts,
+    /// When a unit may show its counts.
+    #[n(2)]
+    pub embargo: EmbargoRule,
+    /// The number of which a winner needs more than half, if a majority is required.
+    #[n(3)]
+    pub majority_base: Base,
+    /// The number by which votes are divided to give shares.
+    #[n(4)]
+    pub share_base: Base,
+    /// The number that is divided by the roll to give the turnout.
+    #[n(5)]
+    pub turnout_base: Base,
+    /// The effect of votes against all candidates.
+    #[n(6)]
+    pub against_all: AgainstAllRule,
+    /// The limit on cancelled votes. Read it with [`LegalChoices::cancelled_limit`].
+    #[n(7)]
+    pub cancelled: CancelledLimit,
+    /// How a tie is decided.
+    #[n(8)]
+    pub ties: TieRule,
+    /// For each constituency, the ballot positions in order of registration. Empty if ties are decided by lot.
+    #[n(9)]
+    pub registration_order: Vec<Vec<u32>>,
+    /// What happens in a constituency whose candidates all have one sex.
+    #[n(10)]
+    pub one_sex: OneSexRule,
+    /// Which round this is.
+    #[n(11)]
+    pub round: Round,
+    /// The rules of the second round. Both rounds state them.
+    #[n(12)]
+    pub second_round: SecondRoundRule,
+    /// Legal deadlines.
+    #[n(13)]
+    pub deadlines: Deadlines,
+    /// How many ballots of another constituency a unit may count beyond the voters it admitted from there.
+    #[n(14)]
+    pub wrong_ballots_max: u32,
+    /// How long after the last closing hour a quorum of organisations must wait before acting without the commission.
+    #[n(15)]
+    pub closing_grace_ms: u64,
+    /// The legal basis of each choice, in ascending order of choice. A choice without one is unconfirmed.
+    #[n(16)]
+    pub sources: Vec<ChoiceSource>,
+}
+
+impl Default for LegalChoices {
+    fn default() -> Self {
+        Self {
+            visitors: Visitors::default(),
+            visitor_counts: VisitorCounts::default(),
+            embargo: EmbargoRule::default(),
+            majority_base: Base::AllBallots,
+            share_base: Base::ValidBallots,
+            turnout_base: Base::IdentifiedVoters,
+            against_all: AgainstAllRule::default(),
+            cancelled: CancelledLimit::default(),
+            ties: TieRule::default(),
+            registration_order: Vec::new(),
+            one_sex: OneSexRule::default(),
+            round: Round::default(),
+            second_round: SecondRoundRule::default(),
+            deadlines: Deadlines::default(),
+            wrong_ballots_max: 2,
+            closing_grace_ms: 2 * 3_600_000,
+            sources: Vec::new(),
+        }
+    }
+}
+
+impl LegalChoices {
+    /// Returns the limit on cancelled votes, or `None` if cancelled votes never make the election fail.
+    #[must_use]
+    pub fn cancelled_limit(&self) -> Option<CancelledLimit> {
+        (self.cancelled.denominator != 0).then_some(self.cancelled)
+    }
+
+    /// Returns the legal basis that the founders cite for a choice.
+    #[must_use]
+    pub fn source(&self, choice: Choice) -> Option<&ChoiceSource> {
+        self.sources.iter().find(|source| source.choice == choice)
+    }
+
+    /// Checks everything that does not depend on the other parts.
+    pub(super) fn check(&self) -> Result<(), String> {
+        let CancelledLimit { numerator, denominator, .. } = self.cancelled;
+        let Deadlines { result_ms, publication_ms, complaint_filing_ms, complaint_decision_ms } = self.deadlines;
+        let durations = [result_ms, publication_ms, complaint_filing_ms, complaint_decision_ms, self.closing_grace_ms];
+        let is_short = |source: &ChoiceSource| source.article.len().max(source.source.len()) <= SOURCE_BYTES_MAX;
+        let checks = [
+            (
+                self.majority_base != Base::IdentifiedVoters && self.share_base != Base::IdentifiedVoters,
+                "identified voters can only be the base of the turnout",
+            ),
+            (self.turnout_base != Base::Roll, "the roll cannot be the base of the turnout"),
+            (
+                self.cancelled == CancelledLimit::default() || (0 < numerator && numerator < denominator),
+                "the limit on cancelled votes must be a fraction between 0 and 1",
+            ),
+            (
+                (2..=CANDIDATES_MAX).contains(&(self.second_round.candidates as usize)),
+                "a second round has 2 to 62 candidates",
+            ),
+            (durations.iter().all(|ms| *ms <= DURATION_MS_MAX), "a deadline or grace period exceeds 366 days"),
+            (self.wrong_ballots_max <= u32::from(u16::MAX), "the tolerance exceeds 65535 ballots"),
+            (
+                self.sources.is_sorted_by(|a, b| a.choice < b.choice) && self.sources.iter().all(is_short),
+                "the sources must be in order of choice, with texts of at most 400 bytes",
+            ),
+        ];
+        first_failure(&checks)
+    }
+
+    /// Checks the choices against the complete definition.
+    pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
+        let constituencies = definition.constituencies();
+        let is_single = constituencies.len() == 1;
+        let has_line = |code: &String| {
+            let mut forms = definition.forms().values();
+            forms.all(|form| form.lines.iter().any(|line| line.code == *code && line.discloses == 0))
+        };
+        let base_fits = |base: &Base| match base {
+            Base::Line(code) => is_single && has_line(code),
+            _ => true,
+        };
+        let order_fits = match self.ties {
+            TieRule::Lot => self.registration_order.is_empty(),
+            TieRule::EarlierRegistration => {
+                self.registration_order.len() == constituencies.len()
+                    && self.registration_order.iter().zip(constituencies).all(|(order, one)| is_order_of(order, one))
+            }
+        };
+        let needs_majority = self.second_round.winning_rule == WinningRule::Majority;
+        let checks = [
+            (self.visitor_counts == VisitorCounts::Hidden || is_single, "joined counts need a single constituency"),
+            (
+                [&self.majority_base, &self.share_base, &self.turnout_base].into_iter().all(base_fits),
+                "a line used as a base needs a single constituency, must be in every form and must not disclose votes",
+            ),
+            (order_fits, "the order of registration must list every candidate once, and only if it decides ties"),
+            (
+                self.round == Round::First || definition.needs_majority() == needs_majority,
+                "a second round has a majority rule exactly if its winning rule needs a majority",
+            ),
+        ];
+        first_failure(&checks)
+    }
+}
+
+fn first_failure(checks: &[(bool, &str)]) -> Result<(), String> {
+    checks.iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, what)| Err((*what).to_owned()))
+}
+
+/// Returns whether `order` lists each of the constituency's ballot positions exactly once.
+fn is_order_of(order: &[u32], constituency: &Constituency) -> bool {
+    order.len() == constituency.candidates.len()
+        && constituency.candidates.iter().all(|candidate| order.contains(&candidate.position))
+}

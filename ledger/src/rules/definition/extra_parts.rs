@@ -1,0 +1,151 @@
+//! Encodes and decodes the definition parts of rules version 4, and holds the list of units without a scanner.
+
+use super::carried::CarriedKeys;
+use super::choices::LegalChoices;
+use super::territories::Territory;
+use super::{Definition, DefinitionPart};
+use crate::codec;
+use crate::record::{RECORD_BYTES_MAX, UnitId};
+use minicbor::{Decode, Encode};
+
+/// The part kind of the legal choices. This and all higher kinds need rules version 4.
+pub const CHOICES_PART_KIND: u8 = 6;
+/// The part kind of a list of territories.
+pub const TERRITORIES_PART_KIND: u8 = 7;
+/// The part kind of a list of units without a scanner.
+pub const NO_SCANNER_PART_KIND: u8 = 8;
+/// The part kind of a list of keys carried over from a first round.
+pub const CARRIED_KEYS_PART_KIND: u8 = 9;
+
+/// The most bytes of list items in one part. This leaves 2 KiB for the record's header and the part's other fields.
+const ITEM_BYTES_MAX: usize = RECORD_BYTES_MAX - 2_048;
+
+/// The contents of definition parts 6 to 9.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExtraParts {
+    /// The legal choices.
+    pub choices: Option<LegalChoices>,
+    /// The territories, ascending by number.
+    pub territories: Vec<Territory>,
+    /// The units that count by hand only, ascending.
+    pub without_scanner: Vec<UnitId>,
+    /// The keys taken over from a first round.
+    pub carried_keys: Option<CarriedKeys>,
+}
+
+impl ExtraParts {
+    /// Encodes the contents as parts numbered from `first_number`. Lists are split so that each part fits in a record,
+    /// unless a single item is too large. Nothing is validated: pass the parts to [`Definition::add`].
+    #[must_use]
+    pub fn to_parts(&self, first_number: u32) -> Vec<DefinitionPart> {
+        let mut contents: Vec<(u8, Vec<u8>)> = Vec::new();
+        contents.extend(self.choices.iter().map(|choices| (CHOICES_PART_KIND, codec::encode(choices))));
+        contents.extend(split(&self.territories).iter().map(|list| (TERRITORIES_PART_KIND, codec::encode(list))));
+        contents.extend(split(&self.without_scanner).iter().map(|list| (NO_SCANNER_PART_KIND, codec::encode(list))));
+        let carried = self.carried_keys.iter().flat_map(split_carried_keys);
+        contents.extend(carried.map(|part| (CARRIED_KEYS_PART_KIND, codec::encode(&part))));
+        let part = |((part_kind, content), number)| DefinitionPart { part_kind, number, content };
+        contents.into_iter().zip(first_number..).map(part).collect()
+    }
+}
+
+/// Splits a list into the fewest pieces that each fit in a part.
+fn split<T: Encode<()> + Clone>(items: &[T]) -> Vec<Vec<T>> {
+    let mut pieces: Vec<Vec<T>> = Vec::new();
+    let mut bytes = 0;
+    for item in items {
+        let size = codec::encode(item).len();
+        bytes += size;
+        match pieces.last_mut() {
+            Some(piece) if bytes <= ITEM_BYTES_MAX => piece.push(item.clone()),
+            _ => {
+                pieces.push(vec![item.clone()]);
+                bytes = size;
+            }
+        }
+    }
+    pieces
+}
+
+fn split_carried_keys(carried: &CarriedKeys) -> Vec<CarriedKeys> {
+    let keys = split(&carried.keys).into_iter().map(|keys| CarriedKeys { keys, ..carried.header() });
+    let revoked = split(&carried.revoked).into_iter().map(|revoked| CarriedKeys { revoked, ..carried.header() });
+    let parts: Vec<CarriedKeys> = keys.chain(revoked).collect();
+    if parts.is_empty() { vec![carried.header()] } else { parts }
+}
+
+fn decode<T: Encode<()> + for<'b> Decode<'b, ()>>(part: &DefinitionPart) -> Result<T, String> {
+    codec::decode(&part.content, RECORD_BYTES_MAX).map_err(|error| error.to_string())
+}
+
+impl CarriedKeys {
+    /// Returns the keys that one part lists, or `None` for a part of another kind. They are not validated.
+    #[must_use]
+    pub fn from_part(part: &DefinitionPart) -> Option<Self> {
+        (part.part_kind == CARRIED_KEYS_PART_KIND).then(|| decode(part).ok()).flatten()
+    }
+}
+
+impl Definition {
+    /// Adds a part of kind 6 to 9. The definition is unchanged on error.
+    pub(super) fn add_extra_part(&mut self, part: &DefinitionPart) -> Result<(), String> {
+        match part.part_kind {
+            CHOICES_PART_KIND => self.add_choices(decode(part)?),
+            TERRITORIES_PART_KIND => self.add_territories(decode(part)?),
+            NO_SCANNER_PART_KIND => self.add_units_without_scanner(decode(part)?),
+            CARRIED_KEYS_PART_KIND => self.add_carried_keys(decode(part)?),
+            other => Err(format!("part kind {other} does not exist")),
+        }
+    }
+
+    /// Checks parts 6 to 9 against the complete definition.
+    pub(super) fn check_extra_parts(&self) -> Result<(), String> {
+        self.choices.iter().try_for_each(|choices| choices.check_against(self))?;
+        self.territories.iter().try_for_each(|territories| territories.check_against(self))?;
+        self.carried_keys.iter().try_for_each(|carried| carried.check_against(self))
+    }
+
+    fn add_choices(&mut self, choices: LegalChoices) -> Result<(), String> {
+        if self.choices.is_some() {
+            return Err("the legal choices are given twice".to_owned());
+        }
+        choices.check()?;
+        self.choices = Some(Box::new(choices));
+        Ok(())
+    }
+
+    fn add_units_without_scanner(&mut self, list: Vec<UnitId>) -> Result<(), String> {
+        if !self.units_without_scanner().last().into_iter().chain(&list).is_sorted_by(|a, b| a < b) {
+            return Err("units without a scanner must be in ascending order, without duplicates".to_owned());
+        }
+        if let Some(unit) = list.iter().find(|unit| !self.has_unit(**unit)) {
+            return Err(format!("unit {unit} is listed without a scanner but does not exist"));
+        }
+        self.without_scanner.get_or_insert_default().extend(list);
+        Ok(())
+    }
+
+    /// Returns the units that the definition lists as having no scanner, ascending.
+    #[must_use]
+    pub fn units_without_scanner(&self) -> &[UnitId] {
+        self.without_scanner.as_deref().unwrap_or_default()
+    }
+
+    /// Returns whether the definition gives this unit a scanner. A `UnitSetup` record can change that later.
+    #[must_use]
+    pub fn has_scanner(&self, unit: UnitId) -> bool {
+        self.units_without_scanner().binary_search(&unit).is_err()
+    }
+
+    /// Returns the contents of parts 6 to 9.
+    #[must_use]
+    pub fn extra_parts(&self) -> ExtraParts {
+        ExtraParts {
+            choices: self.choices.as_deref().cloned(),
+            territories: self.territories().to_vec(),
+            without_scanner: self.units_without_scanner().to_vec(),
+            carried_keys: self.carried_keys().cloned(),
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Applies the legal choices to the rest of the definition. Without part 6, every answer is that of rules version 3.
+
+use super::Definition;
+use super::choices::{AgainstAllOption, LegalChoices, OneSexRule, Round, VisitorCounts, Visitors};
+use std::sync::LazyLock;
+
+impl Definition {
+    /// Returns the legal choices, or their defaults if the definition has none.
+    #[must_use]
+    pub fn choices(&self) -> &LegalChoices {
+        static DEFAULTS: LazyLock<LegalChoices> = LazyLock::new(LegalChoices::default);
+        self.choices.as_deref().unwrap_or_else(|| &DEFAULTS)
+    }
+
+    /// Returns whether the definition states its legal choices.
+    #[must_use]
+    pub const fn has_choices(&self) -> bool {
+        self.choices.is_some()
+    }
+
+    /// Returns whether `station` admits a voter who is on the roll of station `home`.
+    #[must_use]
+    pub fn admits(&self, station: u32, home: u32) -> bool {
+        let constituency_of = |number| self.station(number).map_or(0, |station| station.constituency);
+        let here = constituency_of(station);
+        if station == home || here == 0 {
+            return true;
+        }
+        match self.choices().visitors {
+            Visitors::Nobody => false,
+            Visitors::OtherConstituencies => here != constituency_of(home),
+            Visitors::Everybody => true,
+        }
+    }
+
+    /// Returns the constituency whose counts this station's units show, or 0 if all their cells are hidden.
+    #[must_use]
+    pub fn shown_constituency(&self, station: u32) -> u32 {
+        match (self.station(station), self.choices().visitor_counts) {
+            (None, _) => 0,
+            (Some(station), VisitorCounts::Hidden) => station.constituency,
+            (Some(_), VisitorCounts::Joined) => 1,
+        }
+    }
+
+    /// Returns a constituency's ballot positions in order of registration, or `None` if ties are decided by lot.
+    #[must_use]
+    pub fn registration_order(&self, constituency: u32) -> Option<&[u32]> {
+        self.choices().registration_order.get((constituency as usize).checked_sub(1)?).map(Vec::as_slice)
+    }
+
+    /// Returns `false` for a constituency that does not vote because its candidates all have one sex.
+    #[must_use]
+    pub fn holds_vote(&self, constituency: u32) -> bool {
+        let Some(constituency) = self.constituency(constituency) else { return false };
+        let is_limited = self.seat_rule().is_some_and(|rule| (1..constituency.seats).contains(&rule.same_sex_max));
+        let has_one_sex = constituency.candidates.is_sorted_by(|a, b| a.sex == b.sex);
+        !(self.choices().one_sex == OneSexRule::DoesNotVote && is_limited && has_one_sex)
+    }
+
+    /// Returns whether this election is a second round. If it also needs a majority and nobody has one, it fails.
+    #[must_use]
+    pub fn is_second_round(&self) -> bool {
+        self.choices().round == Round::Second
+    }
+
+    /// Returns whether the ballot offers "against all".
+    #[must_use]
+    pub fn offers_against_all(&self) -> bool {
+        !self.is_second_round() || self.choices().second_round.against_all == AgainstAllOption::OnBallot
+    }
+
+    /// Returns the last scheduled closing hour of any station, in Unix milliseconds. Extensions are not included.
+    #[must_use]
+    pub fn last_closing_ms(&self) -> u64 {
+        self.stations().values().map(|station| station.closes_ms).max().unwrap_or(0)
+    }
+
+    /// Returns the time by which the results must be sealed, if the definition sets a deadline.
+    #[must_use]
+    pub fn result_deadline_ms(&self) -> Option<u64> {
+        self.after_last_closing(self.choices().deadlines.result_ms)
+    }
+
+    /// Returns the time by which complaints must be filed, if the definition sets a deadline.
+    #[must_use]
+    pub fn filing_deadline_ms(&self) -> Option<u64> {
+        self.after_last_closing(self.choices().deadlines.complaint_filing_ms)
+    }
+
+    fn after_last_closing(&self, duration_ms: u64) -> Option<u64> {
+        (duration_ms != 0).then(|| self.last_closing_ms().saturating_add(duration_ms))
+    }
+}

@@ -1,0 +1,128 @@
+//! The rules for registering keys: who may grant them, and which permissions each class may have.
+
+use super::{GRANTS_MAX, HolderClass, KeyEntry, KeyGrant, KeyRegistration, SequenceWindow};
+use crate::definition::Definition;
+use crate::record::{Kind, Record, Scope};
+use crate::rules::denial::{Denial, require};
+use crate::rules::{Context, Decision, accept, kinds_of};
+use crate::sign::{self, Domain};
+use crate::state::State;
+use crate::verdict::Refusal;
+use std::collections::BTreeSet;
+
+pub(in crate::rules) fn decide(
+    state: &State,
+    registration: &KeyRegistration,
+    &Context { record, .. }: &Context<'_>,
+) -> Decision {
+    if state.has_rules_4() {
+        check_signers(state, record, &registration.grants)?;
+    } else {
+        state.check_commission(record)?;
+    }
+    require((1..=GRANTS_MAX).contains(&registration.grants.len()), "grants")?;
+    let mut entries = Vec::with_capacity(registration.grants.len());
+    let mut seen = BTreeSet::new();
+    for grant in &registration.grants {
+        let id = grant.key.id();
+        let taken = state.keys.contains_key(&id) || state.nodes.holds_key(&grant.key);
+        if taken || !seen.insert(id) {
+            return Err(Refusal::KeyAlreadyRegistered.into());
+        }
+        if state.definition.carried_keys().is_some_and(|carried| carried.is_revoked(&id)) {
+            return Err(Refusal::RevokedInFirstRound.into());
+        }
+        entries.push((id, check_grant(state, grant)?));
+    }
+    accept(Vec::new(), move |state, leaf| state.insert_keys(entries, leaf))
+}
+
+/// Checks the signers under version 4: the commission or one territorial key, and usually a second organisation.
+///
+/// If the commission could grant members' keys alone, it could sign any protocol as the station. Its territorial
+/// commissions count as the same organisation, so the two cannot serve as each other's second signature.
+fn check_signers(state: &State, record: &Record, grants: &[KeyGrant]) -> Result<(), Refusal> {
+    // Otherwise a key could be registered before the part that lists it as revoked in the first round.
+    if !state.is_defined() {
+        return Err(Refusal::NotReady);
+    }
+    let can_grant = |key: &&_| state.is_commission(key) || state.territory_of_key(key).is_some();
+    let grantors: Vec<_> = record.signers.iter().filter(can_grant).collect();
+    let [grantor] = grantors[..] else { return Err(Refusal::KeyNotAuthorised) };
+    if let Some(territory) = state.territory_of_key(grantor) {
+        let is_own = |station| state.definition.territory_contains(territory, station);
+        if !grants.iter().all(|grant| grant.scope.station().is_some_and(is_own)) {
+            return Err(Refusal::KeyNotAuthorised);
+        }
+    }
+    // Only organisations and territorial keys may sign this kind, so any further signer is another organisation.
+    if record.signers.len() < 2 && grants.iter().any(KeyGrant::needs_second_signature) {
+        return Err(Refusal::SecondSignatureMissing);
+    }
+    Ok(())
+}
+
+fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
+    let class = HolderClass::from_number(grant.class).filter(|class| match class {
+        HolderClass::ShareHolder => false,
+        HolderClass::Territorial => state.has_rules_4(),
+        _ => true,
+    });
+    let class = class.ok_or(Denial::field("class"))?;
+    if !sign::is_acceptable(&grant.key) {
+        return Err(Refusal::KeyUnacceptable.into());
+    }
+    let definition = state.is_defined().then_some(&*state.definition);
+    may_have(class, grant.scope, &grant.kinds, state.rules(), definition)?;
+    require(grant.valid_from_ms <= grant.valid_until_ms, "valid_until_ms")?;
+    let message = KeyGrant::possession_message(&state.election_id(), &grant.key, grant.class, grant.scope);
+    if !sign::verify(&grant.key, Domain::Possession, &message, &grant.possession) {
+        return Err(Refusal::PossessionInvalid.into());
+    }
+    Ok(KeyEntry {
+        key: grant.key,
+        class,
+        scope: grant.scope,
+        kinds: grant.kinds.clone(),
+        valid_from_ms: grant.valid_from_ms,
+        valid_until_ms: grant.valid_until_ms,
+        leaf: 0,
+        revoked: None,
+        sequences: SequenceWindow::default(),
+        device_counter: 0,
+    })
+}
+
+/// Checks that a key of this class may be granted these kinds in this scope. While the definition is incomplete, pass
+/// `None`: any station, unit or constituency is then assumed to exist.
+pub(crate) fn may_have(
+    class: HolderClass,
+    scope: Scope,
+    kinds: &[u16],
+    rules: u32,
+    definition: Option<&Definition>,
+) -> Result<(), Denial> {
+    use HolderClass::{Custodian, Device, Member, Observer, Registry, Scanner, Territorial};
+    let allowed = kinds_of(class, rules);
+    let is_ascending = kinds.is_sorted_by(|a, b| a < b);
+    require(!kinds.is_empty() && is_ascending && kinds.iter().all(|kind| allowed.contains(kind)), "kinds")?;
+    let scope_fits = match (scope, class) {
+        (Scope::Election, Registry | Observer | Custodian) => true,
+        (Scope::Station(station), Member | Observer | Custodian) => {
+            definition.is_none_or(|definition| definition.station(station).is_some())
+        }
+        (Scope::Unit(unit), Device | Scanner | Member | Observer) => {
+            definition.is_none_or(|definition| definition.has_unit(unit))
+        }
+        // A constituency's commission may only sign summary tables.
+        (Scope::Constituency(number), Member) => {
+            kinds == [Kind::SummaryTable as u16]
+                && definition.is_none_or(|definition| definition.constituency(number).is_some())
+        }
+        (Scope::Constituency(number), Territorial) => {
+            definition.is_some_and(|definition| definition.territory(number).is_some())
+        }
+        _ => false,
+    };
+    require(scope_fits, "scope")
+}

@@ -1,0 +1,124 @@
+//! The rules for revoking keys, including revocations that a second round copies from the first.
+
+use super::{GRANTS_MAX, HolderClass, KeyRevocation};
+use crate::codec::CodecError;
+use crate::entry::Payload;
+use crate::history::History;
+use crate::ids::ElectionId;
+use crate::receipt::Receipt;
+use crate::record::{Body, Kind};
+use crate::rules::denial::{Denial, require};
+use crate::rules::{Context, Decision, accept};
+use crate::state::State;
+use crate::trust::Trust;
+use crate::verdict::Refusal;
+use minicbor::{Decode, Encode};
+use tamga_proof::governance::RotationReason;
+
+/// Version 2 of a key revocation (rules version 4): repeats in a second round a revocation of the first.
+///
+/// Any one organisation may sign it, because the first round's quorum vouches for the receipt. Without this record, the
+/// commission could revoke a stolen key in the first round and leave it valid in the second.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct CarriedRevocation {
+    /// The keys to revoke here, all of which the first round's record revokes, and that record's reason.
+    #[n(0)]
+    pub revocation: KeyRevocation,
+    /// Entry 0 of the first round.
+    #[n(1)]
+    #[cbor(with = "minicbor::bytes")]
+    pub genesis: Vec<u8>,
+    /// The first round's governance history, as far as it is needed to verify the receipt.
+    #[n(2)]
+    #[cbor(with = "minicbor::bytes")]
+    pub history: Vec<u8>,
+    /// The receipt of the first round's revocation.
+    #[n(3)]
+    #[cbor(with = "minicbor::bytes")]
+    pub receipt: Vec<u8>,
+}
+
+impl Body for CarriedRevocation {
+    const KIND: Kind = Kind::KeyRevocation;
+    const VERSION: u16 = 2;
+}
+
+impl CarriedRevocation {
+    /// Returns the revocation that the receipt proves to be accepted in the election `first_round`, if it proves one.
+    fn verify(&self, first_round: &ElectionId) -> Option<KeyRevocation> {
+        let founding = Trust::from_entry(&self.genesis, first_round).ok()?;
+        let trust = founding.follow(&History::from_bytes(&self.history).ok()?).ok()?;
+        let receipt = Receipt::from_bytes(&self.receipt).ok()?.verify(&trust).ok()?;
+        let Payload::Full(signed) = &receipt.entry().payload else { return None };
+        let record = signed.parse().ok()?;
+        let is_revocation = record.election == *first_round && record.kind == Kind::KeyRevocation as u16;
+        if !is_revocation || !receipt.entry().verdict.is_accepted() {
+            return None;
+        }
+        KeyRevocation::from_any_version(&record.body).ok()
+    }
+}
+
+impl KeyRevocation {
+    /// Decodes the body of a [`Kind::KeyRevocation`] record of either version. The two have different lengths, so no
+    /// bytes are valid as both.
+    ///
+    /// # Errors
+    /// Fails if the bytes are neither.
+    pub fn from_any_version(body: &[u8]) -> Result<Self, CodecError> {
+        Self::from_bytes(body)
+            .or_else(|error| CarriedRevocation::from_bytes(body).map(|v2| v2.revocation).or(Err(error)))
+    }
+}
+
+pub(in crate::rules) fn decide_revocation(
+    state: &State,
+    revocation: &KeyRevocation,
+    &Context { record, .. }: &Context<'_>,
+) -> Decision {
+    if state.check_commission(record).is_err() {
+        state.check_quorum(record)?;
+    }
+    check_revocation(state, revocation)?;
+    // Otherwise the commission alone could block the release of hidden cells.
+    if names_a_holder(state, revocation) {
+        state.check_quorum(record)?;
+    }
+    revoke(revocation)
+}
+
+pub(in crate::rules) fn decide_carried_revocation(
+    state: &State,
+    body: &CarriedRevocation,
+    _: &Context<'_>,
+) -> Decision {
+    let revocation = &body.revocation;
+    check_revocation(state, revocation)?;
+    require(!names_a_holder(state, revocation), "keys")?;
+    let original = state.definition.carried_keys().and_then(|carried| body.verify(&carried.election));
+    let original = original.ok_or(Refusal::FirstRoundReceiptInvalid)?;
+    require(revocation.keys.iter().all(|key| original.keys.contains(key)), "keys")?;
+    require(revocation.reason == original.reason, "reason")?;
+    revoke(revocation)
+}
+
+fn check_revocation(state: &State, KeyRevocation { keys, reason }: &KeyRevocation) -> Result<(), Denial> {
+    require((1..=GRANTS_MAX).contains(&keys.len()) && keys.is_sorted_by(|a, b| a < b), "keys")?;
+    RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
+    for id in keys {
+        let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
+        // These keys are changed by Governance records instead.
+        require(!matches!(key.class, HolderClass::Organisation | HolderClass::Node), "keys")?;
+    }
+    Ok(())
+}
+
+fn names_a_holder(state: &State, revocation: &KeyRevocation) -> bool {
+    revocation.keys.iter().filter_map(|id| state.keys.get(id)).any(|key| key.class == HolderClass::ShareHolder)
+}
+
+fn revoke(revocation: &KeyRevocation) -> Decision {
+    let keys = revocation.keys.clone();
+    accept(Vec::new(), move |state, leaf| keys.iter().for_each(|id| state.revoke(id, leaf)))
+}

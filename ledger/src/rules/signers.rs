@@ -1,0 +1,41 @@
+//! Checks of rules version 4 on which organisations and territorial commissions have signed a record.
+//!
+//! The common checks have already ensured that each signer is registered, valid, and allowed the kind and scope.
+
+use super::keys::HolderClass;
+use crate::ids::KeyId;
+use crate::record::Record;
+use crate::state::State;
+use crate::verdict::Refusal;
+
+impl State {
+    /// Returns whether this is the commission's current record key.
+    pub(super) fn is_commission(&self, key: &KeyId) -> bool {
+        let commission = self.election.as_ref().and_then(|election| election.organisations.first());
+        commission.and_then(|commission| self.record_key(&commission.name)).is_some_and(|own| own.id() == *key)
+    }
+
+    /// Returns the territory of a territorial commission's key, or `None` for any other key.
+    pub(super) fn territory_of_key(&self, key: &KeyId) -> Option<u32> {
+        self.keys.get(key)?.territory()
+    }
+
+    /// Checks that at least two organisations and nobody else signed, and that they include the commission or form a
+    /// quorum.
+    #[allow(dead_code, reason = "the rules of protocols, acts and seals are about to use it")]
+    pub(super) fn check_two_organisations(&self, record: &Record) -> Result<(), Refusal> {
+        if self.signer_class(record)? != HolderClass::Organisation {
+            return Err(Refusal::KeyNotAuthorised);
+        }
+        if !record.signers.iter().any(|key| self.is_commission(key)) && self.check_quorum(record).is_err() {
+            return Err(Refusal::KeyNotAuthorised);
+        }
+        if record.signers.len() < 2 { Err(Refusal::SecondSignatureMissing) } else { Ok(()) }
+    }
+
+    /// Checks that the record's only signer is the commission or a territorial key. The common checks confine a
+    /// territorial key to its own stations, so use this only for records about a station or a unit.
+    pub(super) fn check_commission_or_territory(&self, record: &Record) -> Result<(), Refusal> {
+        self.check_commission(record).or_else(|_| self.check_single(record, HolderClass::Territorial).map(drop))
+    }
+}

@@ -1,0 +1,183 @@
+//! Compares a summary table with the protocols and tables that it names as its sources.
+
+use super::{SummaryTable, TableCheck};
+use crate::definition::Definition;
+use crate::ids::RecordId;
+use crate::record::{Scope, UnitId};
+use crate::rules::acts::Legal;
+use crate::rules::ballots::Basis;
+use crate::rules::protocols::{LineValue, ProtocolInForce};
+use crate::state::State;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The units that a table has to cover.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Area {
+    Election,
+    Constituency(u32),
+    Territory { territory: u32, constituency: u32 },
+}
+
+impl Area {
+    pub(super) const fn from_scope(scope: Scope) -> Self {
+        match scope {
+            Scope::Constituency(number) => Self::Constituency(number),
+            _ => Self::Election,
+        }
+    }
+
+    fn contains(self, definition: &Definition, unit: UnitId) -> bool {
+        let shows = |constituency| definition.shown_constituency(unit.station) == constituency;
+        match self {
+            Self::Election => true,
+            Self::Constituency(number) => shows(number),
+            Self::Territory { territory, constituency } => {
+                shows(constituency) && definition.territory_contains(territory, unit.station)
+            }
+        }
+    }
+
+    /// Returns whether a table of this area may sum a table of the smaller area `source`.
+    fn may_sum(self, definition: &Definition, source: Self) -> bool {
+        match (self, source) {
+            (Self::Election, source) => source != Self::Election,
+            (Self::Constituency(number), Self::Territory { constituency, .. }) => constituency == number,
+            (Self::Territory { territory, constituency }, Self::Territory { territory: inner, constituency: same }) => {
+                constituency == same && inner != territory && definition.territory_includes(territory, inner)
+            }
+            _ => false,
+        }
+    }
+}
+
+/// One source's contribution to a table.
+#[derive(Clone)]
+struct Contribution<'a> {
+    lines: &'a [LineValue],
+    counts: &'a [u64],
+    hides: bool,
+    units: BTreeSet<UnitId>,
+}
+
+/// The records in force that a table can name as its sources.
+struct Sources<'a> {
+    state: &'a State,
+    protocols: BTreeMap<RecordId, (UnitId, &'a ProtocolInForce)>,
+    territorial: BTreeMap<RecordId, (Area, Contribution<'a>)>,
+}
+
+impl<'a> Sources<'a> {
+    fn new(state: &'a State, legal: &Legal) -> Self {
+        let protocols = protocols_in(state, Area::Election, legal);
+        let protocols = protocols.into_iter().map(|(unit, protocol)| (protocol.id, (unit, protocol))).collect();
+        let mut sources = Self { state, protocols, territorial: BTreeMap::new() };
+        // A district has a higher number than its region, so this order adds it first.
+        let tables: Vec<_> = state.territorial_tables().collect();
+        for in_force in tables.into_iter().rev() {
+            let area = in_force.body.area();
+            let table = &in_force.body.table;
+            let mut units = sources.units_covered_by(area, table);
+            units.retain(|unit| area.contains(state.definition(), *unit));
+            let hides = units.iter().any(|unit| !shows_counts(state, *unit));
+            let contribution = Contribution { lines: &table.lines, counts: &table.counts, hides, units };
+            sources.territorial.insert(in_force.id, (area, contribution));
+        }
+        sources
+    }
+
+    /// Returns the units that a table covers, directly or through territorial tables. Only protocols still in force
+    /// count. Later corrections are reported when that table itself is checked.
+    fn units_covered_by(&self, area: Area, table: &SummaryTable) -> BTreeSet<UnitId> {
+        let mut units = BTreeSet::new();
+        for id in table.sources.iter().collect::<BTreeSet<_>>() {
+            units.extend(self.protocols.get(id).map(|(unit, _)| *unit));
+            units.extend(self.territorial_table(area, id).into_iter().flat_map(|source| &source.units));
+        }
+        units
+    }
+
+    fn territorial_table(&self, area: Area, id: &RecordId) -> Option<&Contribution<'a>> {
+        let (own_area, contribution) = self.territorial.get(id)?;
+        area.may_sum(self.state.definition(), *own_area).then_some(contribution)
+    }
+
+    /// Returns what the record `id` adds to a table of this area, or `None` if that table cannot sum it.
+    fn contribution(&self, area: Area, id: &RecordId) -> Option<Contribution<'a>> {
+        let definition = self.state.definition();
+        if let Some(&(unit, protocol)) = self.protocols.get(id) {
+            return area.contains(definition, unit).then(|| Contribution {
+                lines: &protocol.lines,
+                counts: &protocol.counts,
+                hides: protocol.counts.is_empty(),
+                units: BTreeSet::from([unit]),
+            });
+        }
+        let Some(other) = self.state.tables().get(id) else { return self.territorial_table(area, id).cloned() };
+        let other_area = Area::from_scope(other.scope);
+        area.may_sum(definition, other_area).then(|| Contribution {
+            lines: &other.table.lines,
+            counts: &[],
+            hides: true,
+            units: self.units_covered_by(other_area, &other.table),
+        })
+    }
+}
+
+/// Compares a table of this area with the protocols and tables in force now.
+pub(super) fn compare(state: &State, area: Area, table: &SummaryTable, legal: &Legal) -> TableCheck {
+    let sources = Sources::new(state, legal);
+    let mut check = TableCheck::default();
+    let mut lines: BTreeMap<&str, u64> = BTreeMap::new();
+    let mut counts = vec![0_u64; table.counts.len()];
+    let mut covered = BTreeSet::new();
+    let mut seen = BTreeSet::new();
+    for id in &table.sources {
+        let source = seen.insert(id).then(|| sources.contribution(area, id)).flatten();
+        let source = source.filter(|source| has_same_form(source.lines, table) && source.units.is_disjoint(&covered));
+        let Some(source) = source else {
+            check.void_sources.push(*id);
+            continue;
+        };
+        for line in source.lines {
+            let sum = lines.entry(line.code.as_str()).or_default();
+            *sum = sum.saturating_add(line.value);
+        }
+        for (sum, count) in counts.iter_mut().zip(source.counts) {
+            *sum = sum.saturating_add(*count);
+        }
+        check.hides |= source.hides;
+        covered.extend(source.units);
+    }
+    for line in &table.lines {
+        let due = lines.get(line.code.as_str()).copied().unwrap_or(0);
+        if line.value != due {
+            check.lines.push((line.code.clone(), line.value, due));
+        }
+    }
+    let counts = (1..).zip(table.counts.iter().zip(counts)).filter(|(_, (stated, due))| **stated != *due);
+    check.counts = counts.map(|(position, (stated, due))| (position, *stated, due)).collect();
+    let definition = state.definition();
+    let due = definition.units().filter(|id| area.contains(definition, *id) && state.is_due(*id, Basis::Hand));
+    let left_out: Vec<UnitId> = due.filter(|id| !covered.contains(id)).collect();
+    // The table's figures might still include the ballots of a unit that it omits (since rules version 3).
+    check.hides |= state.has_rules_3() && left_out.iter().any(|id| !shows_counts(state, *id));
+    check.uncovered = left_out.into_iter().filter(|id| !legal.is_annulled(*id)).collect();
+    check
+}
+
+fn has_same_form(lines: &[LineValue], table: &SummaryTable) -> bool {
+    lines.iter().map(|line| &line.code).eq(table.lines.iter().map(|line| &line.code))
+}
+
+fn shows_counts(state: &State, unit: UnitId) -> bool {
+    let protocol = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
+    protocol.is_some_and(|protocol| !protocol.counts.is_empty())
+}
+
+/// Returns an area's hand protocols in force, ascending by unit, without blocked protocols and annulled units.
+pub(super) fn protocols_in<'a>(state: &'a State, area: Area, legal: &Legal) -> Vec<(UnitId, &'a ProtocolInForce)> {
+    let is_summed = |id: UnitId| area.contains(state.definition(), id) && !legal.is_annulled(id);
+    let units = state.units().iter().filter(|(id, _)| is_summed(**id));
+    let protocols = units.filter_map(|(id, unit)| Some((*id, unit.protocol(Basis::Hand)?)));
+    protocols.filter(|(_, protocol)| !protocol.blocked).collect()
+}
