@@ -5,14 +5,15 @@ use std::fmt;
 use minicbor::{Decode, Encode};
 use tari_bulletproofs_plus::Transcript;
 
-use super::HiddenError;
-use super::cells::ProvenCells;
-use super::encryption::ShareCipher;
+use super::cells::{ProvenCell, ProvenCells};
+use super::encryption::{ShareCipher, ciphertext_len, digest_ciphertext};
 use super::group::b;
 use super::holders::HolderSet;
 use super::keys::{EncryptionKey, HolderSecret, KeyProof};
-use super::shares::Share;
-use crate::ids::RecordId;
+use super::shares::Sharing;
+use super::{HiddenError, ensure};
+use crate::commitment::POSITIONS_MAX;
+use crate::ids::{Digest, RecordId};
 use crate::record::UnitId;
 
 /// A holder's ciphertext with the key that decrypts it. Anyone who has it can read that holder's shares of the record.
@@ -45,7 +46,7 @@ fn complaint_transcript(holders: &HolderSet, unit: UnitId, record: RecordId, hol
 }
 
 /// Succeeds if the result of decrypting shows a bad share.
-fn require_bad_share(decrypted: Result<Vec<Share>, HiddenError>) -> Result<(), HiddenError> {
+fn require_bad_share<T>(decrypted: Result<T, HiddenError>) -> Result<(), HiddenError> {
     match decrypted {
         Ok(_) => Err(HiddenError::FalseComplaint),
         Err(HiddenError::BadShare) => Ok(()),
@@ -87,12 +88,44 @@ impl Complaint {
         holder: u8,
     ) -> Result<(), HiddenError> {
         proof.check_shape(holders.threshold(), holders.count())?;
-        proof.check_ciphertext(holder, &self.ciphertext)?;
+        let digest = proof.ciphertext_digest(holder)?;
+        let sharings: Vec<Sharing> = proof.cells.iter().map(ProvenCell::sharing).collect();
+        let cells: Vec<_> = proof.cells.iter().map(ProvenCell::positions).zip(&sharings).collect();
+        self.verify_against(holders, unit, record, holder, &proof.ephemeral_key, digest, &cells)
+    }
+
+    /// Like [`verify`](Self::verify), but needs only what the judging state keeps of a valid CellProof: its ephemeral
+    /// key, the digest of this holder's ciphertext, and each cell's number of positions and commitments.
+    ///
+    /// # Errors
+    /// The same as for [`verify`](Self::verify).
+    #[expect(clippy::too_many_arguments, reason = "the state stores these parts of a record separately")]
+    pub fn verify_against(
+        &self,
+        holders: &HolderSet,
+        unit: UnitId,
+        record: RecordId,
+        holder: u8,
+        ephemeral_key: &EncryptionKey,
+        ciphertext_digest: &Digest,
+        cells: &[(usize, &Sharing)],
+    ) -> Result<(), HiddenError> {
+        let holder_key = holders.point(holder)?;
+        let ephemeral_point = ephemeral_key.decode().ok_or(HiddenError::Malformed("ephemeral_key"))?;
+        let positions = || cells.iter().map(|(positions, _)| *positions);
+        ensure(positions().all(|count| (1..=POSITIONS_MAX).contains(&count)), HiddenError::Malformed("positions"))?;
+        let has_length = self.ciphertext.len() == ciphertext_len(cells.len(), positions().sum());
+        let is_named = has_length && digest_ciphertext(&self.ciphertext) == *ciphertext_digest;
+        ensure(is_named, HiddenError::CiphertextMismatch)?;
+
         let shared_key = self.shared_key.decode().ok_or(HiddenError::KeyProof)?;
-        let pairs = [(b().basepoint(), holders.point(holder)?), (proof.decode_ephemeral_key()?, shared_key)];
+        let pairs = [(b().basepoint(), holder_key), (ephemeral_point, shared_key)];
         self.proof.verify(complaint_transcript(holders, unit, record, holder), &pairs)?;
-        let cipher = ShareCipher::new(holders, unit, holder, &proof.ephemeral_key, &shared_key);
-        require_bad_share(cipher.decrypt(proof, &self.ciphertext))
+
+        let cipher = ShareCipher::new(holders, unit, holder, ephemeral_key, &shared_key);
+        require_bad_share(cipher.decrypt_unchecked(positions(), &self.ciphertext).and_then(|shares| {
+            shares.iter().zip(cells).try_for_each(|(share, (_, sharing))| share.verify(holder, sharing))
+        }))
     }
 }
 

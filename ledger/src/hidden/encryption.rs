@@ -9,7 +9,7 @@ use curve25519_dalek::ristretto::RistrettoPoint;
 use zeroize::Zeroizing;
 
 use super::HiddenError::{self, BadShare, CiphertextMismatch, NotAHolder};
-use super::cells::{CELLS_MAX, ProvenCells, RECORD_POSITIONS_MAX};
+use super::cells::{CELLS_MAX, ProvenCell, ProvenCells, RECORD_POSITIONS_MAX};
 use super::ensure;
 use super::group::ELEMENT_BYTES;
 use super::holders::{HOLDERS_MAX, HolderSet};
@@ -23,9 +23,11 @@ const DIGEST_CONTEXT: &str = "tamga 2025 share ciphertext v1";
 const TAG_BYTES: usize = 16;
 
 /// The size of the largest confidential body.
-pub const CIPHERTEXTS_BYTES_MAX: usize = HOLDERS_MAX * ((RECORD_POSITIONS_MAX + CELLS_MAX) * ELEMENT_BYTES + TAG_BYTES);
+pub const CIPHERTEXTS_BYTES_MAX: usize = HOLDERS_MAX * ciphertext_len(CELLS_MAX, RECORD_POSITIONS_MAX);
 
-pub(super) fn digest_ciphertext(ciphertext: &[u8]) -> Digest {
+/// Computes the digest with which a record names a ciphertext.
+#[must_use]
+pub fn digest_ciphertext(ciphertext: &[u8]) -> Digest {
     Digest(blake3::derive_key(DIGEST_CONTEXT, ciphertext))
 }
 
@@ -57,26 +59,39 @@ impl<'a> ShareCipher<'a> {
         self.cipher.encrypt(&Nonce::default(), plaintext).map_err(|_| BadShare)
     }
 
-    /// Decrypts and checks the share of each cell. The caller has checked the record's shape and the ciphertext's
-    /// digest. Holders and the verifiers of complaints both call this, so they agree on which shares are bad.
-    pub(super) fn decrypt(&self, proof: &ProvenCells, ciphertext: &[u8]) -> Result<Vec<Share>, HiddenError> {
+    /// Decrypts one share for each entry of `positions`, without checking it against its commitments.
+    pub(super) fn decrypt_unchecked(
+        &self,
+        positions: impl Iterator<Item = usize>,
+        ciphertext: &[u8],
+    ) -> Result<Vec<Share>, HiddenError> {
         let plaintext = Zeroizing::new(self.cipher.decrypt(&Nonce::default(), ciphertext).map_err(|_| BadShare)?);
         let mut rest = plaintext.as_slice();
-        let mut shares = Vec::with_capacity(proof.cells.len());
-        for cell in &proof.cells {
-            let bytes = rest.split_off(..(cell.positions() + 1) * ELEMENT_BYTES).ok_or(BadShare)?;
-            shares.push(Share::decode(bytes).ok_or(BadShare)?);
-        }
+        positions
+            .map(|count| Share::decode(rest.split_off(..(count + 1) * ELEMENT_BYTES)?))
+            .collect::<Option<_>>()
+            .ok_or(BadShare)
+    }
+
+    /// Decrypts and checks the share of each cell. The caller has checked the record's shape and the ciphertext's
+    /// digest.
+    pub(super) fn decrypt(&self, proof: &ProvenCells, ciphertext: &[u8]) -> Result<Vec<Share>, HiddenError> {
+        let shares = self.decrypt_unchecked(proof.cells.iter().map(ProvenCell::positions), ciphertext)?;
         check_shares(proof.statement(self.holders, self.unit), self.holder, &proof.cells, &shares)?;
         Ok(shares)
     }
+}
+
+/// Returns the length of a ciphertext for this many cells, with this many positions in total.
+pub(super) const fn ciphertext_len(cells: usize, positions: usize) -> usize {
+    (positions + cells) * ELEMENT_BYTES + TAG_BYTES
 }
 
 impl ProvenCells {
     /// Returns the length of each holder's ciphertext.
     #[must_use]
     pub fn ciphertext_len(&self) -> usize {
-        (self.positions() + self.cells.len()) * ELEMENT_BYTES + TAG_BYTES
+        ciphertext_len(self.cells.len(), self.positions())
     }
 
     /// Checks the length and digest of one holder's ciphertext.
@@ -84,7 +99,7 @@ impl ProvenCells {
     /// # Errors
     /// [`HiddenError::NotAHolder`] or [`HiddenError::CiphertextMismatch`].
     pub fn check_ciphertext(&self, holder: u8, ciphertext: &[u8]) -> Result<(), HiddenError> {
-        let digest = self.ciphertext_digests[self.holder_index(holder)?];
+        let digest = *self.ciphertext_digest(holder)?;
         ensure(ciphertext.len() == self.ciphertext_len() && digest_ciphertext(ciphertext) == digest, CiphertextMismatch)
     }
 
@@ -106,6 +121,10 @@ impl ProvenCells {
         let ciphertext = self.split_body(body)?.nth(index).ok_or(CiphertextMismatch)?;
         self.check_ciphertext(holder, ciphertext)?;
         Ok(ciphertext)
+    }
+
+    pub(super) fn ciphertext_digest(&self, holder: u8) -> Result<&Digest, HiddenError> {
+        self.holder_index(holder).map(|index| &self.ciphertext_digests[index])
     }
 
     fn holder_index(&self, holder: u8) -> Result<usize, HiddenError> {

@@ -37,7 +37,7 @@ mod shares;
 
 pub use cells::{CELL_BALLOTS_MAX, CELLS_MAX, PROOF_BYTES_MAX, ProvenCell, ProvenCells, RECORD_POSITIONS_MAX};
 pub use complaint::Complaint;
-pub use encryption::CIPHERTEXTS_BYTES_MAX;
+pub use encryption::{CIPHERTEXTS_BYTES_MAX, digest_ciphertext};
 pub use holders::{HOLDERS_MAX, HolderSet, THRESHOLD_MAX};
 pub use keys::{EncryptionKey, HolderSecret, KeyProof};
 pub use prover::{CellOpening, ProvenRecord, prove};

@@ -92,6 +92,11 @@ impl Share {
         *self.blinding += weight * *other.blinding;
     }
 
+    /// Checks this share of a single cell, or of a sum of cells.
+    pub(super) fn verify(&self, holder: u8, sharing: &Sharing) -> Result<(), HiddenError> {
+        ensure(self.commit() == combine(powers(holder.into()).zip(sharing.decode()?)), BadShare)
+    }
+
     fn commit(&self) -> RistrettoPoint {
         commit_vector(&self.counts, &self.blinding)
     }
@@ -206,9 +211,7 @@ impl SummedShare {
     /// [`HiddenError::NotAHolder`] or [`HiddenError::Malformed`] if `holder` or `sharing` is invalid.
     pub fn verify(&self, holder: u8, positions: usize, sharing: &Sharing) -> Result<(), HiddenError> {
         check_holder(holder)?;
-        let expected = combine(powers(holder.into()).zip(sharing.decode()?));
-        let share = Share::decode(&self.0).ok_or(BadShare)?;
-        ensure(share.counts.len() == positions && share.commit() == expected, BadShare)
+        Share::decode(&self.0).filter(|share| share.counts.len() == positions).ok_or(BadShare)?.verify(holder, sharing)
     }
 }
 
