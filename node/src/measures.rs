@@ -70,6 +70,7 @@ const COUNTERS: &Described = &[
     ("tamga_batches_void_total", Unit::Count, "Batches without effect, because their leader had lost its term."),
     ("tamga_catch_up_poisoned_total", Unit::Count, "Transfers of entries that did not lead to what is published."),
     ("tamga_checkpoints_published_total", Unit::Count, "Checkpoints that were published."),
+    ("tamga_connections_evicted_total", Unit::Count, "Public connections that were closed to free memory."),
     ("tamga_connections_refused_total", Unit::Count, "Connections that a listener closed because it had too many."),
     ("tamga_connections_total", Unit::Count, "Connections that a listener took."),
     ("tamga_cosignatures_total", Unit::Count, "Checkpoints that this node has signed."),

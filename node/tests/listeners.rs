@@ -10,7 +10,8 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
-use axum::routing::get;
+use axum::routing::{get, post};
+use futures::StreamExt as _;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tamga_consensus::{Dialer, NodeId, PeerIdentity, Stream, TcpDialer};
 use tamga_node::listeners::{
@@ -19,6 +20,7 @@ use tamga_node::listeners::{
 use tamga_node::tls::{LivePins, Pins, Shown, TlsDialer, TlsIdentity, peer_server, public_server};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
 
 const SOON: Duration = Duration::from_secs(10);
@@ -27,7 +29,7 @@ const PATIENCE: Duration = Duration::from_millis(400);
 struct Running {
     address: SocketAddr,
     stopper: Stopper,
-    task: tokio::task::JoinHandle<()>,
+    task: JoinHandle<()>,
 }
 
 impl Running {
@@ -318,6 +320,84 @@ async fn an_http2_reader_that_stops_taking_a_response_is_disconnected() {
     let request = http::Request::get("http://node/").body(Body::empty()).unwrap();
     let _unread = sender.send_request(request).await;
     let _closed_somehow = timeout(SOON, connection).await.expect("the server never closed");
+    running.stop().await;
+}
+
+/// A listener that may hold 1 MiB of requests. `/` reads a body and answers with its length. `/unread` never reads one.
+async fn start_with_inbound_limit() -> Running {
+    let read = async |body: Body| to_bytes(body, usize::MAX).await.map_or(0, |bytes| bytes.len()).to_string();
+    let unread = async |_body: Body| std::future::pending::<()>().await;
+    let router = Router::new().route("/", post(read)).route("/tamga.v1.Test/Call", post(read));
+    let server = HttpServer::new(router.route("/unread", post(unread)), 10 * SOON, 256).with_inbound_limit(1 << 20);
+    Running::start(PublicListener { server, ..public_listener(true) }, Gate::new(64, 64)).await
+}
+
+/// Sends `bytes` as the beginning of a request that never ends. The task ends when the server closes the connection.
+async fn send_unfinished(running: &Running, http2: bool, path: &str, bytes: Vec<u8>) -> JoinHandle<()> {
+    let mut stream = connect(running).await;
+    if !http2 {
+        let head = format!("POST {path} HTTP/1.1\r\nHost: node\r\nContent-Length: 999999\r\n\r\n");
+        return tokio::spawn(async move {
+            let _ = stream.write_all(&[head.as_bytes(), &bytes].concat()).await;
+            let _ = stream.read_to_end(&mut Vec::new()).await;
+        });
+    }
+    let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(stream));
+    let (mut sender, connection) = handshake.await.unwrap();
+    let chunks = futures::stream::iter([Ok::<_, std::io::Error>(bytes)]).chain(futures::stream::pending());
+    let request = http::Request::post(format!("http://node{path}")).body(Body::from_stream(chunks)).unwrap();
+    tokio::spawn(async move {
+        let _ = tokio::join!(connection, sender.send_request(request));
+    })
+}
+
+#[tokio::test]
+async fn unfinished_requests_cannot_exceed_the_inbound_limit_or_lock_out_a_device() {
+    const SENT: usize = 200_000;
+    let announced = [&[0][..], &(SENT as u32).to_be_bytes()].concat();
+    for (http2, path, bytes) in [
+        (false, "/", vec![0; SENT]),
+        (true, "/", vec![0; SENT]),
+        (true, "/unread", vec![0; SENT]),
+        (true, "/tamga.v1.Test/Call", announced),
+    ] {
+        let running = start_with_inbound_limit().await;
+        let mut clients = Vec::new();
+        for _ in 0..30 {
+            clients.push(send_unfinished(&running, http2, path, bytes.clone()).await);
+        }
+        let open = || clients.iter().filter(|client| !client.is_finished()).count();
+        let started = Instant::now();
+        while open() * SENT > 1 << 20 {
+            assert!(started.elapsed() < SOON, "{path}: {} connections are still open", open());
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        assert!(open() > 0, "{path}: connections within the limit stay open");
+
+        // The new request is larger than the stalled ones, and comes from the same address.
+        tokio::time::sleep(Duration::from_millis(1_100)).await;
+        let mut device = connect(&running).await;
+        let head = "POST / HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: 250000\r\n\r\n";
+        device.write_all(&[head.as_bytes(), &vec![0; 250_000]].concat()).await.unwrap();
+        let mut answer = String::new();
+        timeout(SOON, device.read_to_string(&mut answer)).await.unwrap().unwrap();
+        assert!(answer.ends_with("\r\n\r\n250000"), "{path}: {answer}");
+        running.task.abort();
+    }
+}
+
+#[tokio::test]
+async fn finished_requests_do_not_count_towards_the_inbound_limit() {
+    let running = start_with_inbound_limit().await;
+    let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(connect(&running).await));
+    let (mut sender, connection) = handshake.await.unwrap();
+    tokio::spawn(connection);
+    for _ in 0..30 {
+        let request = http::Request::post("http://node/").body(Body::from(vec![0; 200_000])).unwrap();
+        let answer = Body::new(sender.send_request(request).await.unwrap().into_body());
+        assert_eq!(to_bytes(answer, 100).await.unwrap(), "200000");
+    }
+    drop(sender);
     running.stop().await;
 }
 

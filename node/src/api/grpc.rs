@@ -30,7 +30,7 @@ use crate::proto::{
     GetPolicyHistoryRequest, GetReceiptReply, GetReceiptRequest, InquireReply, InquireRequest, StreamEntriesRequest,
     SubmitReply, SubmitRequest, Unavailable, WatchCheckpointsRequest, submit_reply,
 };
-use crate::server::{Caller, RefusalMark};
+use crate::server::{Caller, Meter, RefusalMark};
 
 /// The same prices as over HTTP.
 const CHECKPOINT_COST: u32 = 1;
@@ -38,6 +38,8 @@ const HISTORY_COST: u32 = 2;
 pub(super) const RECEIPT_COST: u32 = 5;
 /// A refusal is signed, and an unknown key makes the node ask a quorum first.
 const REFUSAL_COST: u32 = 20;
+/// Estimated memory of one submission in flight on a stream, without its bytes.
+const STREAMED_SUBMISSION_BYTES: usize = 2 * 1024;
 
 fn caller<T>(request: &Request<T>) -> Option<Caller> {
     request.extensions().get().copied()
@@ -121,13 +123,21 @@ impl Submission for SubmissionService {
         let site = Arc::clone(&self.site);
         let in_flight_max = site.limits.stream_submissions_max as usize;
         let sender = Sender::from_request(&request);
+        let meter = request.extensions().get::<Meter>().cloned();
         // On shutdown, stop reading requests, answer those in flight, and then end the stream.
         let requests = request.into_inner().take_until(site.stop.stopped());
         let replies = requests.map(move |request| {
             let site = Arc::clone(&site);
             let sender = sender.clone();
             match request {
-                Ok(request) => future::Either::Left(async move { Ok(answer(site, sender, request).await) }),
+                Ok(request) => {
+                    let bytes = STREAMED_SUBMISSION_BYTES + request.submission.len();
+                    let reservation = meter.as_ref().map(|meter| meter.reserve(bytes));
+                    future::Either::Left(async move {
+                        let _reservation = reservation;
+                        Ok(answer(site, sender, request).await)
+                    })
+                }
                 Err(status) => future::Either::Right(future::ready(Err(status))),
             }
         });

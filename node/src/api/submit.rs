@@ -38,7 +38,7 @@ impl Submit {
         Self { site: Arc::clone(site), service: submission_service(site), counted: Counted::new(ROUTE) }
     }
 
-    async fn in_time(&self, request: Request<Incoming>) -> Response {
+    async fn in_time(&self, request: Request<Body>) -> Response {
         let (started, limit) = (Instant::now(), Duration::from_millis(self.site.limits.request_timeout_ms));
         let answer = match timeout(limit, self.service.clone().oneshot(request)).await {
             Ok(Ok(answer)) => answer.map(Body::new),
@@ -55,7 +55,7 @@ impl Shortcut for Submit {
         request.method() == Method::POST && request.uri().path() == PATH && is_grpc(request)
     }
 
-    fn answer(self: Arc<Self>, request: Request<Incoming>) -> BoxFuture<'static, Response> {
+    fn answer(self: Arc<Self>, request: Request<Body>) -> BoxFuture<'static, Response> {
         with_id(self.site.requests.next(), async move { self.in_time(request).await }).boxed()
     }
 }

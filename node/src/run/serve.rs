@@ -22,6 +22,8 @@ const PEER_DRAIN: Duration = Duration::from_millis(500);
 const PEER_STREAMS_MAX: u32 = 1_024;
 /// The HTTP/2 flow-control window for peers. It is large because appends of several megabytes are in flight at once.
 const PEER_WINDOW_BYTES: u32 = 16 << 20;
+/// The memory that public connections may hold for what their clients have sent. docs/API.md lists the same number.
+const INBOUND_BYTES_MAX: usize = 48 << 20;
 /// The maximum number of connections to the admin listener.
 const ADMIN_CONNECTIONS_MAX: u32 = 64;
 
@@ -95,7 +97,7 @@ pub(super) fn serve_public(
     let site = Site::with_address(Arc::clone(core), blocking, clock, limits.clone(), stop.clone(), address);
     let (router, quick) = (api::router(&site), api::quick(&site));
     let server = HttpServer::new(router, header_timeout(config), limits.concurrent_streams_max);
-    let server = server.with_shortcut(api::submit::Submit::new(&site));
+    let server = server.with_shortcut(api::submit::Submit::new(&site)).with_inbound_limit(INBOUND_BYTES_MAX);
     let handler = PublicListener {
         server: server.with_quick(Arc::new(move |request| quick.answer(request))),
         tls: public_server_by_name(&prepared.certificates.public(), &prepared.certificates.peer())?,

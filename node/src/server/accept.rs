@@ -6,7 +6,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::Sleep;
 
 use super::gate::Gate;
+use super::inbound::Meter;
 use super::network::Listener;
 use super::stop::Stop;
 
@@ -128,11 +129,25 @@ pub(super) struct Guarded {
     given: usize,
     stall_max: Duration,
     stalled: Option<Pin<Box<Sleep>>>,
+    meter: Option<Meter>,
 }
 
 impl Guarded {
     pub(super) fn new(inner: Box<dyn Stream>, stall_max: Duration) -> Self {
-        Self { inner, seen: Vec::new(), given: 0, stall_max, stalled: None }
+        Self { inner, seen: Vec::new(), given: 0, stall_max, stalled: None, meter: None }
+    }
+
+    /// Reports reads and writes to `meter`.
+    pub(super) fn with_meter(self, meter: Option<Meter>) -> Self {
+        Self { meter, ..self }
+    }
+
+    /// Like [`watched`](Self::watched), for a write of data.
+    fn count_write(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+        if let (Some(meter), Poll::Ready(Ok(1..))) = (&self.meter, &poll) {
+            meter.count_write();
+        }
+        self.watched(cx, poll)
     }
 
     /// Reads just enough to detect the protocol. The bytes are replayed to the next reader. The caller must apply a
@@ -185,14 +200,20 @@ impl AsyncRead for Guarded {
             this.given += n;
             return Poll::Ready(Ok(()));
         }
-        Pin::new(&mut this.inner).poll_read(cx, buf)
+        let before = buf.filled().len();
+        ready!(Pin::new(&mut this.inner).poll_read(cx, buf))?;
+        if this.meter.as_ref().is_some_and(|meter| !meter.count_read(buf.filled().len() - before)) {
+            buf.set_filled(before);
+            return Poll::Ready(Err(io::ErrorKind::OutOfMemory.into()));
+        }
+        Poll::Ready(Ok(()))
     }
 }
 
 impl AsyncWrite for Guarded {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let poll = Pin::new(&mut self.inner).poll_write(cx, bytes);
-        self.watched(cx, poll)
+        self.count_write(cx, poll)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -211,7 +232,7 @@ impl AsyncWrite for Guarded {
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let poll = Pin::new(&mut self.inner).poll_write_vectored(cx, parts);
-        self.watched(cx, poll)
+        self.count_write(cx, poll)
     }
 
     fn is_write_vectored(&self) -> bool {

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::error::Error;
 use std::io;
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +20,7 @@ use tamga_consensus::Stream;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::ServiceExt as _;
 
+use super::inbound::{InboundBudget, Registration, meter_request};
 use super::pacing::Pacer;
 use super::stop::Stop;
 
@@ -28,8 +30,7 @@ const HEAD_BYTES_MAX: u32 = 16 * 1024;
 const SEND_BUFFER_BYTES: usize = 256 * 1024;
 /// Size of the read and write buffers of an HTTP/1.1 connection.
 const HTTP1_BUFFER_BYTES: usize = 64 * 1024;
-/// The HTTP/2 flow-control window of one connection. Each stream gets a quarter of it. Untrusted clients can make us
-/// buffer at most this much times the connection limit.
+/// The HTTP/2 flow-control window of one connection. Each stream gets a quarter of it.
 const WINDOW_BYTES: u32 = 1024 * 1024;
 /// The interval between pings on an idle HTTP/2 connection, and the timeout for the reply.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
@@ -50,6 +51,7 @@ pub struct HttpServer {
     header_timeout: Duration,
     concurrent_streams_max: u32,
     window_bytes: u32,
+    inbound: Option<Arc<InboundBudget>>,
 }
 
 /// A fast path that answers some requests before they reach the router.
@@ -61,7 +63,7 @@ pub(crate) trait Shortcut: Send + Sync {
     fn takes(&self, request: &Request<Incoming>) -> bool;
 
     /// Produces the same response as the router would.
-    fn answer(self: Arc<Self>, request: Request<Incoming>) -> BoxFuture<'static, Response<Body>>;
+    fn answer(self: Arc<Self>, request: Request<Body>) -> BoxFuture<'static, Response<Body>>;
 }
 
 impl std::fmt::Debug for HttpServer {
@@ -75,7 +77,15 @@ impl HttpServer {
     /// time between requests.
     #[must_use]
     pub const fn new(router: Router, header_timeout: Duration, concurrent_streams_max: u32) -> Self {
-        Self { router, quick: None, shortcut: None, header_timeout, concurrent_streams_max, window_bytes: WINDOW_BYTES }
+        Self {
+            router,
+            quick: None,
+            shortcut: None,
+            header_timeout,
+            concurrent_streams_max,
+            window_bytes: WINDOW_BYTES,
+            inbound: None,
+        }
     }
 
     /// Adds a fast path that is tried before the router.
@@ -94,6 +104,18 @@ impl HttpServer {
     #[must_use]
     pub fn with_window(self, window_bytes: u32) -> Self {
         Self { window_bytes, ..self }
+    }
+
+    /// Limits the memory that all connections of a [`PublicListener`](super::PublicListener) hold for what their clients
+    /// have sent. Beyond `bytes_max`, the connections that hold the most are closed. Set the window first.
+    #[must_use]
+    pub fn with_inbound_limit(self, bytes_max: usize) -> Self {
+        Self { inbound: Some(InboundBudget::new(bytes_max, self.window_bytes as usize)), ..self }
+    }
+
+    /// Starts counting a connection against the inbound limit, if there is one.
+    pub(super) fn register(&self, address: IpAddr) -> Option<Registration> {
+        self.inbound.as_ref().map(|budget| budget.register(address))
     }
 
     /// Serves a stream until it closes or, after `stop`, until the requests in flight are answered. `prepare` modifies
@@ -150,12 +172,17 @@ impl HttpServer {
             if let Some(answer) = quick.as_ref().and_then(|quick| quick(&request)) {
                 return Either::Left(std::future::ready(Ok::<_, Infallible>(answer.map(&wrap))));
             }
-            let answer = match shortcut.as_ref().filter(|shortcut| shortcut.takes(&request)) {
+            let shortcut = shortcut.as_ref().filter(|shortcut| shortcut.takes(&request));
+            let (request, reservation) = meter_request(request);
+            let answer = match shortcut {
                 Some(shortcut) => Either::Left(Arc::clone(shortcut).answer(request).map(Ok)),
                 None => Either::Right(router.clone().oneshot(request)),
             };
             let wrap = wrap.clone();
-            Either::Right(answer.map_ok(move |answer| answer.map(wrap)))
+            Either::Right(answer.map_ok(move |answer| {
+                drop(reservation);
+                answer.map(wrap)
+            }))
         });
         let io = TokioIo::new(stream);
         match version {

@@ -6,6 +6,7 @@
 //! | `gate` | [`Gate`]: connection limits, in total and per address |
 //! | `accept` | the accept loop; a stream that can peek at its first bytes and times out stalled writes |
 //! | `http` | HTTP/1.1 and HTTP/2 on a stream, with explicit limits |
+//! | `inbound` | limits the memory for requests that public clients have sent, or begun to send |
 //! | `pacing` | sends responses in slices and detects readers that stop taking them |
 //! | `handshakes` | limits unauthenticated connections on the peer port |
 //! | `stop` | [`Stop`]: the shutdown signal |
@@ -20,6 +21,7 @@ pub mod certificates;
 mod gate;
 mod handshakes;
 mod http;
+mod inbound;
 mod network;
 mod pacing;
 mod peer;
@@ -32,6 +34,7 @@ pub(crate) use gate::caller_network;
 pub use gate::{Gate, Pass};
 pub(crate) use http::Shortcut;
 pub use http::{HttpServer, Quick};
+pub(crate) use inbound::Meter;
 pub use network::{Listener, Network, TcpNetwork};
 pub use peer::PeerListener;
 pub(crate) use public::RefusalMark;

@@ -15,6 +15,7 @@ use tokio_rustls::TlsAcceptor;
 use super::accept::Handler;
 use super::accept::{Guarded, Opening};
 use super::http::{HttpServer, Version};
+use super::inbound::Meter;
 use super::stop::Stop;
 
 /// The response to a plaintext client when TLS is required.
@@ -78,8 +79,8 @@ enum Ready {
 }
 
 impl PublicListener {
-    async fn open(&self, stream: Box<dyn Stream>) -> io::Result<Ready> {
-        let mut stream = Guarded::new(stream, self.write_stall_max);
+    async fn open(&self, stream: Box<dyn Stream>, meter: Option<Meter>) -> io::Result<Ready> {
+        let mut stream = Guarded::new(stream, self.write_stall_max).with_meter(meter);
         let version = match stream.opening().await? {
             Opening::Tls => {
                 let mut stream = self.tls.accept(stream).await?;
@@ -99,26 +100,18 @@ impl PublicListener {
         }
         Ok(Ready::Refused)
     }
-}
 
-#[async_trait]
-impl Handler for PublicListener {
-    fn name(&self) -> &'static str {
-        "public"
-    }
-
-    fn runtime(&self) -> Option<&Handle> {
-        self.readers.as_ref()
-    }
-
-    async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
-        let opened = tokio::time::timeout(self.handshake_timeout, self.open(stream)).await;
+    async fn serve_metered(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop, meter: Option<Meter>) {
+        let opened = tokio::time::timeout(self.handshake_timeout, self.open(stream, meter.clone())).await;
         let (caller, secure) = (Caller(from.ip()), Secure(matches!(opened, Ok(Ok(Ready::Tls(..))))));
         let refusal_mark = RefusalMark::default();
         let known = move |request: &mut http::Request<_>| {
             request.extensions_mut().insert(caller);
             request.extensions_mut().insert(secure);
             request.extensions_mut().insert(refusal_mark.clone());
+            if let Some(meter) = &meter {
+                request.extensions_mut().insert(meter.clone());
+            }
         };
         let stall_max = self.write_stall_max;
         let served = match opened {
@@ -134,6 +127,28 @@ impl Handler for PublicListener {
         };
         if let Err(error) = served {
             tracing::debug!(%from, %error, "a connection ended");
+        }
+    }
+}
+
+#[async_trait]
+impl Handler for PublicListener {
+    fn name(&self) -> &'static str {
+        "public"
+    }
+
+    fn runtime(&self) -> Option<&Handle> {
+        self.readers.as_ref()
+    }
+
+    async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
+        let Some(registration) = self.server.register(from.ip()) else {
+            return self.serve_metered(stream, from, stop, None).await;
+        };
+        tokio::select! {
+            biased;
+            () = registration.evicted() => tracing::debug!(%from, "closed a connection to free memory"),
+            () = self.serve_metered(stream, from, stop, Some(registration.meter.clone())) => {}
         }
     }
 }
