@@ -134,6 +134,10 @@ fn body(bytes: &[u8]) {
         Kind::Countersign => check::<kinds::Countersign>(bytes),
         Kind::SummaryTable => check::<kinds::SummaryTable>(bytes),
         Kind::Custody => check::<kinds::Custody>(bytes),
+        Kind::Holders => check::<kinds::Holders>(bytes),
+        Kind::CellProof => check::<kinds::CellProof>(bytes),
+        Kind::ShareComplaint => check::<kinds::ShareComplaint>(bytes),
+        Kind::Release => check::<kinds::Release>(bytes),
     }
 }
 

@@ -207,7 +207,9 @@ impl State {
         let payload =
             if hidden { Payload::Stub(stub_of(&authentic)) } else { Payload::Full(authentic.signed().clone()) };
         let entry = Entry { time_ms, verdict: verdict.clone(), payload }.to_bytes();
-        let confidential = authentic.confidential().to_vec();
+        // Nobody will ever ask for the shares in a rejected CellProof.
+        let is_needed = kind != Kind::CellProof || verdict.is_accepted();
+        let confidential = if is_needed { authentic.confidential().to_vec() } else { Vec::new() };
 
         self.count(&authentic, &verdict);
         self.set_time(time_ms);

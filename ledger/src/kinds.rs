@@ -20,6 +20,7 @@ pub use crate::rules::keys::{
 pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
 pub use crate::rules::protocols::{EXPLANATION_MAX, LineValue, Protocol, ProtocolBasis};
 pub use crate::rules::refusals::{REFUSAL_CODE_BYTES_MAX, REFUSAL_ROWS_MAX, RefusalCount, RefusalSummary};
+pub use crate::rules::remote::{CellProof, Holder, Holders, Release, ReleaseItem, ReleaseStep, ShareComplaint};
 pub use crate::rules::rolls::{
     AmendmentBasis, ROLL_AMENDMENT_LEAVES_MAX, ROLL_CHUNK_LEAVES_MAX, RollAmendment, RollChunk,
 };

@@ -48,7 +48,7 @@ pub mod tally;
 pub mod time;
 mod together;
 
-pub use rules::{definition, summary};
+pub use rules::{definition, remote, summary};
 /// The former name of [`state_cache`].
 pub use state_cache as saved;
 pub use tamga_proof::{

@@ -11,13 +11,16 @@ use crate::record::{Kind, RECORD_BYTES_MAX, Record, RecordError, SignedRecord};
 use crate::rules;
 use crate::rules::identification::read_secret;
 use crate::sign::{SignatureCheck, VerificationKey};
+use crate::state::State;
 use crate::together::Together;
+use crate::verdict::Verdict;
 
 pub use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
 pub use crate::together::Chance;
 pub use tamga_proof::submission::{
-    Rejection, SUBMISSION_BYTES_MAX, Submission, confidential_digest, submission_digest,
+    LARGE_SUBMISSION_BYTES_MAX, Rejection, SHARES_BYTES_MAX, SUBMISSION_BYTES_MAX, Submission, confidential_digest,
+    submission_digest,
 };
 
 /// Looks up public keys by id.
@@ -147,10 +150,40 @@ impl Authentic {
         &self.confidential
     }
 
+    /// Verifies the proof of a CellProof and returns whether it is valid. Returns `None` for any other kind.
+    ///
+    /// The first call takes tens of milliseconds and needs no state. Its result is kept for this value and its clones,
+    /// so calling this on another thread spares the judge that time. The verdict is the same either way.
+    #[must_use]
+    pub fn verify_proof(&self) -> Option<bool> {
+        let Content::CellProof(body, check) = &self.content else { return None };
+        Some(check.verify(body, &self.record))
+    }
+
+    /// Makes an unverified proof count as valid. The result is only for previews, and must never become a leaf.
+    fn assume_valid_proof(mut self) -> Self {
+        if let Content::CellProof(_, check) = &mut self.content {
+            *check = check.assume_valid();
+        }
+        self
+    }
+
     /// Returns whether the attestation names an unknown key, which may be registered by the time the record is judged.
     #[must_use]
     pub const fn wants_key(&self) -> bool {
         matches!(&self.content, Content::Identification(_, Secret::Known(_, AttestationCheck::UnknownKey(_))))
+    }
+}
+
+impl State {
+    /// Like [`review`](Self::review), but never verifies a proof: one that is not verified yet counts as valid. Nodes
+    /// call this first, so that they only spend time on proofs that could be accepted.
+    #[must_use]
+    pub fn review_without_proof(&self, time_ms: u64, authentic: &Authentic) -> Option<Verdict> {
+        match authentic.content {
+            Content::CellProof(..) => self.review(time_ms, &authentic.clone().assume_valid_proof()),
+            _ => self.review(time_ms, authentic),
+        }
     }
 }
 
@@ -159,7 +192,7 @@ impl Authentic {
 pub enum Confidential {
     /// For nodes: a record is rejected if its confidential body is missing.
     Required,
-    /// For auditors: a missing body is reported as [`Secret::Withheld`].
+    /// For auditors: an identification without its body gets [`Secret::Withheld`], and a CellProof needs no body.
     MayBeWithheld,
 }
 
@@ -275,7 +308,10 @@ pub(crate) fn unsigned(record: &[u8], election: &ElectionId, keys: &impl KeySour
     let header: Record = codec::decode(record, RECORD_BYTES_MAX).map_err(RecordError::from)?;
     let signatures = vec![Signature([0; 64]); header.signers.len()];
     let submission = Submission::public(SignedRecord { record: record.to_vec(), signatures });
-    parse(submission, election, keys, Confidential::Required)
+    // A CellProof's signers only see its public body. Anyone can send a draft, so its proof is not verified.
+    let policy =
+        if header.kind == Kind::CellProof as u16 { Confidential::MayBeWithheld } else { Confidential::Required };
+    parse(submission, election, keys, policy).map(Authentic::assume_valid_proof)
 }
 
 /// Parses a submission and runs every check except signature verification.
@@ -294,6 +330,12 @@ fn parse(
     check_confidential(kind, &record, &confidential, policy)?;
     let unknown = Rejection::UnknownKindVersion { kind: record.kind, version: record.kind_version };
     let content = rules::read(kind, &record, keys.rules()).ok_or(unknown)?.map_err(Rejection::Body)?;
+    if let Content::CellProof(body, _) = &content
+        && !confidential.is_empty()
+        && (confidential.len() > SHARES_BYTES_MAX || body.proof.check_ciphertexts(&confidential).is_err())
+    {
+        return Err(Rejection::ConfidentialDigest);
+    }
     Ok(Authentic { id: signed.id(), signed, record, content, confidential })
 }
 

@@ -154,7 +154,8 @@ async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() 
         Kind::UnitClosure,
         Kind::Statement,
     ];
-    let all = Kind::ALL.into_iter().filter(|kind| !elsewhere.contains(kind)).map(|kind| kind as u16);
+    let all = Kind::ALL.into_iter().filter(|kind| !elsewhere.contains(kind) && kind.rules_of(1) < Some(4));
+    let all = all.map(|kind| kind as u16);
     assert_eq!(kinds, all.collect(), "{kinds:?}");
 
     the_program_checks_a_node(&story).await;

@@ -5,11 +5,15 @@
 
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId};
-use crate::record::{CONFIDENTIAL_BYTES_MAX, RecordError, SIGNED_RECORD_BYTES_MAX, SignedRecord};
+use crate::record::{CONFIDENTIAL_BYTES_MAX, Kind, RecordError, SIGNED_RECORD_BYTES_MAX, SignedRecord};
 use minicbor::{Decode, Encode};
 
-/// Maximum size of a submission.
+/// Maximum size of a submission of any kind except [`Kind::CellProof`].
 pub const SUBMISSION_BYTES_MAX: usize = SIGNED_RECORD_BYTES_MAX + CONFIDENTIAL_BYTES_MAX + 16;
+/// Maximum size of a confidential body of class S.
+pub const SHARES_BYTES_MAX: usize = 192 * 1024;
+/// Maximum size of a submission of [`Kind::CellProof`], and so of any submission.
+pub const LARGE_SUBMISSION_BYTES_MAX: usize = SIGNED_RECORD_BYTES_MAX + SHARES_BYTES_MAX + 16;
 
 /// The message that an author sends to a node: a signed record and its confidential body, if it has one.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -40,9 +44,22 @@ impl Submission {
     /// Decodes a submission from canonical bytes.
     ///
     /// # Errors
-    /// The same as [`codec::decode`].
+    /// The same as [`codec::decode`], with the limit of [`bytes_max`](Self::bytes_max).
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
+        if bytes.len() > SUBMISSION_BYTES_MAX
+            && let Ok(large) = codec::decode::<Self>(bytes, LARGE_SUBMISSION_BYTES_MAX)
+            && bytes.len() <= large.bytes_max()
+        {
+            return Ok(large);
+        }
         codec::decode(bytes, SUBMISSION_BYTES_MAX)
+    }
+
+    /// Returns the maximum encoded size of a submission of this record's kind.
+    #[must_use]
+    pub fn bytes_max(&self) -> usize {
+        let has_shares = self.signed.parse().is_ok_and(|record| record.kind == Kind::CellProof as u16);
+        if has_shares { LARGE_SUBMISSION_BYTES_MAX } else { SUBMISSION_BYTES_MAX }
     }
 }
 

@@ -127,6 +127,21 @@ codes! {
         CaseStateInvalid = 223, "case-state-invalid", "The case cannot go to this state from the one it is in, or not by this signer.";
         PieceUnknown = 230, "piece-unknown", "No piece of equipment with this serial number is in the inventory.";
         PieceKnown = 231, "piece-known", "A piece of equipment with this serial number is in the inventory already.";
+        HoldersMissing = 240, "holders-missing", "The holders have not been named, or not all of them have tested their keys.";
+        HoldersFixed = 241, "holders-fixed", "After the roll is sealed, only the holders' signing keys may change.";
+        ProofCellsDiffer = 242, "proof-cells-differ", "The proof's cells are not hidden cells of the unit's hand protocol in force.";
+        ProofInvalid = 243, "proof-invalid", "The proof that the hidden counts are valid does not verify.";
+        TooManyProofs = 244, "too-many-proofs", "A cell already has three proofs.";
+        ProofUnknown = 245, "proof-unknown", "The unit has no accepted cell proof with this id.";
+        ComplaintUnfounded = 246, "complaint-unfounded", "The complaint does not show that the holder's share is invalid.";
+        ComplaintExists = 247, "complaint-exists", "A complaint about this cell proof has already been accepted.";
+        ReleasePremature = 248, "release-premature", "Totals cannot be released until voting is sealed and the embargo has ended.";
+        ReleaseTooSmall = 249, "release-too-small", "The total, or its difference from the earlier release, covers too few ballots or stations.";
+        ReleasesExhausted = 250, "releases-exhausted", "This total has already been released twice.";
+        TooManyProposals = 251, "too-many-proposals", "The holder has already made 16 proposals for this constituency.";
+        ReleaseSetUnknown = 252, "release-set-unknown", "The set of cells has not been proposed, has lapsed, or lacks the approvals for a sum.";
+        ReleaseStepRepeated = 253, "release-step-repeated", "The holder has already taken this step for this set of cells.";
+        SumInvalid = 254, "sum-invalid", "The holder's sum does not match the commitments of the released cells.";
         SecondSignatureMissing = 280, "second-signature-missing", "A second organisation must also sign this record.";
         RevokedInFirstRound = 281, "revoked-in-first-round", "The key was revoked in the first round and cannot be registered again.";
         FirstRoundReceiptInvalid = 282, "first-round-receipt-invalid", "The receipt does not prove a revocation in this election's first round.";
@@ -186,6 +201,8 @@ codes! {
         ClosedByCommission = 48, "closed-by-commission", "The commission closed the unit (detail: the reason's number).";
         Reopened = 49, "reopened", "Voting goes on in a unit that was closed.";
         UnitsNeverOpened = 50, "units-never-opened", "Units never opened (detail: how many).";
+        ShareInvalid = 51, "share-invalid", "A unit gave a holder an invalid share (detail: leaf of the cell proof).";
+        SecondRelease = 52, "second-release", "Totals are released for the second time (detail: how many).";
         ComplaintLate = 73, "complaint-late", "The complaint was filed after the deadline (detail: the deadline, ms).";
         ResultLate = 74, "result-late", "The results were sealed after the deadline (detail: the deadline, ms).";
     }

@@ -1,8 +1,8 @@
 //! Audits a copy of a ledger by recomputing everything in it, and reports each discrepancy with its leaf.
 //!
 //! The auditor starts from [`Trust`] (the pinned genesis digest). Checkpoints and entries may come from anyone, so none
-//! of them is trusted: encodings, signatures, verdicts, both trees and every checkpoint are checked again. Entries are
-//! streamed in chunks, so memory use is mostly the judging state.
+//! of them is trusted: encodings, signatures, cell proofs, verdicts, both trees and every checkpoint are checked again.
+//! Entries are streamed in chunks, so memory use is mostly the judging state.
 //!
 //! | file | contents |
 //! |---|---|
@@ -33,6 +33,7 @@ use crate::tally::{Tally, tally};
 use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
 use crate::trust::Trust;
+use crate::verdict::{Refusal, Verdict};
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -125,7 +126,10 @@ impl Chunk {
             checked.map(|((entry, differs), authentic)| Checked { entry, authentic, differs })
         };
         let groups = (0..self.entries.len()).into_par_iter().step_by(size);
-        let checked = groups.flat_map_iter(check_group).collect();
+        let checked: Vec<Checked> = groups.flat_map_iter(check_group).collect();
+        // One proof takes as long as a whole group of signatures, so each gets its own task.
+        let proofs: Vec<&Authentic> = checked.iter().filter_map(Checked::proof_to_verify).collect();
+        proofs.into_par_iter().with_max_len(1).for_each(|authentic| _ = authentic.verify_proof());
         CheckedChunk { chunk: self, checked }
     }
 }
@@ -136,6 +140,17 @@ struct Checked {
     authentic: Option<Result<Authentic, Rejection>>,
     /// Whether the entry's hash differs from the one in the copy's tiles.
     differs: bool,
+}
+
+impl Checked {
+    /// Returns the record if it is a CellProof whose stated verdict depends on its proof. If the stated verdict is false,
+    /// judging verifies the proof itself, so this only affects speed.
+    fn proof_to_verify(&self) -> Option<&Authentic> {
+        let authentic = self.authentic.as_ref()?.as_ref().ok()?;
+        let stated = &self.entry.as_ref().ok()?.verdict;
+        let is_needed = stated.is_accepted() || *stated == Verdict::Refused(Refusal::ProofInvalid);
+        (is_needed && matches!(authentic.content(), Content::CellProof(..))).then_some(authentic)
+    }
 }
 
 impl Auditor {
@@ -344,7 +359,7 @@ impl Auditor {
     }
 
     /// Adds the next entries in leaf order, each with its confidential body (empty where there is none or it is
-    /// withheld). Signatures are verified on all cores.
+    /// withheld). Signatures and cell proofs are verified on all cores.
     pub fn add(&mut self, entries: &[Vec<u8>], confidential: &[Vec<u8>]) {
         self.add_with_hashes(entries, confidential, &[]);
     }

@@ -161,5 +161,7 @@ fn not_proven(progress: &Progress, state: &State) -> Vec<NotProven> {
         (progress.confirmed < state.size().get(), NotProven::Unpublished),
         (!state.steps_back().is_empty(), NotProven::TimeSetBack),
     ];
-    always.into_iter().chain(sometimes.into_iter().filter_map(|(holds, what)| holds.then_some(what))).collect()
+    // From version 4 of the rules, a total only contains proven cells.
+    let always = always.into_iter().filter(|what| *what != NotProven::ClosedCells || !state.has_rules_4());
+    always.chain(sometimes.into_iter().filter_map(|(holds, what)| holds.then_some(what))).collect()
 }

@@ -171,12 +171,22 @@ impl CourtBundle {
                 return Err(CourtError::NoOrder(leaf));
             }
             let authentic = authentic(&entry, item.body.clone(), trust, &keys, leaf)?;
+            let is_proof = authentic.as_ref().is_some_and(|authentic| authentic.content().kind() == Kind::CellProof);
+            // No court order covers encrypted shares: only their holders may receive them.
+            if is_proof && !item.body.is_empty() {
+                return Err(CourtError::NoPlace(leaf));
+            }
             if let Some(authentic) = authentic.as_ref().filter(|_| entry.verdict.is_accepted()) {
                 match authentic.content() {
                     Content::Key(registration) => {
                         let granted: Vec<(KeyId, PublicKey)> =
                             registration.grants.iter().map(|grant| (grant.key.id(), grant.key)).collect();
                         keys.extend(granted.iter().map(|(id, key)| (id, key)));
+                    }
+                    Content::Holders(named) => {
+                        for holder in &named.holders {
+                            keys.extend([(&holder.signing_key.id(), &holder.signing_key)]);
+                        }
                     }
                     // Earlier parts of the definition may be missing from the bundle. Use whatever can be added and
                     // ignore the rest.

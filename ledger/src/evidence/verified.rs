@@ -175,7 +175,8 @@ impl VerifiedEvidence {
         &self.replaced
     }
 
-    /// Returns whether the file contains confidential bodies (class V). If so, show it only to people who may see them.
+    /// Returns whether the file contains confidential bodies (class V or S). If so, show it only to people who may see
+    /// them.
     #[must_use]
     pub const fn is_confidential(&self) -> bool {
         self.confidential

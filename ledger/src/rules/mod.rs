@@ -39,6 +39,7 @@ pub(crate) mod phases;
 pub(crate) mod policies;
 pub(crate) mod protocols;
 pub(crate) mod refusals;
+pub mod remote;
 pub(crate) mod rolls;
 pub(crate) mod seals;
 mod secrecy;
@@ -63,6 +64,7 @@ use keys::{CarriedRevocation, HolderClass, KeyRegistration, KeyRevocation};
 use phases::{StationPhase, UnitClosure};
 use protocols::Protocol;
 use refusals::RefusalSummary;
+use remote::{CellProof, Holders, ProofCheck, Release, ShareComplaint};
 use rolls::{RollAmendment, RollChunk};
 use seals::{Seal, Stage, VotingSeal};
 use statements::Statement;
@@ -153,8 +155,10 @@ const NODE: By = By::Holder(HolderClass::Node);
 const MEMBER: By = By::Holder(HolderClass::Member);
 const OBSERVER: By = By::Holder(HolderClass::Observer);
 const CUSTODIAN: By = By::Holder(HolderClass::Custodian);
+const SHARE_HOLDER: By = By::Holder(HolderClass::ShareHolder);
 const TERRITORIAL: By = By::Holder(HolderClass::Territorial);
-const ANY_HOLDER: [By; 9] = [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN, TERRITORIAL];
+const ANY_HOLDER: [By; 10] =
+    [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN, SHARE_HOLDER, TERRITORIAL];
 
 const ROLL: [Option<Stage>; 2] = [Some(Stage::Roll); 2];
 /// After version 1 of the rules, omitted voters can still be added to the sealed roll.
@@ -278,6 +282,14 @@ kinds! {
         UNIT, [COMMISSION], VOTING, [];
     24 Statement 1: Statement(body: Statement) => statements::decide;
         ANY, ANY_HOLDER, NEVER, [Early];
+    25 Holders 1: Holders(body: Holders) => remote::holders::decide;
+        ELECTION, [ORGANISATION], ARCHIVE, [Background];
+    26 CellProof 1: CellProof(body: Box<CellProof>, check: ProofCheck) read remote::proofs::read => remote::proofs::decide;
+        UNIT, [ORGANISATION, MEMBER], ARCHIVE, [];
+    27 ShareComplaint 1: ShareComplaint(body: Box<ShareComplaint>) read remote::complaints::read => remote::complaints::decide;
+        UNIT, [SHARE_HOLDER], ARCHIVE, [];
+    28 Release 1: Release(body: Release) => remote::releases::decide;
+        ELECTION, [SHARE_HOLDER], ARCHIVE, [];
 }
 
 impl Row {

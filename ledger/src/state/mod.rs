@@ -135,6 +135,9 @@ pub struct State {
     /// without it still load.
     #[n(27)]
     pub(crate) steps_back: Option<Vec<StepBack>>,
+    /// The holders, proofs and releases of the remote totals, from the first Holders record on.
+    #[n(28)]
+    pub(crate) remote: Option<crate::rules::remote::RemoteTotals>,
     /// Territorial tables and appeals (rules version 4).
     #[n(30)]
     pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,

@@ -1,5 +1,7 @@
 //! Renders the public bodies of records as JSON, for people and scripts. Only the encoded bytes are authoritative.
 
+mod remote;
+
 use serde::Serialize;
 use serde_json::{Value, json};
 use tamga_ledger::codec::{self, CodecError};
@@ -50,6 +52,10 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
             read(body, |closure: &UnitClosure| json!({ "reason": ClosureReason::from_number(closure.reason) }))
         }
         Kind::Statement => read(body, statement),
+        Kind::Holders => read(body, remote::holders),
+        Kind::CellProof => read(body, remote::cell_proof),
+        Kind::ShareComplaint => read(body, remote::share_complaint),
+        Kind::Release => read(body, remote::release),
     }
 }
 

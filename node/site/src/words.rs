@@ -219,6 +219,10 @@ named! {
         RefusalSummary: "Summary of refusals";
         UnitClosure: "Station closed by the commission";
         Statement: "Statement";
+        Holders: "Holders appointed";
+        CellProof: "Proof of hidden counts";
+        ShareComplaint: "Complaint about a share";
+        Release: "Release of remote totals";
     }
     phase(Phase) {
         Open: "opened";

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use tamga_ledger::judge::NewLeaf;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::tree::{
     Blake3Tree, Hash, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, TreeSize, encode_bundle, tile_root,
 };
@@ -25,9 +26,11 @@ pub struct Copy {
 impl Copy {
     /// These leaves, which nobody has published yet.
     pub fn of(leaves: &[NewLeaf]) -> Self {
+        // Nodes never publish the encrypted shares of a CellProof.
+        let body = |leaf: &NewLeaf| if leaf.kind == Kind::CellProof { Vec::new() } else { leaf.confidential.clone() };
         Self {
             entries: leaves.iter().map(|leaf| leaf.entry.clone()).collect(),
-            bodies: leaves.iter().map(|leaf| leaf.confidential.clone()).collect(),
+            bodies: leaves.iter().map(body).collect(),
             ..Self::default()
         }
     }

@@ -129,6 +129,8 @@ impl AnomalyKind {
             FlagCode::SoftRelationBroken
             | FlagCode::UnitNotOpen
             | FlagCode::RemoteTotalReopened
+            | FlagCode::ShareInvalid
+            | FlagCode::SecondRelease
             | FlagCode::CopyOfOtherVersion
             | FlagCode::Transcribed
             | FlagCode::RecountNotOrdered => Self::OtherFlagged,

@@ -55,6 +55,14 @@ crate::numbered! {
         UnitClosure = 23,
         /// A key holder's statement about itself. Requires rules version 2.
         Statement = 24,
+        /// Names the holders of the shares of hidden cells. Requires rules version 4.
+        Holders = 25,
+        /// Proves a unit's hidden cells valid, and carries their encrypted shares. Requires rules version 4.
+        CellProof = 26,
+        /// A holder's evidence that its share is invalid. Requires rules version 4.
+        ShareComplaint = 27,
+        /// A holder's step towards opening the totals of hidden cells. Requires rules version 4.
+        Release = 28,
     }
 }
 
@@ -71,6 +79,7 @@ impl Kind {
     pub const fn rules_of(self, version: u16) -> Option<u32> {
         match (self, version) {
             (Self::UnitClosure | Self::Statement, 1) | (Self::Seal, 2) => Some(2),
+            (Self::Holders | Self::CellProof | Self::ShareComplaint | Self::Release, 1) => Some(4),
             (Self::KeyRevocation | Self::SummaryTable, 2) => Some(4),
             (_, 1) => Some(1),
             _ => None,
@@ -82,6 +91,7 @@ impl Kind {
     pub const fn confidential_class(self) -> Option<ConfidentialClass> {
         match self {
             Self::Identification => Some(ConfidentialClass::UntilVotingSeal),
+            Self::CellProof => Some(ConfidentialClass::Shares),
             _ => None,
         }
     }
@@ -95,9 +105,11 @@ pub enum ConfidentialClass {
     UntilVotingSeal = 1,
     /// Class C: visible to the commission and to courts.
     CommissionAndCourt = 2,
+    /// Class S: encrypted shares. Nodes serve each ciphertext only to its holder, and never publish it.
+    Shares = 3,
 }
 
-/// Maximum size of a confidential body.
+/// Maximum size of a confidential body, except in class S ([`crate::submission::SHARES_BYTES_MAX`]).
 pub const CONFIDENTIAL_BYTES_MAX: usize = 16 * 1024;
 
 /// The body of a record of a particular kind.

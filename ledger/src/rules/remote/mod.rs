@@ -1,0 +1,96 @@
+//! The remote totals under rules version 4: proven cells, their shares, and the releases that open only sums.
+//!
+//! A station follows its hand protocol with CellProof records, which prove each hidden cell valid and carry one
+//! encrypted share for each holder. After voting, the holders fix a set of cells on the ledger, and each publishes the
+//! sum of its shares over that set. docs/reference/remote-totals.md specifies the rules, and [`crate::hidden`] has the
+//! cryptography.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `holders` | the Holders record and the holders' key test |
+//! | `proofs` | the CellProof record, and which cells are proven |
+//! | `complaints` | the ShareComplaint record |
+//! | `sets` | which cells a release may cover |
+//! | `releases` | the Release record: propose, approve, sum |
+
+pub(super) mod complaints;
+pub(super) mod holders;
+mod pending;
+pub(super) mod proofs;
+pub(super) mod releases;
+mod sets;
+
+pub use complaints::ShareComplaint;
+pub use holders::{Holder, Holders, RecordedHolders};
+pub use proofs::{CELL_PROOFS_MAX, CellProof, CellStatus, HiddenCell, ProofCheck, RecordedProof};
+pub use releases::{OpenedTotal, PROPOSALS_MAX, Proposal, Release, ReleaseItem, ReleaseStep, TotalRelease};
+pub use sets::{CHANGED_STATIONS_MIN, RELEASES_MAX, ReleaseSet, ReleasedCell};
+
+use super::Content;
+use super::denial::Denial;
+use crate::hidden::HiddenError;
+use crate::record::UnitId;
+use crate::state_cache::packed;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The part of the judging state that belongs to the remote totals. It exists from the first Holders record on.
+#[derive(Debug, Clone, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct RemoteTotals {
+    #[n(0)]
+    holders: RecordedHolders,
+    /// Every accepted proof of each unit, oldest first. A release may still refer to one that was replaced.
+    #[n(1)]
+    proofs: BTreeMap<UnitId, Shared<Vec<RecordedProof>>>,
+    /// Proposals and releases by constituency.
+    #[n(2)]
+    totals: BTreeMap<u32, Shared<releases::Total>>,
+}
+
+/// A value that clones of the state share until one of them changes it. A country's proofs and sets take about 20 MB.
+#[derive(Debug, Clone, Default)]
+struct Shared<T>(Arc<T>);
+
+impl<T: Clone> Shared<T> {
+    fn make_mut(&mut self) -> &mut T {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+impl<C, T: Encode<C>> Encode<C> for Shared<T> {
+    fn encode<W: minicbor::encode::Write>(
+        &self,
+        encoder: &mut minicbor::Encoder<W>,
+        context: &mut C,
+    ) -> Result<(), minicbor::encode::Error<W::Error>> {
+        packed::arc::encode(&self.0, encoder, context)
+    }
+}
+
+impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for Shared<T> {
+    fn decode(decoder: &mut minicbor::Decoder<'b>, context: &mut C) -> Result<Self, minicbor::decode::Error> {
+        packed::arc::decode(decoder, context).map(Self)
+    }
+}
+
+impl Content {
+    /// Returns whether this body contains a holder's share or sum, which only an accepted record may publish.
+    #[must_use]
+    pub fn discloses_shares(&self) -> bool {
+        match self {
+            Self::ShareComplaint(_) => true,
+            Self::Release(release) => release.items.iter().any(|item| !item.sum.is_empty()),
+            _ => false,
+        }
+    }
+}
+
+/// Rejects a record because of the field that `error` names, or because of `otherwise` if it names none.
+const fn deny_field(error: HiddenError, otherwise: &'static str) -> Denial {
+    match error {
+        HiddenError::Malformed(field) => Denial::field(field),
+        _ => Denial::field(otherwise),
+    }
+}

@@ -1,0 +1,363 @@
+//! Release records, with which the holders open the totals of hidden cells.
+//!
+//! A holder's sum is a disclosure by itself, because a dishonest holder can complete it. So the set of cells is fixed
+//! on the ledger before any sum leaves a holder: a proposal freezes it, enough approvals make it a release, and only
+//! then are sums accepted. A record takes one step for any number of constituencies, and is judged as a whole.
+
+use super::sets::ReleaseSet;
+use crate::hidden::{Sharing, SummedShare, interpolate};
+use crate::ids::{Digest, Maybe};
+use crate::record::{Scope, UnitId};
+use crate::rules::denial::{Denial, require};
+use crate::rules::seals::Stage;
+use crate::rules::{Context, Decision, accept};
+use crate::state::State;
+use crate::verdict::{Flag, FlagCode, Refusal};
+use minicbor::{Decode, Encode};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The maximum number of proposals by one holder for one constituency.
+pub const PROPOSALS_MAX: u8 = 16;
+
+/// One holder's step towards opening totals. Scope: the election; signed by that holder.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Release {
+    /// A [`ReleaseStep`], as a number.
+    #[n(0)]
+    pub step: u8,
+    /// At least one item, in ascending order of constituency.
+    #[n(1)]
+    pub items: Vec<ReleaseItem>,
+}
+
+body!(Release, Release);
+
+tamga_proof::numbered! {
+    /// The steps of a release.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum ReleaseStep: u8 {
+        /// Freezes the set of cells that can be released now.
+        Propose = 1,
+        /// Agrees to a proposed set.
+        Approve = 2,
+        /// Publishes the holder's sum of shares over a released set.
+        Sum = 3,
+    }
+}
+
+/// A step for one constituency.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct ReleaseItem {
+    /// The constituency.
+    #[n(0)]
+    pub constituency: u32,
+    /// The digest of the set. Empty in a proposal, because the rules determine that set.
+    #[n(1)]
+    pub set: Maybe<Digest>,
+    /// The bytes of the holder's [`SummedShare`]. Empty in a proposal or an approval.
+    #[cbor(n(2), with = "minicbor::bytes")]
+    pub sum: Vec<u8>,
+}
+
+/// A frozen set that does not have enough approvals yet.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct Proposal {
+    /// The cells.
+    #[n(0)]
+    pub set: ReleaseSet,
+    /// The digest of `set`.
+    #[n(1)]
+    pub digest: Digest,
+    /// The leaf that froze the set.
+    #[n(2)]
+    pub leaf: u64,
+    /// The holders whose pending proposal this is. It lapses when all of them have proposed another set.
+    #[n(3)]
+    pub proposers: BTreeSet<u8>,
+    /// The holders that have approved it.
+    #[n(4)]
+    pub approvals: BTreeSet<u8>,
+}
+
+/// A set that enough holders have approved, so that they may publish their sums.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct TotalRelease {
+    /// The cells.
+    #[n(0)]
+    pub set: ReleaseSet,
+    /// The digest of `set`.
+    #[n(1)]
+    pub digest: Digest,
+    /// The leaf of the approval that reached the threshold.
+    #[n(2)]
+    pub leaf: u64,
+    /// The holders that have approved it, before or after that leaf.
+    #[n(3)]
+    pub approvals: BTreeSet<u8>,
+    /// The total, once enough holders have submitted their sums.
+    #[n(4)]
+    pub opened: Option<OpenedTotal>,
+    /// The sum of the cells' commitments.
+    #[n(5)]
+    sharing: Sharing,
+    /// The accepted sums, by holder.
+    #[n(6)]
+    sums: BTreeMap<u8, SummedShare>,
+}
+
+impl TotalRelease {
+    /// Returns whether this holder's sum has been accepted.
+    #[must_use]
+    pub fn has_sum_of(&self, holder: u8) -> bool {
+        self.sums.contains_key(&holder)
+    }
+}
+
+/// The counts of all cells in a release.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct OpenedTotal {
+    /// The leaf of the sum that reached the threshold.
+    #[n(0)]
+    pub leaf: u64,
+    /// The counts by ballot position.
+    #[n(1)]
+    pub counts: Vec<u64>,
+}
+
+/// The proposals and releases of one constituency.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+#[cbor(array)]
+pub(super) struct Total {
+    #[n(0)]
+    pending: Vec<Proposal>,
+    #[n(1)]
+    releases: Vec<TotalRelease>,
+    /// The number of accepted proposals, by holder.
+    #[n(2)]
+    proposals_made: BTreeMap<u8, u8>,
+}
+
+impl Total {
+    pub(super) fn drop_proposals_using(&mut self, unit: UnitId, proof_leaf: u64) {
+        self.pending.retain(|proposal| proposal.set.cell(unit).is_none_or(|cell| cell.proof_leaf != proof_leaf));
+    }
+
+    fn add_proposal(&mut self, holder: u8, set: ReleaseSet, digest: Digest, leaf: u64) {
+        *self.proposals_made.entry(holder).or_default() += 1;
+        for proposal in &mut self.pending {
+            proposal.proposers.remove(&holder);
+        }
+        if let Some(same) = self.pending.iter_mut().find(|proposal| proposal.digest == digest) {
+            same.proposers.insert(holder);
+        } else {
+            let proposers = BTreeSet::from([holder]);
+            self.pending.push(Proposal { set, digest, leaf, proposers, approvals: BTreeSet::new() });
+        }
+        self.pending.retain(|proposal| !proposal.proposers.is_empty());
+    }
+
+    /// Records an approval. If it reaches the threshold, all pending proposals end and the approved one is returned.
+    fn add_approval(&mut self, holder: u8, digest: Digest, threshold: u8) -> Option<Proposal> {
+        if let Some(release) = self.release_mut(digest) {
+            release.approvals.insert(holder);
+            return None;
+        }
+        let proposal = self.pending.iter_mut().find(|proposal| proposal.digest == digest)?;
+        proposal.approvals.insert(holder);
+        if proposal.approvals.len() < usize::from(threshold) {
+            return None;
+        }
+        std::mem::take(&mut self.pending).into_iter().find(|proposal| proposal.digest == digest)
+    }
+
+    fn release_mut(&mut self, digest: Digest) -> Option<&mut TotalRelease> {
+        self.releases.iter_mut().find(|release| release.digest == digest)
+    }
+}
+
+impl State {
+    /// Returns a constituency's pending proposals, oldest first.
+    #[must_use]
+    pub fn proposals(&self, constituency: u32) -> &[Proposal] {
+        self.total(constituency).map_or(&[], |total| total.pending.as_slice())
+    }
+
+    /// Returns a constituency's releases, oldest first.
+    #[must_use]
+    pub fn total_releases(&self, constituency: u32) -> &[TotalRelease] {
+        self.total(constituency).map_or(&[], |total| total.releases.as_slice())
+    }
+
+    /// Returns the cells and counts of a constituency's latest release that has been opened.
+    #[must_use]
+    pub fn opened_total(&self, constituency: u32) -> Option<(&ReleaseSet, &OpenedTotal)> {
+        let mut releases = self.total_releases(constituency).iter().rev();
+        releases.find_map(|release| Some((&release.set, release.opened.as_ref()?)))
+    }
+
+    /// Checks that voting is sealed and that every embargo has ended at `time_ms`.
+    ///
+    /// # Errors
+    /// [`Refusal::ReleasePremature`] if not.
+    pub fn may_release(&self, time_ms: u64) -> Result<(), Refusal> {
+        let is_over = self.seal(Stage::Voting).is_some() && !self.is_embargoed(Scope::Election, time_ms);
+        if is_over { Ok(()) } else { Err(Refusal::ReleasePremature) }
+    }
+
+    fn total(&self, constituency: u32) -> Option<&Total> {
+        Some(&self.remote.as_ref()?.totals.get(&constituency)?.0)
+    }
+
+    fn total_mut(&mut self, constituency: u32) -> Option<&mut Total> {
+        Some(self.remote.as_mut()?.totals.entry(constituency).or_default().make_mut())
+    }
+
+    fn find_release(&self, item: &ReleaseItem) -> Option<&TotalRelease> {
+        self.total_releases(item.constituency).iter().find(|release| Some(release.digest) == item.set.0)
+    }
+}
+
+/// The holder that signed a Release record, and the threshold that its step counts towards.
+#[derive(Debug, Clone, Copy)]
+struct Signer {
+    holder: u8,
+    threshold: u8,
+}
+
+pub(in crate::rules) fn decide(state: &State, body: &Release, context: &Context<'_>) -> Decision {
+    let holder = state.check_holder(context.record)?;
+    let step = check_shape(state, body)?;
+    state.may_release(context.time_ms)?;
+    let signer = Signer { holder, threshold: state.holders().ok_or(Refusal::HoldersMissing)?.threshold };
+    match step {
+        ReleaseStep::Propose => decide_proposals(state, &body.items, holder, context.time_ms),
+        ReleaseStep::Approve => decide_approvals(state, &body.items, signer),
+        ReleaseStep::Sum => decide_sums(state, &body.items, signer),
+    }
+}
+
+fn check_shape(state: &State, body: &Release) -> Result<ReleaseStep, Denial> {
+    let step = ReleaseStep::from_number(body.step).ok_or(Denial::field("step"))?;
+    let is_ascending = body.items.is_sorted_by(|one, next| one.constituency < next.constituency);
+    require(!body.items.is_empty() && is_ascending, "items")?;
+    for item in &body.items {
+        require(state.definition.constituency(item.constituency).is_some(), "constituency")?;
+        require(item.set.0.is_none() == (step == ReleaseStep::Propose), "set")?;
+        require(item.sum.is_empty() == (step != ReleaseStep::Sum), "sum")?;
+    }
+    Ok(step)
+}
+
+fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u64) -> Decision {
+    let legal = state.legal_at(time_ms);
+    let mut frozen = Vec::with_capacity(items.len());
+    for item in items {
+        let made = state.total(item.constituency).and_then(|total| total.proposals_made.get(&holder));
+        if made.is_some_and(|made| *made >= PROPOSALS_MAX) {
+            return Err(Refusal::TooManyProposals.into());
+        }
+        let set = state.next_release_set(item.constituency, &legal)?;
+        let digest = set.digest(&state.election_id());
+        let is_repeated = |proposal: &Proposal| proposal.digest == digest && proposal.proposers.contains(&holder);
+        if state.proposals(item.constituency).iter().any(is_repeated) {
+            return Err(Refusal::ReleaseStepRepeated.into());
+        }
+        frozen.push((set, digest));
+    }
+    accept(Vec::new(), move |state, leaf| {
+        for (set, digest) in frozen {
+            if let Some(total) = state.total_mut(set.constituency) {
+                total.add_proposal(holder, set, digest, leaf);
+            }
+        }
+    })
+}
+
+fn decide_approvals(state: &State, items: &[ReleaseItem], signer: Signer) -> Decision {
+    let mut second_releases = 0;
+    for item in items {
+        let proposal = state.proposals(item.constituency).iter().find(|proposal| Some(proposal.digest) == item.set.0);
+        // Holders work at the same time, so an approval may arrive after the threshold was reached.
+        let released = state.find_release(item).map(|release| &release.approvals);
+        let approvals = proposal.map(|proposal| &proposal.approvals).or(released).ok_or(Refusal::ReleaseSetUnknown)?;
+        if approvals.contains(&signer.holder) {
+            return Err(Refusal::ReleaseStepRepeated.into());
+        }
+        let is_decisive = proposal.is_some() && approvals.len() + 1 == usize::from(signer.threshold);
+        second_releases += u64::from(is_decisive && !state.total_releases(item.constituency).is_empty());
+    }
+    let flag = (second_releases > 0).then(|| Flag::with(FlagCode::SecondRelease, second_releases));
+    let approved: Vec<_> = items.iter().filter_map(|item| Some((item.constituency, item.set.0?))).collect();
+    accept(flag.into_iter().collect(), move |state, leaf| {
+        for (constituency, digest) in approved {
+            approve(state, constituency, digest, signer, leaf);
+        }
+    })
+}
+
+fn approve(state: &mut State, constituency: u32, digest: Digest, signer: Signer, leaf: u64) {
+    let Some(total) = state.total_mut(constituency) else { return };
+    let Some(Proposal { set, approvals, .. }) = total.add_approval(signer.holder, digest, signer.threshold) else {
+        return;
+    };
+    let cells = set.cells.iter().filter_map(|cell| state.cell_proof(cell.unit, cell.proof_leaf)?.cell(constituency));
+    // Verified cells always add up. If they did not, no sum would match the empty sharing.
+    let sharing = Sharing::sum(signer.threshold, cells.map(|cell| &cell.sharing)).unwrap_or(Sharing(Vec::new()));
+    if let Some(total) = state.total_mut(constituency) {
+        total.releases.push(TotalRelease {
+            set,
+            digest,
+            leaf,
+            approvals,
+            opened: None,
+            sharing,
+            sums: BTreeMap::new(),
+        });
+    }
+}
+
+fn decide_sums(state: &State, items: &[ReleaseItem], signer: Signer) -> Decision {
+    let mut checked = Vec::with_capacity(items.len());
+    for item in items {
+        let release = state.find_release(item).ok_or(Refusal::ReleaseSetUnknown)?;
+        if release.has_sum_of(signer.holder) {
+            return Err(Refusal::ReleaseStepRepeated.into());
+        }
+        let sum = SummedShare(item.sum.clone());
+        let positions = state.positions_of(item.constituency);
+        sum.verify(signer.holder, positions, &release.sharing).map_err(|_| Refusal::SumInvalid)?;
+        let counts = complete_total(release, &sum, signer)?;
+        checked.push((item.constituency, release.digest, sum, counts));
+    }
+    accept(Vec::new(), move |state, leaf| {
+        for (constituency, digest, sum, counts) in checked {
+            let Some(release) = state.total_mut(constituency).and_then(|total| total.release_mut(digest)) else {
+                continue;
+            };
+            release.sums.insert(signer.holder, sum);
+            if let Some(counts) = counts {
+                release.opened = Some(OpenedTotal { leaf, counts });
+            }
+        }
+    })
+}
+
+/// Returns the total's counts if `sum` is the one that reaches the threshold.
+fn complete_total(release: &TotalRelease, sum: &SummedShare, signer: Signer) -> Result<Option<Vec<u64>>, Refusal> {
+    if release.sums.len() + 1 != usize::from(signer.threshold) {
+        return Ok(None);
+    }
+    let earlier = release.sums.iter().map(|(holder, sum)| (*holder, sum));
+    let sums: Vec<_> = earlier.chain([(signer.holder, sum)]).collect();
+    let (counts, _) = interpolate(&release.sharing, &sums).map_err(|_| Refusal::SumInvalid)?;
+    Ok(Some(counts.as_slice().to_vec()))
+}

@@ -1,0 +1,241 @@
+//! Which cells a release may cover.
+//!
+//! Anyone can subtract two totals, so the difference between two releases is as public as the releases themselves. The
+//! signs in a difference also separate what was added from what was removed. Each of these groups must therefore be
+//! large enough by itself. The rules apply these tests to the ledger, and each holder applies them to its own journal.
+
+use super::proofs::{CellStatus, HiddenCell};
+use crate::codec;
+use crate::ids::{Digest, ElectionId};
+use crate::record::UnitId;
+use crate::rules::acts::Legal;
+use crate::state::State;
+use crate::verdict::Refusal;
+use itertools::{EitherOrBoth, Itertools as _};
+use minicbor::{Decode, Encode};
+
+/// The maximum number of releases of one constituency's total.
+pub const RELEASES_MAX: usize = 2;
+
+/// The minimum number of stations among the cells that a second release adds, and among those that it removes.
+pub const CHANGED_STATIONS_MIN: usize = 3;
+
+/// A cell as it was when a set was frozen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct ReleasedCell {
+    /// The unit.
+    #[n(0)]
+    pub unit: UnitId,
+    /// The number of ballots.
+    #[n(1)]
+    pub ballots: u32,
+    /// The encoded commitment to the counts.
+    #[n(2)]
+    pub commitment: Digest,
+    /// The leaf of the CellProof whose shares are summed.
+    #[n(3)]
+    pub proof_leaf: u64,
+}
+
+impl ReleasedCell {
+    /// Returns whether the cell in force still has these ballots and this commitment.
+    #[must_use]
+    pub fn matches(&self, in_force: &HiddenCell) -> bool {
+        self.ballots == in_force.ballots && self.commitment == in_force.commitment
+    }
+
+    fn has_same_counts(&self, other: &Self) -> bool {
+        self.ballots == other.ballots && self.commitment == other.commitment
+    }
+
+    fn from_proven(cell: &HiddenCell) -> Option<Self> {
+        let proof_leaf = cell.proof_leaf.filter(|_| cell.status == CellStatus::Proven)?;
+        Some(Self { unit: cell.unit, ballots: cell.ballots, commitment: cell.commitment, proof_leaf })
+    }
+}
+
+/// The cells of one constituency that a release adds up.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct ReleaseSet {
+    /// The constituency.
+    #[n(0)]
+    pub constituency: u32,
+    /// The cells, in ascending order of unit.
+    #[n(1)]
+    pub cells: Vec<ReleasedCell>,
+}
+
+impl ReleaseSet {
+    /// Returns the digest that holders approve: the BLAKE3 hash (context `tamga 2025 release set v1`) of the election
+    /// id and the encoded set.
+    #[must_use]
+    pub fn digest(&self, election: &ElectionId) -> Digest {
+        let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 release set v1");
+        Digest(*hasher.update(&election.0).update(&codec::encode(self)).finalize().as_bytes())
+    }
+
+    /// Returns the number of ballots in all cells.
+    #[must_use]
+    pub fn ballots(&self) -> u64 {
+        self.cells.iter().map(|cell| u64::from(cell.ballots)).sum()
+    }
+
+    /// Returns a unit's cell, if the set has one.
+    #[must_use]
+    pub fn cell(&self, unit: UnitId) -> Option<&ReleasedCell> {
+        self.cells.get(self.cells.binary_search_by_key(&unit, |cell| cell.unit).ok()?)
+    }
+
+    /// Pairs this set's cells with those of `later` by unit.
+    fn pair_with<'s>(&'s self, later: &'s Self) -> impl Iterator<Item = EitherOrBoth<&'s ReleasedCell>> {
+        self.cells.iter().merge_join_by(&later.cells, |old, new| old.unit.cmp(&new.unit))
+    }
+}
+
+/// How a set differs from an earlier one.
+#[derive(Debug, Default)]
+struct Difference {
+    added: Vec<ReleasedCell>,
+    removed: Vec<ReleasedCell>,
+    /// Whether a unit has different counts in the two sets. The versions may differ by a single ballot, so such a cell
+    /// hides nothing and belongs to neither group.
+    has_corrections: bool,
+}
+
+impl Difference {
+    fn new(earlier: &ReleaseSet, later: &ReleaseSet) -> Self {
+        let mut difference = Self::default();
+        for pair in earlier.pair_with(later) {
+            match pair {
+                EitherOrBoth::Left(old) => difference.removed.push(*old),
+                EitherOrBoth::Right(new) => difference.added.push(*new),
+                EitherOrBoth::Both(old, new) => difference.has_corrections |= !old.has_same_counts(new),
+            }
+        }
+        difference
+    }
+
+    fn is_empty(&self) -> bool {
+        self.added.is_empty() && self.removed.is_empty() && !self.has_corrections
+    }
+}
+
+impl State {
+    /// Returns the set that a proposal would freeze now, under the acts in `legal`. It does not check that voting is
+    /// over; [`may_release`](Self::may_release) does.
+    ///
+    /// # Errors
+    /// [`Refusal::ReleaseTooSmall`] if there is nothing that can be released safely, and [`Refusal::ReleasesExhausted`]
+    /// after the second release.
+    pub fn next_release_set(&self, constituency: u32, legal: &Legal) -> Result<ReleaseSet, Refusal> {
+        let releases = self.total_releases(constituency);
+        if releases.len() >= RELEASES_MAX {
+            return Err(Refusal::ReleasesExhausted);
+        }
+        let first = releases.first().map(|release| &release.set);
+        let countable = self.countable_cells(constituency, legal, first);
+        let set = match first {
+            Some(first) => self.apply_safe_changes(first, &countable)?,
+            None => countable,
+        };
+        self.check_set_size(&set)?;
+        Ok(set)
+    }
+
+    /// Checks that a holder may sum `next`, given the sets that its own journal says it has summed. Sets of other
+    /// constituencies are ignored. A holder cannot rely on the ledger for this, because a new cluster epoch may have
+    /// dropped an earlier release.
+    ///
+    /// # Errors
+    /// [`Refusal::ReleaseTooSmall`] or [`Refusal::ReleasesExhausted`].
+    pub fn check_against_journal(&self, journal: &[ReleaseSet], next: &ReleaseSet) -> Result<(), Refusal> {
+        let mut distinct: Vec<&ReleaseSet> = Vec::new();
+        for set in journal.iter().filter(|set| set.constituency == next.constituency) {
+            // The same total again discloses nothing new.
+            if Difference::new(set, next).is_empty() {
+                return Ok(());
+            }
+            if !distinct.iter().any(|seen| Difference::new(seen, set).is_empty()) {
+                distinct.push(set);
+            }
+        }
+        if distinct.len() >= RELEASES_MAX {
+            return Err(Refusal::ReleasesExhausted);
+        }
+        self.check_set_size(next)?;
+        let is_safe = |earlier: &&ReleaseSet| {
+            let Difference { added, removed, has_corrections } = Difference::new(earlier, next);
+            let is_safe_group = |group: &[ReleasedCell]| {
+                (group.is_empty() && !has_corrections) || self.is_large_group(next.constituency, group)
+            };
+            is_safe_group(&added) && is_safe_group(&removed)
+        };
+        if distinct.iter().all(is_safe) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
+    }
+
+    /// Returns whether somebody outside the station already knows, or may know, the counts of this cell. Such a cell
+    /// hides nothing in a sum, so it does not count towards any minimum.
+    #[must_use]
+    pub fn is_cell_known(&self, unit: UnitId, constituency: u32) -> bool {
+        let is_shown = self.has_shown_counts(unit) && self.definition.shown_constituency(unit.station) == constituency;
+        is_shown
+            || self.was_transcribed(unit)
+            || self.cell_proofs(unit).any(|proof| proof.complaint.is_some() && proof.cell(constituency).is_some())
+    }
+
+    /// Returns the proven cells of the units that are neither annulled nor blocked. A cell that is unchanged since the
+    /// `first` release stays countable after a complaint, because its counts are still valid.
+    fn countable_cells(&self, constituency: u32, legal: &Legal, first: Option<&ReleaseSet>) -> ReleaseSet {
+        let is_counted = |unit: &UnitId| {
+            !legal.is_annulled(*unit) && self.hand_protocol(*unit).is_some_and(|protocol| !protocol.blocked)
+        };
+        let countable = |unit: UnitId| {
+            let cell = self.hidden_cell_in_force(unit, constituency)?;
+            ReleasedCell::from_proven(&cell).or_else(|| first?.cell(unit).filter(|old| old.matches(&cell)).copied())
+        };
+        let cells = self.units.keys().copied().filter(is_counted).filter_map(countable).collect();
+        ReleaseSet { constituency, cells }
+    }
+
+    /// Returns the first release's set with those changes towards `countable` that disclose no cell.
+    fn apply_safe_changes(&self, first: &ReleaseSet, countable: &ReleaseSet) -> Result<ReleaseSet, Refusal> {
+        let difference = Difference::new(first, countable);
+        let may_add = self.is_large_group(first.constituency, &difference.added);
+        let may_remove = self.is_large_group(first.constituency, &difference.removed);
+        if !may_add && !may_remove {
+            return Err(Refusal::ReleaseTooSmall);
+        }
+        let choose = |pair: EitherOrBoth<&ReleasedCell>| match pair {
+            EitherOrBoth::Left(old) => (!may_remove).then_some(*old),
+            EitherOrBoth::Right(new) => may_add.then_some(*new),
+            EitherOrBoth::Both(old, new) if old.has_same_counts(new) || (may_add && may_remove) => Some(*new),
+            EitherOrBoth::Both(old, _) => Some(*old),
+        };
+        let cells = first.pair_with(countable).filter_map(choose).collect();
+        Ok(ReleaseSet { constituency: first.constituency, cells })
+    }
+
+    fn check_set_size(&self, set: &ReleaseSet) -> Result<(), Refusal> {
+        let ballots = self.unknown_cells(set.constituency, &set.cells).map(|cell| u64::from(cell.ballots)).sum();
+        if ballots > 0 && self.may_show(ballots) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
+    }
+
+    /// Returns whether the sum of these cells, which are in ascending order of unit, may become public as a difference.
+    fn is_large_group(&self, constituency: u32, cells: &[ReleasedCell]) -> bool {
+        let unknown = || self.unknown_cells(constituency, cells);
+        unknown().map(|cell| cell.unit.station).dedup().count() >= CHANGED_STATIONS_MIN
+            && self.may_show(unknown().map(|cell| u64::from(cell.ballots)).sum())
+    }
+
+    fn unknown_cells<'c>(
+        &self,
+        constituency: u32,
+        cells: &'c [ReleasedCell],
+    ) -> impl Iterator<Item = &'c ReleasedCell> {
+        cells.iter().filter(move |cell| !self.is_cell_known(cell.unit, constituency))
+    }
+}
