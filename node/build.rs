@@ -3,11 +3,12 @@
 use prost::Message as _;
 use std::path::PathBuf;
 
-const FILES: [&str; 5] = [
+const FILES: [&str; 6] = [
     "tamga/v1/peer.proto",
     "tamga/v1/reading.proto",
     "tamga/v1/receipts.proto",
     "tamga/v1/repair.proto",
+    "tamga/v1/shares.proto",
     "tamga/v1/submission.proto",
 ];
 

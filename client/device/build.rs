@@ -6,7 +6,8 @@ use std::path::PathBuf;
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=../../node/proto/tamga/v1");
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
-    let files = ["tamga/v1/submission.proto", "tamga/v1/reading.proto", "tamga/v1/receipts.proto"];
+    let files =
+        ["tamga/v1/submission.proto", "tamga/v1/reading.proto", "tamga/v1/receipts.proto", "tamga/v1/shares.proto"];
     let descriptors = protox::compile(files, ["../../node/proto"])?;
     tonic_prost_build::configure().bytes(".").build_server(false).compile_fds(descriptors.clone())?;
     let server = out.join("server");

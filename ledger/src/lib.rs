@@ -16,7 +16,7 @@
 //! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, form relations, authentication |
 //! | cryptography | [`hidden`] | proofs of hidden cells, and the holders' shares |
 //! | rules | [`rules`], [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | kinds, verdicts, results |
-//! | messages | [`batch`], [`inquiry`], [`reservation`] | messages between nodes, and requests from devices |
+//! | messages | [`batch`], [`inquiry`], [`reservation`], [`share_request`] | messages between nodes, and to them |
 //! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | ledger files, the saved judging state, audits |
 //! | files for a court | [`court`], [`evidence`] | proofs of a unit's records, and of a signer's misbehaviour |
 //!
@@ -39,6 +39,7 @@ pub mod judge;
 pub mod kinds;
 pub mod reservation;
 pub mod rules;
+pub mod share_request;
 pub mod shelf;
 pub mod state;
 pub mod state_cache;

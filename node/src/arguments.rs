@@ -167,6 +167,9 @@ pub(crate) enum Command {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
+        /// Erase the encrypted shares of hidden cells instead of the voters' tags.
+        #[arg(long)]
+        shares: bool,
     },
     /// Repair a node whose disk is damaged from the other nodes, which must be running while this one is stopped. Nothing is
     /// taken over that is not proven; damaged files are moved aside, not deleted.

@@ -36,7 +36,7 @@ use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_ledger::trust::Trust;
 use tamga_node::config::{Config, Log, LogFormat};
 use tamga_node::core::CoreError;
-use tamga_node::erase::{erase, not_erased};
+use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
 use tamga_node::keys::{LoadedIdentity, Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_node::listeners::TcpNetwork;
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation, read_genesis};
@@ -128,7 +128,7 @@ fn main() -> ExitCode {
         Command::CheckGenesis { config, id, passphrase } => check_genesis(&config, &id, &passphrase.source()),
         Command::KeygenOrganisation { out, protection } => keygen_organisation(&out, &protection),
         Command::Fsck { dir } => check_ledger(&dir),
-        Command::Erase { config } => erase_bodies(&config),
+        Command::Erase { config, shares } => erase_bodies(&config, shares),
         Command::Repair { config, dry_run, json, passphrase } => {
             repair_node(&config, dry_run, json, passphrase.source())
         }
@@ -519,10 +519,14 @@ fn make_organisation_keys(out: &Path, protected: &KeyProtection) -> Result<Gener
     Ok(organisation)
 }
 
-fn erase_bodies(path: &Path) -> Result<(), Failure> {
+fn erase_bodies(path: &Path, shares: bool) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
-    let bytes = erase(Arc::new(OsDisk), &config.data_dir).map_err(|error| failure(FAILED)(&error))?;
+    let erase_class = if shares { erase_shares } else { erase };
+    let bytes = erase_class(Arc::new(OsDisk), &config.data_dir).map_err(|error| failure(FAILED)(&error))?;
     println!("erased {bytes} bytes of confidential bodies; entries, trees and checkpoints are as they were");
+    if holds_shares(&OsDisk, &config.data_dir) {
+        println!("NOT erased: the encrypted shares of hidden cells; erase them with --shares");
+    }
     for path in not_erased(&OsDisk, &config.data_dir) {
         if path.ends_with("evidence") {
             println!("NOT erased, may hold some of them: {}; delete it once no court needs it", path.display());

@@ -6,6 +6,7 @@ use super::error::DeviceError;
 use crate::pin;
 use crate::proto::reading_client::ReadingClient;
 use crate::proto::receipts_client::ReceiptsClient;
+use crate::proto::shares_client::SharesClient;
 use crate::proto::submission_client::SubmissionClient;
 use http::Uri;
 use hyper_util::rt::TokioIo;
@@ -52,6 +53,7 @@ pub(super) struct NodeChannel {
     pub(super) submission: SubmissionClient<Channel>,
     pub(super) reading: ReadingClient<Channel>,
     pub(super) receipts: ReceiptsClient<Channel>,
+    pub(super) shares: SharesClient<Channel>,
 }
 
 impl NodeChannel {
@@ -92,6 +94,7 @@ impl NodeChannel {
             answering: Answering::new(node, keys.promise_key),
             submission: SubmissionClient::new(channel.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             receipts: ReceiptsClient::new(channel.clone()),
+            shares: SharesClient::new(channel.clone()),
             reading: ReadingClient::new(channel).max_decoding_message_size(RECEIPT_BYTES_MAX + HISTORY_BYTES_MAX),
         })
     }

@@ -210,8 +210,9 @@ impl DeviceClient {
 
 pub(super) fn outgoing(submission: &Submission) -> Result<Outgoing, DeviceError> {
     let bytes = Bytes::from(submission.to_bytes());
-    if bytes.len() > SUBMISSION_BYTES_MAX {
-        return Err(DeviceError::TooLong { bytes: bytes.len(), max: SUBMISSION_BYTES_MAX });
+    // Only a large submission is worth parsing for the limit of its kind.
+    if bytes.len() > SUBMISSION_BYTES_MAX && bytes.len() > submission.bytes_max() {
+        return Err(DeviceError::TooLong { bytes: bytes.len(), max: submission.bytes_max() });
     }
     Ok(Outgoing { bytes, id: submission.signed.id() })
 }

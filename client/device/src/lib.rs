@@ -19,6 +19,7 @@
 //! | `receipts` | fetches receipts, singly or in batches |
 //! | `stream` | [`SubmitStream`]: many submissions in flight on one stream, with failover |
 //! | `inquire` | sends a signed inquiry about whether a voter has been admitted |
+//! | `shares` | fetches a holder's encrypted shares |
 //! | `missing` | finds out whose signatures are holding up publication |
 //! | `answer` | verifies the nodes' answers |
 //! | `promises` | [`PromiseBook`]: stores each promise until it is fulfilled or has become evidence of a breach |
@@ -41,6 +42,7 @@ mod missing;
 pub mod pin;
 mod promises;
 mod receipts;
+mod shares;
 mod spool;
 mod stream;
 mod submit;
@@ -54,6 +56,7 @@ pub use error::{Attempt, DeviceError};
 pub use inquire::{Question, VerifiedAnswer};
 pub use promises::{Broken, PromiseBook, PromiseBookError};
 pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
+pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};
 pub use stream::SubmitStream;
 

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_ledger::ids::{ElectionId, KeyId, RecordId};
 use tamga_ledger::receipt::VerifiedReceipt;
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
+use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
 /// Largest spool file.
@@ -30,7 +30,7 @@ const MAGIC: &[u8; 8] = b"TSPOOL1\n";
 const HEADER_BYTES: u64 = 40;
 const FRAME_MAGIC: &[u8; 4] = b"TSPF";
 const FRAME_HEAD_BYTES: usize = 13;
-const BODY_BYTES_MAX: usize = SUBMISSION_BYTES_MAX;
+const BODY_BYTES_MAX: usize = LARGE_SUBMISSION_BYTES_MAX;
 const KEPT: u8 = 1;
 const FORGOTTEN: u8 = 2;
 
@@ -69,6 +69,14 @@ pub enum SpoolError {
     /// The spool has reached its maximum size.
     #[error("the spool has reached {SPOOL_BYTES_MAX} bytes; deliver what waits before more is kept")]
     Full,
+    /// The submission exceeds the size limit of its kind, so no node would take it.
+    #[error("the submission has {bytes} bytes, more than the {max} that nodes take")]
+    TooLong {
+        /// The submission's size in bytes.
+        bytes: usize,
+        /// The limit.
+        max: usize,
+    },
     /// An earlier write failed.
     #[error("an earlier write failed; open the spool again")]
     Failed,
@@ -154,6 +162,10 @@ impl Spool {
             return Ok(id);
         }
         let body = submission.to_bytes();
+        // The next open could not read such a frame, and would take it for damage.
+        if body.len() > submission.bytes_max() {
+            return Err(SpoolError::TooLong { bytes: body.len(), max: submission.bytes_max() });
+        }
         if self.end + (FRAME_HEAD_BYTES + body.len()) as u64 > SPOOL_BYTES_MAX {
             self.compact()?;
         }

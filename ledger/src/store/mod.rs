@@ -16,6 +16,7 @@
 //! | `frame`, `scan`, `segments`, `closed`, `mark` | entry segments and the location of each leaf |
 //! | `tiles` | the full tiles of both trees, and the right edges that readers see |
 //! | `confidential`, `archive` | confidential bodies and archived checkpoints |
+//! | `classes` | which body is stored for an entry |
 //! | `layout`, `types`, `error` | file headers and names; public types; errors |
 //!
 //! # Guarantees
@@ -108,6 +109,7 @@
 
 mod archive;
 mod bodies;
+mod classes;
 mod closed;
 mod confidential;
 mod error;
@@ -140,6 +142,7 @@ use self::tiles::TileFiles;
 use self::writer::{Writer, check_batch, size_after};
 
 pub use bodies::Bodies;
+pub use classes::stored_body;
 pub use error::StoreError;
 pub use fsck::fsck;
 pub use reader::StoredTree;

@@ -42,8 +42,8 @@ pub struct NewEntry<'a> {
     pub entry: &'a [u8],
     /// The entry's confidential body, or empty if it has none. At most [`CONFIDENTIAL_BYTES_MAX`] bytes.
     pub confidential: &'a [u8],
-    /// The body's confidentiality class, which selects its file (1 = V, 2 = C, up to [`CLASS_MAX`]). It is ignored if
-    /// there is no body.
+    /// The body's confidentiality class, which selects its file (1 = V, 2 = C, 3 = S, up to [`CLASS_MAX`]). It is
+    /// ignored if there is no body.
     pub class: u8,
 }
 

@@ -57,6 +57,7 @@ fn classify(request: &Request) -> Traffic {
         | "/tamga.v1.Reading/GetReceipt"
         | "/tamga.v1.Reading/GetPolicyHistory"
         | "/tamga.v1.Receipts/GetReceipts"
+        | "/tamga.v1.Shares/GetShares"
         | "/grpc.health.v1.Health/Check"
         | super::inquiry::INQUIRIES => Traffic::Device(DEVICE_REQUEST_BYTES),
         "/grpc.health.v1.Health/Watch" => Traffic::HealthWatch,

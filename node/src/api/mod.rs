@@ -29,11 +29,13 @@
 //! | `grpc` | the gRPC services for authors and readers |
 //! | `submit` | the gRPC call `Submit`, bypassing the router |
 //! | `receipts` | the gRPC service for devices that need many receipts at once |
+//! | `shares` | the gRPC service that gives a holder its encrypted shares |
 //! | `problem` | errors, as RFC 9457 problem documents |
 //!
 //! Invariants:
 //! - Nothing beyond the latest published checkpoint is served.
 //! - Confidential bodies are only served once that checkpoint covers the Voting seal, and only those of class V.
+//!   The exception is a ciphertext of class S, which its own holder may fetch.
 //! - The details of internal failures go to the operator's log, never to the caller.
 
 pub(crate) mod address;
@@ -62,6 +64,7 @@ pub(crate) mod problem;
 mod proofs;
 mod quota;
 mod receipts;
+mod shares;
 pub(crate) mod submit;
 pub(crate) mod tables;
 mod tile_cache;
@@ -98,14 +101,16 @@ use crate::core::{Core, Published, ReceiptError};
 use crate::proto::DESCRIPTORS;
 use crate::proto::reading_server::ReadingServer;
 use crate::proto::receipts_server::ReceiptsServer;
+use crate::proto::shares_server::SharesServer;
 use crate::proto::submission_server::SubmissionServer;
 use crate::server::{Caller, Stop};
 use problem::Problem;
 use tamga_site::moments::Moments;
 use tamga_site::record_index::RecordIndex;
 
-/// The maximum size of an incoming gRPC message: a submission (about 75 KiB) plus framing.
-const REQUEST_BYTES_MAX: usize = 128 * 1024;
+/// The maximum size of an incoming gRPC message: the largest submission (251 KiB) plus framing.
+const REQUEST_BYTES_MAX: usize = 256 * 1024;
+const _: () = assert!(tamga_ledger::submission::LARGE_SUBMISSION_BYTES_MAX + 64 <= REQUEST_BYTES_MAX);
 /// The maximum size of a reader's gRPC message, which holds up to 256 record ids or one address.
 const READ_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// How often the gRPC health status is updated.
@@ -375,6 +380,8 @@ fn services(site: &Arc<Site>) -> Router {
     let mut routes = Routes::new(submission_service(site)).add_service(reading).add_service(receipts).add_service(
         tonic_health::pb::health_server::HealthServer::new(health).max_decoding_message_size(READ_REQUEST_BYTES_MAX),
     );
+    let shares = SharesServer::new(shares::SharesService::new(Arc::clone(site)));
+    routes = routes.add_service(shares.max_decoding_message_size(READ_REQUEST_BYTES_MAX));
     let reflection = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(DESCRIPTORS)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
@@ -414,6 +421,7 @@ async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
         (SubmissionServer::<grpc::SubmissionService>::NAME, is_ready),
         (ReadingServer::<grpc::ReadingService>::NAME, reads),
         (ReceiptsServer::<receipts::ReceiptsService>::NAME, reads),
+        (SharesServer::<shares::SharesService>::NAME, reads),
     ] {
         let status = if serves { ServingStatus::Serving } else { ServingStatus::NotServing };
         reporter.set_service_status(service, status).await;

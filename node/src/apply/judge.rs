@@ -26,6 +26,7 @@ use tamga_ledger::promise::Judged;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{LogPosition as StorePosition, NewEntry};
 use tamga_ledger::submission::{Authentic, Content, Rejection, Submission, authenticate};
+use tamga_ledger::verdict::Verdict;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
 use tokio::sync::mpsc;
@@ -277,8 +278,14 @@ impl Apply {
             }
         };
         let id = *authentic.id();
+        let author = authentic.record().author_key();
         match state.integrate(batch.time_ms, *authentic) {
-            Integrated::Leaf(leaf) => outcome.leaves.push((*leaf, state.time_ms())),
+            Integrated::Leaf(leaf) => {
+                if let Verdict::Refused(refusal) = leaf.verdict {
+                    self.evidence.accuse_holder(author, refusal, &item.0);
+                }
+                outcome.leaves.push((*leaf, state.time_ms()));
+            }
             Integrated::Duplicate { .. } => outcome.duplicates.push(id),
             Integrated::Full => return Err(Fatal::new("the ledger is full")),
         }

@@ -3,6 +3,7 @@
 //! | file | purpose |
 //! |---|---|
 //! | `verify` | verifies signatures once, in parallel, ahead of judging |
+//! | `proofs` | verifies cell proofs once, without holding up identifications |
 //! | `judge` | judges one batch at a time, producing verdicts, leaves and pending checkpoints |
 //! | `ledger`, `lock` | give other components access to the files, the judging state and the published checkpoint |
 //! | `open`, `replay`, `rejudge` | rebuild the judging state from the ledger's files at startup |
@@ -20,6 +21,7 @@ pub(crate) mod judge;
 pub(crate) mod ledger;
 pub(crate) mod lock;
 pub(crate) mod open;
+pub(crate) mod proofs;
 mod rejudge;
 mod replay;
 mod shelving;

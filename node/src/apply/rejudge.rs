@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use futures::future::join_all;
 use tamga_ledger::entry::{Entry, EntryError, Payload};
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::judge::NewLeaf;
@@ -12,8 +13,10 @@ use tamga_ledger::submission::{
     Authentic, Confidential, Rejection, Submission, authenticate_all, authenticate_submission,
 };
 use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 
+use super::proofs::is_cell_proof;
 use super::verify::Keys;
 
 /// Number of verification threads.
@@ -58,13 +61,11 @@ impl Read {
 /// An entry and the result of verifying its signatures. The result is `None` for a stub, which has no signatures.
 pub(crate) type Verified = (Read, Option<Result<Box<Authentic>, Rejection>>);
 
-/// The settings for verifying and re-judging entries.
+/// The settings for verifying and re-judging entries. A body may be missing, but one that is present must match.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rejudge<'a> {
     pub(crate) election: ElectionId,
     pub(crate) blocking: &'a Arc<dyn Blocking>,
-    /// Whether confidential bodies are required.
-    pub(crate) bodies: Confidential,
 }
 
 /// An entry that judging failed to reproduce.
@@ -86,18 +87,44 @@ impl Rejudge<'_> {
             if part.is_empty() {
                 break;
             }
-            let (keys, election, bodies) = (keys.clone(), self.election, self.bodies);
+            let keys = keys.clone();
+            let election = self.election;
             running.push(self.blocking.run(move || -> Vec<Verified> {
                 let due = part.into_iter().map(|read| {
                     let expected = if read.leaf == LeafIndex::ZERO { ElectionId::ZERO } else { election };
                     let submission = read.submission().map(|submission| (submission, expected));
                     (read, submission)
                 });
-                let all = authenticate_all(due, &keys, bodies, keys.chance).into_iter();
+                let all = authenticate_all(due, &keys, Confidential::MayBeWithheld, keys.chance).into_iter();
                 all.map(|(read, result)| (read, result.map(|result| result.map(Box::new)))).collect()
             }));
         }
-        futures::future::join_all(running).await.into_iter().flatten().collect()
+        let verified: Vec<Verified> = join_all(running).await.into_iter().flatten().collect();
+        self.verify_proofs(&verified).await;
+        verified
+    }
+
+    /// Verifies the cell proofs that judging will need, in parallel. Each clone passes its result to the original.
+    async fn verify_proofs(&self, round: &[Verified]) {
+        let mut proofs = Vec::new();
+        for (read, result) in round {
+            let is_needed =
+                matches!(read.entry.verdict, Verdict::Accepted(_) | Verdict::Refused(Refusal::ProofInvalid));
+            if let Some(Ok(proof)) = result
+                && is_cell_proof(proof)
+                && is_needed
+            {
+                proofs.push(proof);
+            }
+        }
+        for group in proofs.chunks(TASKS) {
+            let mut running = Vec::with_capacity(TASKS);
+            for proof in group {
+                let proof = Authentic::clone(proof);
+                running.push(self.blocking.run(move || proof.verify_proof()));
+            }
+            join_all(running).await;
+        }
     }
 
     /// Re-judges one entry and applies it to the state. Returns the entry and the new leaf, which is `None` for a stub.
@@ -114,7 +141,7 @@ impl Rejudge<'_> {
             // The key may have been registered earlier in this round, so verify again.
             Some(_) => {
                 let again = read.submission().ok_or_else(|| differs("its record is not there".to_owned()))?;
-                authenticate_submission(again, &self.election, &&*state, self.bodies).map(Box::new)
+                authenticate_submission(again, &self.election, &&*state, Confidential::MayBeWithheld).map(Box::new)
             }
         };
         let authentic = authentic.map_err(|rejection| differs(rejection.to_string()))?;

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{Confidential as Body, Store};
-use tamga_ledger::submission::{Chance, Confidential};
+use tamga_ledger::submission::Chance;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 use tokio::time::Instant;
@@ -100,7 +101,7 @@ impl Replay<'_> {
     }
 
     const fn rejudge(&self) -> Rejudge<'_> {
-        Rejudge { election: self.election, blocking: self.blocking, bodies: Confidential::MayBeWithheld }
+        Rejudge { election: self.election, blocking: self.blocking }
     }
 
     async fn read_round(&self, from: u64, end: u64) -> Result<Vec<Read>, CoreError> {
@@ -152,6 +153,8 @@ fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<Read>, CoreError>
         let leaf = index(leaf);
         // If the body was erased, the verdict stated in the entry is accepted as is.
         let body = match bodies.read(leaf)? {
+            // No verdict depends on shares, and they would take several times the memory of the round.
+            Body::Kept { class, .. } if class == ConfidentialClass::Shares as u8 => Vec::new(),
             Body::Kept { body, .. } => body,
             Body::None | Body::Erased { .. } => Vec::new(),
         };

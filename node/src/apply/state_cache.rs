@@ -18,6 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::saved::{self, Mark, SavedError, Step};
 use tamga_ledger::shelf::Folder;
@@ -38,6 +39,9 @@ const TICK: Duration = Duration::from_secs(1);
 /// How long a save waits for its size to be published. Waiting lets the replay at startup pass through the published
 /// size and compute the view there.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
+/// A cell proof counts as this many entries towards the next save, because a start has to verify it again. With the
+/// default tuning that leaves 100 proofs, or about four seconds of one core.
+const ENTRIES_PER_PROOF: u64 = 100;
 
 /// The reason a saved state cannot be used at startup.
 #[derive(Debug, thiserror::Error)]
@@ -138,6 +142,7 @@ impl StateSaver {
     pub(crate) async fn run(self: Arc<Self>) -> Result<(), String> {
         let mut tick = interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut saved_proofs = 0;
         loop {
             tokio::select! {
                 _ = tick.tick() => {}
@@ -148,7 +153,11 @@ impl StateSaver {
             self.ledger.check_shelf()?;
             let shelved = self.shelve().await;
             let grown = self.ledger.store.size().get().saturating_sub(self.saver.lock().await.mark.size().get());
-            if grown >= self.context.tuning.save_entries || matches!(shelved, Ok(true)) {
+            let proofs =
+                self.ledger.state.read().counts().by_kind.get(&Kind::CellProof).map_or(0, |all| all.iter().sum());
+            let replay_cost = grown + (proofs - saved_proofs) * ENTRIES_PER_PROOF;
+            if (grown > 0 && replay_cost >= self.context.tuning.save_entries) || matches!(shelved, Ok(true)) {
+                saved_proofs = proofs;
                 self.save(true).await.map_err(|error| error.to_string())?;
             }
             shelved.map_err(|error| format!("the judging state stays in memory, and grows there: {error}"))?;

@@ -19,7 +19,7 @@ use tamga_ledger::ids::{ElectionId, KeyId};
 use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{
-    Authentic, Chance, Confidential, KeyRing, KeySource, Rejection, Submission, authenticate, authenticate_all,
+    Authentic, Chance, Confidential, Content, KeyRing, KeySource, Rejection, Submission, authenticate, authenticate_all,
 };
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::runtime::Handle;
@@ -28,6 +28,7 @@ use tokio::sync::oneshot;
 use super::judge::Apply;
 use super::ledger::Ledger;
 use super::lock::Lock;
+use super::proofs::{ProofVerifier, is_cell_proof};
 use crate::core::context::Context;
 
 /// The maximum total size of the payloads prepared in advance. Further ones are prepared during apply.
@@ -129,6 +130,7 @@ pub(crate) struct Verifier {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verified_cache: VerifiedCache,
     pub(crate) prepared: Prepared,
+    pub(crate) proofs: ProofVerifier,
 }
 
 impl Verifier {
@@ -156,10 +158,32 @@ impl Verifier {
         match read.await {
             Ok((batch, mut items, many)) => {
                 items.extend(self.check_items(many).await);
+                self.verify_proofs(&mut items, batch.batch().time_ms).await;
                 PreparedBatch { batch: Ok(batch), items, payload }
             }
             Err(error) => PreparedBatch { batch: Err(error), items: Vec::new(), payload },
         }
+    }
+
+    /// Verifies the cell proofs of a batch, so that apply does not have to while it holds the state's lock.
+    async fn verify_proofs(&self, items: &mut [Checked], time_ms: u64) {
+        let mut verifications = Vec::new();
+        for (item, result) in items {
+            if let Ok(proof) = result
+                && is_cell_proof(proof)
+                && self.is_worth_verifying(time_ms, proof)
+            {
+                let shared = self.proofs.share(digest(&item.0), Authentic::clone(proof));
+                Authentic::clone_from(proof, &shared);
+                verifications.push(self.proofs.verify_sequenced(shared));
+            }
+        }
+        join_all(verifications).await;
+    }
+
+    /// Returns whether a proof's signers may file it. If they may not, the rules reject it without verifying it.
+    pub(crate) fn is_worth_verifying(&self, time_ms: u64, proof: &Authentic) -> bool {
+        self.ledger.state.read().is_proof_worth_verifying(time_ms, proof)
     }
 
     /// Checks items in parallel, using more threads for larger batches.
@@ -203,7 +227,12 @@ impl Verifier {
             };
             (item, result)
         });
-        checked.collect()
+        let checked: Vec<Checked> = checked.collect();
+        let mut authentic = checked.iter().filter_map(|(_, result)| result.as_ref().ok());
+        if authentic.any(|record| matches!(record.content(), Content::Identification(..))) {
+            self.proofs.note_identifications();
+        }
+        checked
     }
 }
 

@@ -45,6 +45,7 @@ use tamga_consensus::{RaftServer, Service};
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::receipt::Receipt;
+use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
 use tamga_ledger::shelf::AdmittedList;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
@@ -381,6 +382,12 @@ impl Core {
     /// Returns [`InquiryFailed`] if the inquiry is refused or no linearizable read is possible. Retrying is safe.
     pub async fn inquire(&self, inquiry: Bytes) -> Result<Vec<u8>, InquiryFailed> {
         self.parts.intake.inquire(inquiry).await
+    }
+
+    /// Checks that a request for shares comes from a holder and is meant for this node. Blocks.
+    pub(crate) fn verify_share_request(&self, signed: &[u8]) -> Result<VerifiedShareRequest, ShareRequestError> {
+        let now_ms = self.parts.time.now_ms();
+        VerifiedShareRequest::verify(signed, &self.parts.ledger.state.read(), self.parts.context.node, now_ms)
     }
 
     /// Assigns a sequence number to a draft record, and previews its verdict.

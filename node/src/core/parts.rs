@@ -33,6 +33,7 @@ use crate::apply::judge::Apply;
 use crate::apply::ledger::Ledger;
 use crate::apply::lock::{Lock, ReadOnly};
 use crate::apply::open::Opened;
+use crate::apply::proofs::ProofVerifier;
 use crate::apply::state_cache::StateSaver;
 use crate::apply::verify::Keys;
 use crate::apply::verify::VerifiedCache;
@@ -48,6 +49,7 @@ use crate::intake::own_records::{OwnNumbers, OwnRecords};
 use crate::intake::refusals::RefusalCounts;
 use crate::intake::space::{Room, Space};
 use crate::leader::clocks::{Clocks, TimeKeeper};
+use crate::leader::proofs::ForwardedProofs;
 use crate::leader::relay::Relay;
 use crate::leader::sequencer::{Forwarded, Queue, Sequencer};
 use crate::leader::watch::{LeaderWatch, Starvation};
@@ -178,6 +180,7 @@ pub(super) async fn assemble(
         ledger: Arc::clone(&ledger),
         verified_cache: VerifiedCache::default(),
         prepared: Prepared::default(),
+        proofs: ProofVerifier::new(Arc::clone(&seams.blocking)),
     });
     let room = Arc::new(Room {
         context: Arc::clone(&context),
@@ -273,6 +276,8 @@ pub(super) async fn assemble(
         outbox: Arc::clone(&outbox),
         queue: Arc::clone(&queue),
         refusals,
+        evidence: Arc::clone(&evidence),
+        proofs: Arc::default(),
         admissions: Arc::clone(&admissions),
     });
     let drafts = Arc::new(Drafts {
@@ -295,6 +300,7 @@ pub(super) async fn assemble(
         verifier: Arc::clone(&verifier),
         queue: Arc::clone(&queue),
         relay: Arc::clone(&relay),
+        proofs: ForwardedProofs::default(),
     });
     let state_saver = Arc::new(StateSaver {
         context: Arc::clone(&context),

@@ -20,9 +20,10 @@ use parking_lot::Mutex;
 use tamga_ledger::codec;
 use tamga_ledger::evidence::{Claim, Consequence, Evidence as File, VerifiedEvidence};
 use tamga_ledger::history::History;
-use tamga_ledger::ids::ElectionId;
+use tamga_ledger::ids::{ElectionId, KeyId};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::submission::Submission;
+use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 
 pub(crate) use self::accuse::Suspects;
@@ -175,6 +176,17 @@ impl Evidence {
         };
         let some = history.steps.iter().take(tamga_ledger::evidence::RECEIPTS_MAX);
         some.map(Receipt::to_bytes).collect()
+    }
+
+    /// Saves a holder's signed submission if it was rejected for a false complaint or a wrong sum. Blocks.
+    ///
+    /// The ledger has at most a stub of it, because it contains shares. The file is confidential for the same reason.
+    pub(crate) fn accuse_holder(&self, author: Option<KeyId>, refusal: Refusal, submission: &[u8]) {
+        let (Some(key), Refusal::ComplaintUnfounded | Refusal::SumInvalid) = (author, refusal) else { return };
+        let what = refusal.slug();
+        tracing::error!(what, %key, "a holder signed a false complaint or a wrong sum; the record is kept as evidence");
+        let name = format!("{what}.confidential.raw");
+        self.files.write(what, &name, &[key.to_string()], self.context.now_ms(), submission);
     }
 
     /// Saves evidence against the proposer of a committed batch that contains an unauthentic item. Blocks.

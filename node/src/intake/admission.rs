@@ -11,7 +11,8 @@
 //!
 //! A record with counts that must stay secret is turned away whichever rule it breaks. This node may lag behind, or
 //! still hold the record's predecessor, so it first brings its state up to date. If it cannot, it answers "unavailable"
-//! and the author tries again, so an honest record is never refused merely for being early.
+//! and the author tries again, so an honest record is never refused merely for being early. The same goes for a cell
+//! proof, which is too large and too costly to record a rejection of. See [`super::proofs`].
 
 use std::collections::HashMap;
 use std::future::ready;
@@ -26,21 +27,25 @@ use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
 use tamga_ledger::record::Scope;
 use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::{
-    Authentic, Content, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate, submission_digest,
+    Authentic, Content, LARGE_SUBMISSION_BYTES_MAX, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate,
+    submission_digest,
 };
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::outbox::{Outbox, Put};
+use super::proofs::{ProofOutcome, ProofQueue};
 use super::refusals::RefusalCounts;
 use super::space::Room;
 use crate::apply::ledger::{Ledger, RecordStatus};
+use crate::apply::proofs::is_cell_proof;
 use crate::apply::verify::{Verifier, digest};
 use crate::core::Answer;
 use crate::core::context::Context;
+use crate::evidence::Evidence;
 use crate::leader::clocks::TimeKeeper;
 use crate::leader::sequencer::Queue;
 use crate::roster::members::Members;
@@ -50,15 +55,17 @@ use crate::roster::members::Members;
 const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
 /// How often a submission that waits for earlier records polls the outbox.
-const OUTBOX_POLL: Duration = Duration::from_millis(20);
+pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 
 /// The result of the admission checks.
 enum Admitted {
     Authentic,
     /// A nationwide total that this node's state accepts. One correction of a protocol makes it secret.
     Total,
-    /// This node's state rejects the record, and its entry would show counts that must stay secret.
-    Exposes {
+    /// A cell proof that this node's state accepts if it is valid, which has not been verified yet.
+    Proof(Box<Authentic>),
+    /// This node's state rejects the record, and it is a cell proof or its entry would show secret counts.
+    TurnedAway {
         author: Option<KeyId>,
         refusal: Refusal,
     },
@@ -74,8 +81,8 @@ impl Admitted {
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
-            Self::Exposes { refusal, .. } => !matches!(refusal, Refusal::Embargo),
-            Self::Authentic | Self::Refused { .. } => false,
+            Self::TurnedAway { refusal, .. } => !matches!(refusal, Refusal::Embargo),
+            Self::Authentic | Self::Proof(_) | Self::Refused { .. } => false,
         }
     }
 }
@@ -99,6 +106,8 @@ pub(crate) struct Intake {
     /// The leader's queue, for records that bypass the outbox.
     pub(crate) queue: Arc<Queue>,
     pub(crate) refusals: RefusalCounts,
+    pub(crate) evidence: Arc<Evidence>,
+    pub(crate) proofs: Arc<ProofQueue>,
     /// Limits the number of submissions being admitted at once.
     pub(crate) admissions: Arc<Semaphore>,
 }
@@ -123,9 +132,10 @@ impl Intake {
         if let Some(unavailable) = self.unavailable() {
             return unavailable;
         }
-        if bytes.len() > SUBMISSION_BYTES_MAX {
+        if bytes.len() > SUBMISSION_BYTES_MAX && Submission::from_bytes(&bytes).is_err() {
             let text = format!(
-                "the submission has {} bytes; at most {SUBMISSION_BYTES_MAX} are taken: split it into parts",
+                "the submission has {} bytes; at most {SUBMISSION_BYTES_MAX} are taken, or {LARGE_SUBMISSION_BYTES_MAX} \
+                 for a cell proof: split it into parts",
                 bytes.len()
             );
             return self.refuse(&bytes, None, "too-long", text).await;
@@ -212,14 +222,16 @@ impl Intake {
             }
             admitted = self.check_now(&bytes).await;
         }
+        let mut proof_slot = None;
         match admitted {
             Admitted::Refused { author, code, text } => return self.refuse(&bytes, author, code, text).await,
-            Admitted::Exposes { author, refusal } if !held => {
-                let text = format!("{} The record was not taken, so that it does not become public.", refusal.text());
-                return self.refuse(&bytes, author, refusal.slug(), text).await;
-            }
+            Admitted::TurnedAway { author, refusal } if !held => return self.turn_away(bytes, author, refusal).await,
+            Admitted::Proof(proof) if !held => match self.admit_proof(&bytes, *proof, &mut waiting, deadline).await {
+                Ok(slot) => proof_slot = Some(slot),
+                Err(answer) => return answer,
+            },
             Admitted::Total if !held => return self.submit_total(id, bytes, waiting).await,
-            Admitted::Authentic | Admitted::Total | Admitted::Exposes { .. } => {}
+            Admitted::Authentic | Admitted::Total | Admitted::Proof(_) | Admitted::TurnedAway { .. } => {}
         }
         if !held && !self.room.space.take(bytes.len()) {
             return unavailable("disk-full", "the disk of this node is nearly full; submit to another node");
@@ -229,6 +241,9 @@ impl Intake {
             Put::Kept { number, accepted_ms } => (number, accepted_ms),
             Put::Full => return busy("this node's outbox is full; submit to another node, or ask again"),
         };
+        if let Some(slot) = proof_slot {
+            self.hold_until_applied(id, slot);
+        }
         if foreseen.is_some() {
             return self.promise(id, foreseen, accepted_ms).await;
         }
@@ -264,6 +279,40 @@ impl Intake {
             self.outbox.remove(std::iter::once(&id), self.context.now_ms());
         }
         self.promise(id, judged, accepted_ms).await
+    }
+
+    /// Refuses a record that the rules reject and that must not enter the ledger.
+    async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: Refusal) -> Answer {
+        let evidence = Arc::clone(&self.evidence);
+        let submission = bytes.clone();
+        self.context.seams.blocking.run(move || evidence.accuse_holder(author, refusal, &submission)).await;
+        let text = format!("{} The record was not taken, so that it does not become public.", refusal.text());
+        self.refuse(&bytes, author, refusal.slug(), text).await
+    }
+
+    /// Verifies a cell proof. Returns its slot if it may go into the outbox, and otherwise the answer.
+    async fn admit_proof(
+        &self,
+        bytes: &Bytes,
+        proof: Authentic,
+        waiting: &mut Waiting<'_>,
+        deadline: Instant,
+    ) -> Result<OwnedSemaphorePermit, Answer> {
+        let id = *proof.id();
+        let author = proof.record().author_key();
+        // A caller who does not wait for the verdict must still wait for its turn.
+        let deadline = deadline.max(Instant::now() + self.context.tuning.wait_default);
+        let outcome = tokio::select! {
+            biased;
+            // The device has sent the record to another node too.
+            Ok(judged) = waiting.verdict() => return Err(self.promise(id, Some(judged), 0).await),
+            outcome = self.verify_proof(bytes, proof, deadline) => outcome,
+        };
+        match outcome {
+            ProofOutcome::Valid(slot) => Ok(slot),
+            ProofOutcome::Invalid => Err(self.turn_away(bytes.clone(), author, Refusal::ProofInvalid).await),
+            ProofOutcome::Deferred(answer) => Err(answer),
+        }
     }
 
     /// Checks the signatures and whether the record may be recorded. If a key is unknown, retries after applying
@@ -319,10 +368,11 @@ impl Intake {
             return Admitted::Authentic;
         }
         match authenticate(bytes, self.context.trust.election_id(), &self.ledger.keys_known()) {
+            Ok(proof) if is_cell_proof(&proof) => self.check_proof_rules(proof),
             Ok(authentic) => match self.may_be_recorded(&authentic) {
                 Ok(()) => {
                     let admitted = self.check_counts(&authentic);
-                    if !matches!(admitted, Admitted::Exposes { .. }) {
+                    if !matches!(admitted, Admitted::TurnedAway { .. }) {
                         self.verifier.verified_cache.keep(digest, bytes.len(), Box::new(authentic));
                     }
                     admitted
@@ -340,6 +390,17 @@ impl Intake {
         }
     }
 
+    /// Checks everything about a cell proof except the proof itself, which costs a thousand times as much.
+    fn check_proof_rules(&self, proof: Authentic) -> Admitted {
+        let now_ms = self.time.now_ms();
+        match self.ledger.state.read().review_without_proof(now_ms, &proof) {
+            Some(Verdict::Refused(refusal)) => Admitted::TurnedAway { author: proof.record().author_key(), refusal },
+            Some(Verdict::Accepted(_)) => Admitted::Proof(Box::new(proof)),
+            // The record has just been applied.
+            None => Admitted::Authentic,
+        }
+    }
+
     /// Counts that must not become public are refused before they are in the log of any node.
     fn check_counts(&self, authentic: &Authentic) -> Admitted {
         if !authentic.content().can_show_counts() {
@@ -347,7 +408,7 @@ impl Intake {
         }
         let now_ms = self.time.now_ms();
         match self.ledger.state.read().exposes_counts(now_ms, authentic) {
-            Some(refusal) => Admitted::Exposes { author: authentic.record().author_key(), refusal },
+            Some(refusal) => Admitted::TurnedAway { author: authentic.record().author_key(), refusal },
             None if is_nationwide_total(authentic) => Admitted::Total,
             None => Admitted::Authentic,
         }

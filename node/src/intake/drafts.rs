@@ -121,6 +121,8 @@ impl Drafts {
                 // A seal contains the root over all admitted voters and is slow to judge, so only its signer gets a
                 // verdict.
                 Some(Kind::Seal) => signed,
+                // These are slow to judge too.
+                Some(Kind::Release | Kind::ShareComplaint) => signed,
                 _ => true,
             };
             let state = this.ledger.state.read();

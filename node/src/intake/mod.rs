@@ -8,6 +8,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `admission` | turns submitted bytes into a signed answer; tracks callers that wait for a verdict |
+//! | `proofs` | queues and verifies cell proofs before they are promised |
 //! | `outbox` | stores records that were promised and are not applied yet |
 //! | `forward` | sends records from the outbox to the leader |
 //! | `totals` | nationwide totals, which are never promised and which the leader checks again |
@@ -25,6 +26,7 @@ pub(crate) mod numbers;
 pub(crate) mod outbox;
 pub(crate) mod own_records;
 mod program;
+pub(crate) mod proofs;
 pub(crate) mod refusals;
 pub(crate) mod space;
 pub(crate) mod totals;

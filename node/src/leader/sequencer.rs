@@ -21,8 +21,10 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::clocks::TimeKeeper;
+use super::proofs::ForwardedProofs;
 use super::relay::Relay;
 use crate::apply::ledger::Ledger;
+use crate::apply::proofs::is_cell_proof;
 use crate::apply::verify::{Checked, Verifier, digest};
 use crate::core::context::Context;
 use crate::gathering::Gathering;
@@ -464,16 +466,20 @@ pub(crate) struct Forwarded {
     pub(crate) queue: Arc<Queue>,
     /// Handles records that are meant for another leader.
     pub(crate) relay: Arc<Relay>,
+    pub(crate) proofs: ForwardedProofs,
 }
 
 impl Forwarded {
+    pub(super) fn leads(&self) -> bool {
+        self.context.consensus.get().is_some_and(|consensus| consensus.status().role == Role::Leader)
+    }
+
     /// Handles a peer's `Forward` call, and returns whether the records were accepted.
     ///
     /// Accepted only means queued for checking, so the node that promised them must keep them. They count towards the
     /// queue's memory limit from now on, so that no peer can exceed it.
     pub(crate) fn take(self: &Arc<Self>, from: u32, submissions: &[Bytes]) -> bool {
-        let leads = self.context.consensus.get().is_some_and(|consensus| consensus.status().role == Role::Leader);
-        if !leads || self.context.is_stopping() || submissions.len() > FORWARD_RECORDS_MAX {
+        if !self.leads() || self.context.is_stopping() || submissions.len() > FORWARD_RECORDS_MAX {
             return false;
         }
         let Some(reserved) = self.queue.reserve(submissions.iter()) else { return false };
@@ -497,12 +503,17 @@ impl Forwarded {
     }
 
     /// Queues an authentic record. Returns the item for a retry if it needs a key that may be registered shortly.
-    fn queue_forwarded(&self, from: u32, (item, result): Checked, reserved: &mut Reserved) -> Option<Item> {
+    fn queue_forwarded(self: &Arc<Self>, from: u32, (item, result): Checked, reserved: &mut Reserved) -> Option<Item> {
         match result {
             Ok(authentic) => {
                 let id = *authentic.id();
-                if !self.ledger.is_applied(&id) {
-                    let bytes = Bytes::from(item.0);
+                if self.ledger.is_applied(&id) {
+                    return None;
+                }
+                let bytes = Bytes::from(item.0);
+                if is_cell_proof(&authentic) {
+                    self.queue_proof(from, bytes, *authentic);
+                } else {
                     self.verifier.verified_cache.keep(digest(&bytes), bytes.len(), authentic);
                     self.queue.push_reserved(reserved, id, bytes);
                 }

@@ -49,12 +49,31 @@ pub enum EraseError {
 /// Returns an [`EraseError`] if the folder cannot be locked, the ledger is not archived or the store fails. Only after
 /// [`EraseError::Store`] may files have changed.
 pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
+    erase_class(disk, data_dir, ConfidentialClass::UntilVotingSeal)
+}
+
+/// Like [`erase`], but erases the encrypted shares of hidden cells (class S) and leaves the voters' tags.
+///
+/// # Errors
+/// The same as [`erase`].
+pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
+    erase_class(disk, data_dir, ConfidentialClass::Shares)
+}
+
+/// Returns whether the ledger in a node's data folder has files of encrypted shares.
+#[must_use]
+pub fn holds_shares(disk: &dyn Disk, data_dir: &Path) -> bool {
+    let folder = data_dir.join("ledger").join("confidential").join((ConfidentialClass::Shares as u8).to_string());
+    disk.list(&folder).is_ok_and(|names| !names.is_empty())
+}
+
+fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -> Result<u64, EraseError> {
     let _lock = disk.lock(&data_dir.join("LOCK")).map_err(|source| match source.kind() {
         io::ErrorKind::WouldBlock => EraseError::Running(data_dir.to_owned()),
         _ => EraseError::Lock { path: data_dir.to_owned(), source },
     })?;
     let (store, _) = Store::open(disk, &data_dir.join("ledger"), Options::default())?;
-    erase_archived(&store)
+    erase_archived(&store, class)
 }
 
 /// Lists the folders that may still hold confidential bodies after [`erase`]. A court may need the contents of
@@ -69,13 +88,13 @@ pub fn not_erased(disk: &dyn Disk, data_dir: &Path) -> Vec<PathBuf> {
     holding.map(|name| data_dir.join(name)).filter(|folder| !is_empty(folder)).collect()
 }
 
-fn erase_archived(store: &Store) -> Result<u64, EraseError> {
+fn erase_archived(store: &Store, class: ConfidentialClass) -> Result<u64, EraseError> {
     if !is_archived(store)? {
         return Err(EraseError::NotArchived);
     }
-    let bytes = store.disk_bytes().confidential;
-    store.erase_confidential(ConfidentialClass::UntilVotingSeal as u8)?;
-    Ok(bytes)
+    let before = store.disk_bytes().confidential;
+    store.erase_confidential(class as u8)?;
+    Ok(before.saturating_sub(store.disk_bytes().confidential))
 }
 
 /// Returns whether the ledger contains the Archive seal. Only decisions about nodes and keys can follow it, so the
@@ -163,6 +182,33 @@ mod tests {
         let first = LeafIndex::new(0).unwrap();
         assert_eq!(store.confidential(first).unwrap(), Confidential::Erased { class: 1 });
         assert_eq!(store.entry(first).unwrap(), b"an identification");
+    }
+
+    #[test]
+    fn tags_and_shares_are_erased_independently() {
+        type Erase = fn(Arc<dyn Disk>, &Path) -> Result<u64, EraseError>;
+        let folder = Path::new("data");
+        for (erase_one, erased_class) in [(erase as Erase, 1), (erase_shares, 3)] {
+            let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
+            disk.create_dir_all(folder).unwrap();
+            let append = |entry: &[u8], confidential: &[u8], class| {
+                let (store, _) = Store::open(Arc::clone(&disk), &folder.join("ledger"), Options::default()).unwrap();
+                store.append(LogPosition::default(), &[NewEntry { entry, confidential, class }]).unwrap();
+                store
+            };
+            append(b"an identification", b"a voter's tag", 1);
+            append(b"a cell proof", &vec![7; 196_608], 3);
+            assert!(matches!(erase_one(Arc::clone(&disk), folder), Err(EraseError::NotArchived)));
+            append(&seal(Stage::Archive), b"", 0);
+            let bytes = erase_one(Arc::clone(&disk), folder).unwrap();
+            assert_eq!(bytes > 196_608, erased_class == 3, "{bytes}");
+            assert_eq!(holds_shares(&*disk, folder), erased_class != 3);
+            let store = append(b"a key of later years", b"", 0);
+            for (leaf, class) in [(0, 1), (1, 3)] {
+                let body = store.confidential(LeafIndex::new(leaf).unwrap()).unwrap();
+                assert_eq!(matches!(body, Confidential::Kept { .. }), class != erased_class);
+            }
+        }
     }
 
     #[test]

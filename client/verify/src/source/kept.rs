@@ -4,8 +4,10 @@ use super::{Resource, Tree, archive_sizes};
 use std::collections::BTreeSet;
 use std::path::Path;
 use tamga_ledger::entry::Entry;
+use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifierKey};
-use tamga_ledger::submission::{confidential_digest, record_of};
+use tamga_ledger::store::stored_body;
+use tamga_ledger::submission::confidential_digest;
 use tamga_ledger::tree::{
     Sha256Tree, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeHash as _, TreeSize, decode_bundle,
 };
@@ -54,8 +56,10 @@ fn fits(entry: &[u8], body: &[u8]) -> bool {
     }
 }
 
+/// Returns the digest of the body that nodes publish for this entry. They never publish shares.
 fn due(entry: &[u8]) -> Option<tamga_ledger::ids::Digest> {
-    record_of(&Entry::from_bytes(entry).ok()?)?.confidential.0
+    let (class, digest) = stored_body(&Entry::from_bytes(entry).ok()?)?;
+    (class == ConfidentialClass::UntilVotingSeal).then_some(digest)
 }
 
 /// Returns the sizes of the archived checkpoints that need not be fetched again, up to the first missing or incomplete

@@ -64,9 +64,8 @@ use tamga_platform::disk::{Disk, Open};
 use crate::entry::Entry;
 use crate::evidence::signers_of;
 use crate::ids::Digest;
-use crate::kinds::Kind;
 use crate::note::{CheckpointVerifyError, SignedNote};
-use crate::submission::{confidential_digest, record_of};
+use crate::submission::confidential_digest;
 use crate::tree::{LeafIndex, TilePath, TreeHead, TreeSize};
 use crate::trust::Trust;
 
@@ -192,9 +191,8 @@ impl Proofs for Trust {
     }
 
     fn body_claim(&self, entry: &[u8]) -> Option<BodyClaim> {
-        let record = record_of(&Entry::from_bytes(entry).ok()?)?;
-        let class = Kind::from_number(record.kind)?.confidential_class()?;
-        Some(BodyClaim { class: class as u8, digest: record.confidential.0? })
+        let (class, digest) = super::stored_body(&Entry::from_bytes(entry).ok()?)?;
+        Some(BodyClaim { class: class as u8, digest })
     }
 }
 

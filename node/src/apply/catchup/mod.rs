@@ -39,11 +39,10 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tamga_ledger::entry::Payload;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
-use tamga_ledger::store::{LogPosition, StoreError};
-use tamga_ledger::submission::{Confidential, Rejection};
+use tamga_ledger::store::{LogPosition, StoreError, stored_body};
+use tamga_ledger::submission::Rejection;
 use tamga_ledger::tree::{TreeHead, TwinFrontier};
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::{Notify, Semaphore};
@@ -303,9 +302,9 @@ impl CatchUp {
         let round = self.rejudge().verify(proven.round, &self.ledger.keys_known()).await;
         for (read, result) in &round {
             // The tree proves everything except the body, which is checked against its digest in the proven record.
-            let body = matches!(result, Some(Err(Rejection::ConfidentialDigest)));
-            let stub = matches!(read.entry.payload, Payload::Stub(_)) && !read.body.is_empty();
-            if body || stub {
+            let is_altered = matches!(result, Some(Err(Rejection::ConfidentialDigest)));
+            let is_missing_or_extra = stored_body(&read.entry).is_some() == read.body.is_empty();
+            if is_altered || is_missing_or_extra {
                 return Err(Refused::Poison(Poison::Body(read.leaf)));
             }
         }
@@ -347,11 +346,7 @@ impl CatchUp {
     }
 
     fn rejudge(&self) -> Rejudge<'_> {
-        Rejudge {
-            election: *self.context.trust.election_id(),
-            blocking: &self.context.seams.blocking,
-            bodies: Confidential::Required,
-        }
+        Rejudge { election: *self.context.trust.election_id(), blocking: &self.context.seams.blocking }
     }
 
     /// Reports a peer that sent entries that are not in the published ledger.

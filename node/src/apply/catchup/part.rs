@@ -25,6 +25,8 @@ pub(super) const PART_BYTES: usize = 1 << 20;
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
 /// Maximum message size, enough for a part that reaches all of the limits above.
 pub(crate) const PART_MESSAGE_BYTES: usize = 8 << 20;
+/// The length prefix that announces a longer one.
+const LONG_BODY: u16 = u16::MAX;
 
 /// A defect in a part that an honest peer would never send.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -101,8 +103,8 @@ pub(super) fn prove(
     if part.first_leaf != first {
         return Err(Poison::WrongPlace { expected: first, found: part.first_leaf });
     }
-    let entries = split(&part.entries, PART_ENTRIES_MAX).ok_or(Poison::Malformed("entries"))?;
-    let bodies = split(&part.bodies, PART_ENTRIES_MAX).ok_or(Poison::Malformed("confidential bodies"))?;
+    let entries = split(&part.entries, take_length).ok_or(Poison::Malformed("entries"))?;
+    let bodies = split(&part.bodies, take_body_length).ok_or(Poison::Malformed("confidential bodies"))?;
     if entries.is_empty() || entries.len() != bodies.len() || first + entries.len() as u64 > upto {
         return Err(Poison::WrongLength);
     }
@@ -179,24 +181,62 @@ fn path(hashes: Vec<Bytes>) -> Result<Vec<Hash>, Poison> {
     hashes.iter().map(hash).collect::<Result<_, _>>().map_err(|_| Poison::Malformed("a hash of a proof"))
 }
 
-/// Appends an entry or body with a length prefix.
+/// Appends an entry with a length prefix.
 pub(super) fn put(into: &mut Vec<u8>, bytes: &[u8]) {
     debug_assert!(bytes.len() <= ENTRY_BYTES_MAX, "longer ones are in no ledger");
     into.extend_from_slice(&(bytes.len() as u16).to_be_bytes());
     into.extend_from_slice(bytes);
 }
 
-/// Splits items written by [`put`]. Returns `None` if the input is truncated or has more than `max` items.
-fn split(mut bytes: &[u8], max: usize) -> Option<Vec<&[u8]>> {
+/// Appends a body with a length prefix. A long one, which only shares can be, has [`LONG_BODY`] and then a u32.
+pub(super) fn put_body(into: &mut Vec<u8>, bytes: &[u8]) {
+    if bytes.len() < usize::from(LONG_BODY) {
+        return put(into, bytes);
+    }
+    into.extend_from_slice(&LONG_BODY.to_be_bytes());
+    into.extend_from_slice(&(bytes.len() as u32).to_be_bytes());
+    into.extend_from_slice(bytes);
+}
+
+/// Reads the length prefix written by [`put`], and returns it with the bytes that follow.
+fn take_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    Some((usize::from(u16::from_be_bytes(*length)), rest))
+}
+
+/// Like [`take_length`], for [`put_body`].
+fn take_body_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let Some(rest) = bytes.strip_prefix(&LONG_BODY.to_be_bytes()) else { return take_length(bytes) };
+    let (length, rest) = rest.split_first_chunk()?;
+    Some((u32::from_be_bytes(*length) as usize, rest))
+}
+
+/// Splits length-prefixed items. Returns `None` if the input is truncated or has too many items for one part.
+fn split(mut bytes: &[u8], take_length: impl Fn(&[u8]) -> Option<(usize, &[u8])>) -> Option<Vec<&[u8]>> {
     let mut all = Vec::new();
     while !bytes.is_empty() {
-        let (length, rest) = bytes.split_first_chunk::<2>()?;
-        let (one, rest) = rest.split_at_checked(usize::from(u16::from_be_bytes(*length)))?;
-        if all.len() == max {
+        let (length, rest) = take_length(bytes)?;
+        let (one, rest) = rest.split_at_checked(length)?;
+        if all.len() == PART_ENTRIES_MAX {
             return None;
         }
         all.push(one);
         bytes = rest;
     }
     Some(all)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bodies_of_every_length_survive_a_transfer_and_short_ones_keep_their_encoding() {
+        let bodies = [0, 1, 65_534, 65_535, 65_536, 196_608, 0].map(|length| vec![0xff; length]);
+        let mut encoded = Vec::new();
+        bodies.iter().for_each(|body| put_body(&mut encoded, body));
+        assert_eq!(encoded[..7], [0, 0, 0, 1, 0xff, 0xff, 0xfe]);
+        assert!(split(&encoded, take_body_length).unwrap() == bodies);
+        assert_eq!(split(&encoded[..encoded.len() - 3], take_body_length), None);
+    }
 }

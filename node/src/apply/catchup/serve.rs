@@ -14,7 +14,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::CatchUp;
-use super::part::{PART_BYTES, PART_CHECKPOINTS_MAX, PART_ENTRIES_MAX, put};
+use super::part::{PART_BYTES, PART_CHECKPOINTS_MAX, PART_ENTRIES_MAX, put, put_body};
 use crate::apply::ledger::Ledger;
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 
@@ -143,7 +143,7 @@ pub(super) fn read_part(
             break;
         }
         put(&mut entries, entry);
-        put(&mut bodies, &body);
+        put_body(&mut bodies, &body);
         at += 1;
     }
     let (sha256_proof, blake3_proof) =

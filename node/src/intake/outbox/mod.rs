@@ -29,7 +29,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
+use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 use tamga_platform::disk::{Disk, lacks_room};
@@ -237,7 +237,7 @@ impl Outbox {
             return Put::Kept { number, accepted_ms };
         }
         let full = inner.bytes + bytes.len() as u64 > self.bytes_max || inner.segments_in_use() >= SEGMENTS_MAX;
-        if full || bytes.is_empty() || bytes.len() > SUBMISSION_BYTES_MAX {
+        if full || bytes.is_empty() || bytes.len() > LARGE_SUBMISSION_BYTES_MAX {
             return Put::Full;
         }
         let number = inner.insert(id, Stored { accepted_ms: now_ms, bytes });
@@ -398,7 +398,7 @@ impl Outbox {
     fn write_due(&self, mut writer: Writer, due: Due) -> io::Result<Writer> {
         let bytes = due.records.iter().map(|(_, stored)| stored.bytes.len() + FRAME_BYTES).sum();
         if !writer.segment.as_ref().is_some_and(|segment| segment.fits(bytes)) {
-            const { assert!(((WRITE_BYTES_MAX + SUBMISSION_BYTES_MAX) as u64) < SEGMENT_BYTES / 2) };
+            const { assert!(((WRITE_BYTES_MAX + LARGE_SUBMISSION_BYTES_MAX) as u64) < SEGMENT_BYTES / 2) };
             writer.number += u64::from(writer.segment.is_some());
             let salt = u64::from_be_bytes(random_bytes(self.entropy.as_ref()));
             writer.segment = Some(Segment::create(self.disk.as_ref(), &self.folder, writer.number, salt)?);

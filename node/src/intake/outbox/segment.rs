@@ -25,7 +25,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
+use tamga_ledger::submission::LARGE_SUBMISSION_BYTES_MAX;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
 use super::inventory;
@@ -245,7 +245,7 @@ impl Format {
     /// Returns the length stated by the frame at `at`, if it is in the valid range.
     fn length(&self, bytes: &[u8], at: usize) -> Option<usize> {
         let length = u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?) as usize;
-        (1..=SUBMISSION_BYTES_MAX).contains(&length).then_some(length)
+        (1..=LARGE_SUBMISSION_BYTES_MAX).contains(&length).then_some(length)
     }
 
     fn read(&self, bytes: &Bytes, at: usize) -> Option<Frame> {

@@ -41,12 +41,14 @@ pub(super) fn resubmit(recovery: &Recovery, old: &Store) -> Result<Behind, Recov
     Ok(behind)
 }
 
-/// Reconstructs an entry's original submission. Returns `None` for a stub or if the confidential body was erased.
+/// Reconstructs an entry's original submission. Returns `None` for a stub, or if the confidential body was erased or
+/// was never stored, like the shares of a rejected record.
 fn submission(old: &Store, leaf: LeafIndex) -> Result<Option<Submission>, RecoverError> {
     let Ok(Entry { payload: Payload::Full(signed), .. }) = Entry::from_bytes(&old.entry(leaf)?) else {
         return Ok(None);
     };
     Ok(match old.confidential(leaf)? {
+        Confidential::None if signed.parse().is_ok_and(|record| record.confidential.0.is_some()) => None,
         Confidential::None => Some(Submission::public(signed)),
         Confidential::Kept { body, .. } => Some(Submission { signed, confidential: body }),
         Confidential::Erased { .. } => None,

@@ -1,0 +1,18 @@
+//! Which confidential body a node stores for an entry.
+
+use crate::entry::Entry;
+use crate::ids::Digest;
+use crate::record::{ConfidentialClass, Kind};
+use crate::submission::record_of;
+
+/// Returns the class and digest of the body that nodes store with this entry, or `None` if they store none.
+///
+/// Apply, catch-up and repair must agree on this, because a frame records which of its entries have a body. The shares
+/// of a rejected record are never stored.
+#[must_use]
+pub fn stored_body(entry: &Entry) -> Option<(ConfidentialClass, Digest)> {
+    let record = record_of(entry)?;
+    let class = Kind::from_number(record.kind)?.confidential_class()?;
+    let is_stored = class != ConfidentialClass::Shares || entry.verdict.is_accepted();
+    record.confidential.0.filter(|_| is_stored).map(|digest| (class, digest))
+}

@@ -1,0 +1,57 @@
+//! The leader verifies a forwarded cell proof before it queues the record, so that no batch waits for one here.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::submission::Authentic;
+
+use super::sequencer::Forwarded;
+use crate::apply::verify::digest;
+use crate::intake::proofs::SLOTS;
+
+/// The number of proofs from one peer that may wait. An honest peer only has more after a recovery, and then it
+/// forwards the rest again.
+const PER_PEER_MAX: usize = 2 * SLOTS;
+
+/// The forwarded proofs that wait for verification, by the peer that sent them.
+#[derive(Debug, Default)]
+pub(crate) struct ForwardedProofs(Mutex<BTreeMap<u32, BTreeSet<RecordId>>>);
+
+impl ForwardedProofs {
+    /// Returns false if the proof is already waiting or the peer has reached its limit.
+    fn insert(&self, peer: u32, id: RecordId) -> bool {
+        let mut by_peer = self.0.lock();
+        let waiting = by_peer.entry(peer).or_default();
+        waiting.len() < PER_PEER_MAX && waiting.insert(id)
+    }
+
+    fn remove(&self, peer: u32, id: &RecordId) {
+        self.0.lock().entry(peer).or_default().remove(id);
+    }
+}
+
+impl Forwarded {
+    /// Verifies a proof in the background and then queues it. Other records of the same call do not wait.
+    ///
+    /// An invalid proof is queued too, because a peer may have promised it. The ledger then records its rejection.
+    pub(super) fn queue_proof(self: &Arc<Self>, from: u32, bytes: Bytes, proof: Authentic) {
+        let id = *proof.id();
+        if !self.proofs.insert(from, id) {
+            return;
+        }
+        let this = Arc::clone(self);
+        tokio::spawn(async move {
+            if this.verifier.is_worth_verifying(this.context.now_ms(), &proof) {
+                let proof = this.verifier.proofs.share(digest(&bytes), proof);
+                this.verifier.proofs.verify_unsequenced(proof).await;
+            }
+            if this.leads() {
+                this.queue.push(id, bytes);
+            }
+            this.proofs.remove(from, &id);
+        });
+    }
+}
