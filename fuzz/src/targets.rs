@@ -130,6 +130,9 @@ fn body(bytes: &[u8]) {
         }
         Kind::UnitClosure => check::<kinds::UnitClosure>(bytes),
         Kind::Statement => check::<kinds::Statement>(bytes),
+        Kind::ProtocolNotice => check::<kinds::ProtocolNotice>(bytes),
+        Kind::UnitSetup => check::<kinds::UnitSetup>(bytes),
+        Kind::AdmissionTable => check::<kinds::AdmissionTable>(bytes),
         Kind::RefusalSummary => check::<kinds::RefusalSummary>(bytes),
         Kind::Countersign => check::<kinds::Countersign>(bytes),
         Kind::SummaryTable => check::<kinds::SummaryTable>(bytes),

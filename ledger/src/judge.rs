@@ -168,7 +168,7 @@ impl State {
         if let Some(entry) = entry {
             self.advance_time(entry.time_ms);
             self.remember_head(entry.time_ms);
-            self.set_time(self.sequenced_ms(entry.time_ms));
+            self.move_clock(self.sequenced_ms(entry.time_ms));
         }
         if self.frontier.push_entry(bytes).is_err() {
             return;
@@ -203,7 +203,7 @@ impl State {
         let (verdict, effect) = self.judged(time_ms, &authentic, stated);
         let kind = authentic.content().kind();
         let id = *authentic.id();
-        let hidden = matches!(verdict, Verdict::Refused(Refusal::Embargo | Refusal::SmallCell));
+        let hidden = self.needs_stub(authentic.content(), &verdict);
         let payload =
             if hidden { Payload::Stub(stub_of(&authentic)) } else { Payload::Full(authentic.signed().clone()) };
         let entry = Entry { time_ms, verdict: verdict.clone(), payload }.to_bytes();
@@ -212,7 +212,7 @@ impl State {
         let confidential = if is_needed { authentic.confidential().to_vec() } else { Vec::new() };
 
         self.count(&authentic, &verdict);
-        self.set_time(time_ms);
+        self.move_clock(time_ms);
         self.ids.push(Some(id.short()));
         if let Some(effect) = effect {
             effect(self, index.get());
@@ -252,6 +252,7 @@ impl State {
                 seal.stage == Stage::Voting as u8 && decision.is_ok()
             }
             (Content::VotingSeal(_), Verdict::Refused(Refusal::SealRootMismatch)) => decision.is_ok(),
+            (Content::AdmissionTable(_), Verdict::Refused(Refusal::AdmissionsDiffer)) => decision.is_ok(),
             // Roll leaves are checked in order, so one after the admitted voter's may cause a different refusal.
             (Content::RollAmendment(amendment), Verdict::Refused(Refusal::AlreadyAdmitted)) => {
                 let later = |refusal| matches!(refusal, Refusal::RollLeafMisplaced | Refusal::ContentInvalid);
@@ -268,7 +269,9 @@ impl State {
             self.check_authority(time_ms, authentic)?;
         }
         let context = Context { record: authentic.record(), id: *authentic.id(), time_ms };
-        rules::decide(self, authentic.content(), &context)
+        let (mut flags, effect) = rules::decide(self, authentic.content(), &context)?;
+        flags.extend(self.step_back_flag(time_ms));
+        Ok((flags, effect))
     }
 
     /// Updates the counters and sequence numbers, which every leaf does whatever its verdict.

@@ -4,6 +4,7 @@
 //! record ([`Election`]) and decisions about the cluster ([`Governance`]).
 
 pub use crate::rules::acts::{ACT_NUMBER_BYTES_MAX, ACTS_MAX, ActEffect, Issuer, LegalAct};
+pub use crate::rules::admissions::{AdmissionRow, AdmissionTable};
 pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};
 pub use crate::rules::cases::{Case, CaseState};
 pub use crate::rules::countersigns::{COUNTERSIGNS_MAX, Countersign, Finding};
@@ -11,6 +12,7 @@ pub use crate::rules::custody::{CHECKS, CHECKS_ALL, CUSTODY_NAME_BYTES_MAX, Cust
 pub use crate::rules::definition::{
     Candidate, Constituency, DefinitionPart, Form, FormLine, MajorityRule, Relation, SeatRule, Station, Term,
 };
+pub use crate::rules::embargo::{NOTICES_MAX, ProtocolNotice};
 pub use crate::rules::identification::{
     Attestation, AttestedVoter, Identification, IdentificationSecret, IdentificationVoid, VoidedBallot,
 };
@@ -18,7 +20,9 @@ pub use crate::rules::keys::{
     CarriedRevocation, GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyRevocation, territory_scope,
 };
 pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
-pub use crate::rules::protocols::{EXPLANATION_MAX, LineValue, Protocol, ProtocolBasis};
+pub use crate::rules::protocols::{
+    CELL_BALLOTS_MAX, EXPLANATION_MAX, HAND_PROTOCOLS_MAX, LineValue, Protocol, ProtocolBasis,
+};
 pub use crate::rules::refusals::{REFUSAL_CODE_BYTES_MAX, REFUSAL_ROWS_MAX, RefusalCount, RefusalSummary};
 pub use crate::rules::remote::{CellProof, Holder, Holders, Release, ReleaseItem, ReleaseStep, ShareComplaint};
 pub use crate::rules::rolls::{
@@ -27,6 +31,7 @@ pub use crate::rules::rolls::{
 pub use crate::rules::seals::{Seal, Stage, VotingSeal};
 pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_MAX, Topic};
 pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
+pub use crate::rules::unit_setup::{Setup, UnitSetup};
 pub use tamga_proof::genesis::{Decree, Election, NodeKeys, OfficialHour, Organisation};
 pub use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
 pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, Title};

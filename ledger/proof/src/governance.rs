@@ -13,7 +13,7 @@ use minicbor::{Decode, Encode};
 /// organisations to satisfy the trust policy's quorum.
 ///
 /// The first number in the body identifies the variant. Number 17 (rules activation) is reserved for a future version,
-/// and 19 was introduced in rules version 2.
+/// 19 was introduced in rules version 2, and 20 in version 4.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Governance {
     /// Adds a node. The node's own organisation must also sign, so that nobody can add a node in another's name.
@@ -138,6 +138,15 @@ pub enum Governance {
         #[n(1)]
         digests: Vec<Digest>,
     },
+    /// Confirms that the latest step back in the ledger's time corrected a clock that was ahead. Until then, voting
+    /// hours are judged by the highest time seen. Requires rules version 4.
+    #[n(20)]
+    #[cbor(array)]
+    ClockCorrection {
+        /// The leaf of the entry that stepped back.
+        #[n(0)]
+        leaf: u64,
+    },
 }
 
 impl Body for Governance {
@@ -153,6 +162,9 @@ impl Governance {
     pub fn known_to(self, rules: u32) -> Result<Self, CodecError> {
         if matches!(self, Self::Release { .. }) && rules < 2 {
             return Err(CodecError::Shape("decision 19 begins with version 2 of the rules".to_owned()));
+        }
+        if matches!(self, Self::ClockCorrection { .. }) && rules < 4 {
+            return Err(CodecError::Shape("decision 20 needs version 4 of the rules".to_owned()));
         }
         Ok(self)
     }

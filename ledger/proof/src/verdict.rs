@@ -142,6 +142,12 @@ codes! {
         ReleaseSetUnknown = 252, "release-set-unknown", "The set of cells has not been proposed, has lapsed, or lacks the approvals for a sum.";
         ReleaseStepRepeated = 253, "release-step-repeated", "The holder has already taken this step for this set of cells.";
         SumInvalid = 254, "sum-invalid", "The holder's sum does not match the commitments of the released cells.";
+        CommissionNotLate = 260, "commission-not-late", "A quorum can act without the commission only after the commission's deadline.";
+        NoScanner = 261, "no-scanner", "The unit has no ballot scanner, or its scanner has failed.";
+        TooManyProtocols = 262, "too-many-protocols", "The unit has filed eight hand protocols, plus one for each recount order.";
+        VotingNotOver = 263, "voting-not-over", "Voting has not ended in every unit.";
+        AdmissionsDiffer = 264, "admissions-differ", "The table differs from the voters whom the units admitted.";
+        StepBackUnknown = 265, "step-back-unknown", "This leaf is not the latest step back in the ledger's time.";
         SecondSignatureMissing = 280, "second-signature-missing", "A second organisation must also sign this record.";
         RevokedInFirstRound = 281, "revoked-in-first-round", "The key was revoked in the first round and cannot be registered again.";
         FirstRoundReceiptInvalid = 282, "first-round-receipt-invalid", "The receipt does not prove a revocation in this election's first round.";
@@ -203,6 +209,14 @@ codes! {
         UnitsNeverOpened = 50, "units-never-opened", "Units never opened (detail: how many).";
         ShareInvalid = 51, "share-invalid", "A unit gave a holder an invalid share (detail: leaf of the cell proof).";
         SecondRelease = 52, "second-release", "Totals are released for the second time (detail: how many).";
+        CellDiffers = 57, "cell-differs", "The protocol's ballots for a constituency differ from the scanner's (detail: the first such constituency).";
+        BallotsAboveAdmitted = 58, "ballots-above-admitted", "The protocol has more ballots for a constituency than the unit admitted voters from it (detail: the first such constituency).";
+        AboveCapacity = 59, "above-capacity", "The protocol is blocked because its ballots for a constituency exceed the unit's capacity (detail: the first such constituency).";
+        ProtocolsAboveAdmitted = 60, "protocols-above-admitted", "Earlier protocols have more ballots for a constituency than their units admitted voters from it (detail: how many).";
+        ProtocolsAboveCapacity = 61, "protocols-above-capacity", "Earlier protocols are now blocked because they exceed their units' capacity (detail: how many).";
+        ScannerFailed = 62, "scanner-failed", "The ballot scanner failed, so the unit has only a hand count.";
+        WithoutCommission = 63, "without-commission", "A quorum of organisations acted in place of the commission.";
+        TimeSteppedBack = 64, "time-stepped-back", "The entry is dated before the previous one (detail: that entry's time, ms).";
         ComplaintLate = 73, "complaint-late", "The complaint was filed after the deadline (detail: the deadline, ms).";
         ResultLate = 74, "result-late", "The results were sealed after the deadline (detail: the deadline, ms).";
     }

@@ -26,6 +26,11 @@ const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::Of
 
 /// Why the rules cannot have produced this stub as the next entry, or `None` if they may have.
 pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<String> {
+    if let Verdict::Refused(stated) = entry.verdict
+        && state.has_rules_4()
+    {
+        return state.refute_stub_by_content(state.sequenced_ms(entry.time_ms), stub, stated);
+    }
     let kind = Kind::from_number(stub.kind)
         .filter(|kind| matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable));
     let Some(kind) = kind else { return Some(format!("a record of kind {} is never a stub", stub.kind)) };
@@ -63,7 +68,8 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
                 if is_online { ONLINE_REFUSALS.contains(refusal) } else { *refusal == Refusal::NotOnRoll };
             (!is_possible).then(|| "the record does not break that rule".to_owned())
         }
-        (Ok(flags), Verdict::Accepted(stated)) => {
+        (Ok(mut flags), Verdict::Accepted(stated)) => {
+            flags.extend(state.step_back_flag(time_ms));
             let is_public = |flag: &&Flag| is_online || !OFFLINE_FLAGS.contains(&flag.code);
             let agree = stated.iter().filter(is_public).eq(&flags);
             (!agree).then(|| format!("its public part gives \"{}\"", Verdict::Accepted(flags)))

@@ -6,9 +6,11 @@
 
 use super::definition::Constituency;
 use super::denial::{Denial, require};
-use super::{Context, Decision, accept};
+use super::protocols::CELL_BALLOTS_MAX;
+use super::{Content, Context, Decision, accept};
+use crate::codec::CodecError;
 use crate::ids::{Digest, RecordId};
-use crate::record::{Scope, UnitId};
+use crate::record::{Body as _, Record, Scope, UnitId};
 use crate::state::State;
 use crate::tally::{Seats, Succession, result_of, successor};
 use crate::verdict::{Flag, FlagCode, Refusal};
@@ -136,6 +138,18 @@ pub enum ActEffect {
         #[n(1)]
         successor: u32,
     },
+    /// Allows a unit's hand protocol more ballots than its capacity, for example after a long outage. Scope: the unit.
+    /// It needs two organisations, and exists since rules version 4.
+    #[n(11)]
+    #[cbor(array)]
+    RaiseCapacity {
+        /// The constituency that the ballots are for.
+        #[n(0)]
+        constituency: u32,
+        /// The unit's capacity for that constituency is at least this many ballots.
+        #[n(1)]
+        ballots: u32,
+    },
 }
 
 impl ActEffect {
@@ -153,6 +167,7 @@ impl ActEffect {
             Self::Extend { .. } => "extend",
             Self::Elect { .. } => "elect",
             Self::Succeed { .. } => "succeed",
+            Self::RaiseCapacity { .. } => "raise-capacity",
         }
     }
 
@@ -363,8 +378,19 @@ impl State {
 /// An act can extend voting by at most a week (since rules version 2).
 const EXTENSION_MAX_MS: u64 = 604_800_000;
 
+/// Parses an act. An effect from a later version of the rules is malformed, as it is to an older program.
+pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
+    let act = LegalAct::from_bytes(&record.body)?;
+    if matches!(act.effect, ActEffect::RaiseCapacity { .. }) && rules < 4 {
+        return Err(CodecError::Shape("effect 11 needs version 4 of the rules".to_owned()));
+    }
+    Ok(Content::LegalAct(act))
+}
+
 pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
-    if state.check_commission(record).is_err() {
+    if matches!(act.effect, ActEffect::RaiseCapacity { .. }) {
+        state.check_two_organisations(record)?;
+    } else if state.check_commission(record).is_err() {
         // A quorum of organisations can record a court decision that the commission fails to record.
         state.check_quorum(record)?;
     }
@@ -376,6 +402,9 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
     require(is_date(&act.date), "date")?;
     require(act.final_act <= 1, "final")?;
     check_effect(state, &act.effect, record.scope)?;
+    // Whether a protocol is blocked must only change with a record, never with the passing of time.
+    let capacity_unit = unit_whose_capacity_changes(state, &act.effect, record.scope);
+    require(capacity_unit.is_none() || act.effective_ms == 0, "effective_ms")?;
     let mut flags = effect_flags(state, act, issuer, record.scope, time_ms);
     let same = |one: &RecordedAct| {
         (&one.act.number, one.act.issuer, one.act.issuer_number) == (&act.number, act.issuer, act.issuer_number)
@@ -384,7 +413,24 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
         flags.push(Flag::with(FlagCode::ActNumberUsed, earlier.leaf));
     }
     let recorded = RecordedAct { leaf: 0, recorded_ms: time_ms, id, scope: record.scope, act: act.clone() };
-    accept(flags, move |state, leaf| state.acts.push(RecordedAct { leaf, ..recorded }))
+    accept(flags, move |state, leaf| {
+        state.acts.push(RecordedAct { leaf, ..recorded });
+        if let Some(unit) = capacity_unit {
+            state.apply_capacity_acts(unit);
+        }
+    })
+}
+
+/// Returns the unit whose capacity a new act raises, or whose capacity act it cancels, suspends or restores.
+fn unit_whose_capacity_changes(state: &State, effect: &ActEffect, scope: Scope) -> Option<UnitId> {
+    // An act can only refer to earlier acts, so one pass from newest to oldest follows the whole chain.
+    let origin = state.acts.iter().rev().fold((effect, scope), |current, earlier| {
+        if current.0.about() == Some(&earlier.id) { (&earlier.act.effect, earlier.scope) } else { current }
+    });
+    match origin {
+        (ActEffect::RaiseCapacity { .. }, Scope::Unit(unit)) => Some(unit),
+        _ => None,
+    }
 }
 
 /// Checks that the effect's target exists and that the scope is valid for this effect.
@@ -422,6 +468,10 @@ fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), D
         (ActEffect::Succeed { vacated, successor }, Some(known)) => {
             require(on_ballot(known, *vacated), "vacated")?;
             require(vacated != successor && on_ballot(known, *successor), "successor")
+        }
+        (ActEffect::RaiseCapacity { constituency, ballots }, _) if matches!(scope, Scope::Unit(_)) => {
+            require(state.definition.constituency(*constituency).is_some(), "constituency")?;
+            require((1..=CELL_BALLOTS_MAX).contains(ballots), "ballots")
         }
         _ => Err(Refusal::ScopeInvalid.into()),
     }

@@ -152,7 +152,8 @@ impl State {
     /// # Errors
     /// Returns the refusal that an opening would get. The signers and the opening's contents are not checked.
     pub fn own_cell_to_open(&self, unit_id: UnitId) -> Result<(u64, Commitment), Refusal> {
-        let home = self.definition.station(unit_id.station).map_or(0, |station| station.constituency);
+        self.check_working_scanner(unit_id)?;
+        let home = self.definition.shown_constituency(unit_id.station);
         let unit = self.units.get(&unit_id).ok_or(Refusal::UnitNotOpen)?;
         if !self.last_batch_is_in(unit) {
             return Err(Refusal::CoverageIncomplete);
@@ -173,6 +174,9 @@ impl State {
     /// # Errors
     /// Returns the refusal that an opening would get. The signer and the opening's contents are not checked.
     pub fn remote_cells_to_open(&self, basis: Basis, constituency: u32, legal: &Legal) -> Result<RemoteCells, Refusal> {
+        if self.has_rules_4() {
+            return Err(Refusal::ScopeInvalid);
+        }
         check_reopening(self, self.remote_openings(basis, constituency), basis, constituency, legal)?;
         let covered = self.covered_cells(basis, constituency, legal).ok_or(Refusal::CoverageIncomplete)?;
         if covered.papers != 0 && !self.may_show(covered.papers) {
@@ -257,7 +261,7 @@ impl State {
         if !self.last_batch_is_in(unit) {
             return None;
         }
-        let own = self.definition.station(id.station).is_some_and(|station| station.constituency == constituency);
+        let own = self.definition.shown_constituency(id.station) == constituency;
         let cell = unit.cells.get((constituency as usize).checked_sub(1)?)?;
         let papers = u64::from(cell.papers);
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
@@ -281,6 +285,7 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
     if !numbers.eq(state.definition.constituencies().iter().map(|constituency| constituency.number)) || body.last > 1 {
         return Err(Refusal::CellsInvalid.into());
     }
+    state.check_working_scanner(unit_id)?;
     let unit = state.unit_with_voters(unit_id)?;
     if unit.batches_complete {
         return Err(Refusal::BatchAfterLast.into());
@@ -319,8 +324,11 @@ pub(super) fn decide_opening(
     body: &TotalOpening,
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
-    let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
-    if time_ms < election.embargo_ms {
+    // From version 4 of the rules, only holders open the hand total, and the machine total is never opened.
+    if state.has_rules_4() && !matches!(record.scope, Scope::Unit(_)) {
+        return Err(Refusal::ScopeInvalid.into());
+    }
+    if state.is_embargoed(record.scope, time_ms) {
         return Err(Refusal::Embargo.into());
     }
     let basis = Basis::from_number(body.basis).ok_or(Denial::field("basis"))?;
@@ -339,14 +347,19 @@ pub(super) fn decide_opening(
 /// protocol has it in the clear.
 fn decide_own_opening(state: &State, body: &TotalOpening, record: &Record, basis: Basis, unit_id: UnitId) -> Decision {
     state.check_member_quorum(record)?;
-    let home = state.definition.station(unit_id.station).map_or(0, |station| station.constituency);
+    let home = state.definition.shown_constituency(unit_id.station);
     if basis != Basis::Machine || home != body.constituency {
         return Err(Refusal::ScopeInvalid.into());
     }
     let (papers, commitment) = state.own_cell_to_open(unit_id)?;
     check_opens(body, &[commitment], papers)?;
     let counts = body.counts.clone();
-    accept(Vec::new(), move |state, _| state.unit_entry(unit_id).own_opening = Some(counts))
+    accept(Vec::new(), move |state, _| {
+        state.unit_entry(unit_id).own_opening = Some(counts);
+        if state.has_rules_4() {
+            state.details_mut(unit_id).has_shown_counts = true;
+        }
+    })
 }
 
 fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, basis: Basis, time_ms: u64) -> Decision {

@@ -9,6 +9,7 @@ use super::keys::unit_of;
 use super::protocols::{LineValue, ProtocolInForce, discloses};
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
+use crate::record::Scope;
 use crate::state::{State, UnitState};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
@@ -141,12 +142,11 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
 
 /// Checks that a copy discloses no more than a protocol may.
 fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Denial> {
-    let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
-    let home = state.definition.station(station).map_or(0, |station| station.constituency);
+    let home = state.definition.shown_constituency(station);
     let shows = |form: &&Form| discloses(form, &copy.lines, &copy.counts);
     let form = state.definition.forms().values().find(shows).or_else(|| state.definition.forms().values().next());
     let Some(form) = form else { return Err(Refusal::FormUnknown.into()) };
-    if time_ms < election.embargo_ms && discloses(form, &copy.lines, &copy.counts) {
+    if discloses(form, &copy.lines, &copy.counts) && state.is_embargoed(Scope::Station(station), time_ms) {
         return Err(Refusal::Embargo.into());
     }
     state.check_shown(&copy.lines, &copy.counts, form, home)

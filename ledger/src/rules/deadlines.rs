@@ -5,7 +5,6 @@ use crate::verdict::{Flag, FlagCode};
 
 impl State {
     /// Returns the flag for a Results seal at `time_ms`, if that is after the deadline.
-    #[allow(dead_code, reason = "the rules of seals are about to use it")]
     pub(super) fn late_result_flag(&self, time_ms: u64) -> Option<Flag> {
         flag_if_late(FlagCode::ResultLate, self.definition.result_deadline_ms(), time_ms)
     }

@@ -6,6 +6,7 @@
 //! trust policy. Any two quorums intersect (checked at genesis and for every new policy), so two separate groups of
 //! organisations cannot make conflicting decisions.
 
+use super::clock::decide_correction;
 use super::denial::{Denial, require};
 use super::keys::{HolderClass, KeyEntry, KeyGrant, SequenceWindow};
 use super::policies::decide_epoch;
@@ -88,6 +89,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
             check_who_goes_on(state, voters, learners)?;
         }
         Governance::Release { version, digests } => return decide_release(state, version, digests),
+        Governance::ClockCorrection { leaf } => return decide_correction(state, *leaf),
     }
     change_nodes(body)
 }
@@ -250,8 +252,8 @@ fn preview(trust: &Trust, record: &Record) -> Result<(), Denial> {
     state.election = Some(Arc::new(trust.election().clone()));
     state.nodes = Arc::new(trust.registry().clone());
     match decide(&state, &body, &Context { record, id: RecordId::of(&record.to_bytes()), time_ms: 0 }) {
-        // This state has an empty tree, so the tree head in a cluster epoch cannot be checked.
-        Ok(_) | Err(Denial { refusal: Refusal::ClusterEpochPlace, .. }) => Ok(()),
+        // This state has an empty tree, so a cluster epoch's tree head and a step back cannot be checked.
+        Ok(_) | Err(Denial { refusal: Refusal::ClusterEpochPlace | Refusal::StepBackUnknown, .. }) => Ok(()),
         Err(denial) => Err(denial),
     }
 }

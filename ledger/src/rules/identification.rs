@@ -24,7 +24,7 @@ use std::collections::VecDeque;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Identification {
-    /// 0 for a local voter (at their own station), 1 for a remote voter (from another constituency).
+    /// 0 for a local voter (at their own station), 1 for a remote voter (from another station).
     #[n(0)]
     pub mode: u8,
     /// 1 if online (the device asks for permission), 0 if offline (it reports after the fact).
@@ -430,15 +430,13 @@ fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Optio
     Some((position, voters.admission(position, &leaf)))
 }
 
-/// Returns whether a voter from station `home` is a remote voter at `unit`. A voter from another station of the same
-/// constituency is refused and must go to their own station.
+/// Returns whether a voter from station `home` is a remote voter at `unit`. A voter whom the definition does not let
+/// this station serve is refused and must go to their own station.
 fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
     if home == unit.station {
         return Ok(false);
     }
-    let here = state.definition.station(unit.station).map_or(0, |station| station.constituency);
-    let there = state.definition.station(home).map_or(0, |station| station.constituency);
-    if here != 0 && here == there { Err(Refusal::WrongStation) } else { Ok(true) }
+    if state.definition.admits(unit.station, home) { Ok(true) } else { Err(Refusal::WrongStation) }
 }
 
 /// Derives the effect of an accepted identification from its public part and stated flags alone, for an auditor who
@@ -503,6 +501,9 @@ impl Identify {
         {
             roll.voters.set_mark(position, u32::try_from(leaf + 1).unwrap_or(u32::MAX));
             state.mark_other_rolls(station, position);
+        }
+        if let Some((home, _)) = self.mark.filter(|_| self.remote) {
+            state.count_visitor(self.unit, home);
         }
         state.admitted_unseen += u64::from(self.mark.is_none() && self.collision.is_none());
         let unit_id = self.unit;

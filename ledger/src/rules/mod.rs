@@ -24,13 +24,18 @@ macro_rules! body {
 }
 
 pub(crate) mod acts;
+pub(crate) mod admissions;
 pub(crate) mod ballots;
+pub(crate) mod capacity;
 pub(crate) mod cases;
+mod clock;
+mod commission;
 pub(crate) mod countersigns;
 pub(crate) mod custody;
 mod deadlines;
 pub mod definition;
 pub(crate) mod denial;
+pub(crate) mod embargo;
 mod genesis;
 pub(crate) mod governance;
 pub(crate) mod identification;
@@ -46,6 +51,7 @@ mod secrecy;
 mod signers;
 pub(crate) mod statements;
 pub mod summary;
+pub(crate) mod unit_setup;
 
 use crate::codec::CodecError;
 use crate::ids::RecordId;
@@ -53,12 +59,14 @@ use crate::record::{Body, Kind, Record};
 use crate::state::State;
 use crate::verdict::Flag;
 use acts::LegalAct;
+use admissions::AdmissionTable;
 use ballots::{BallotBatch, TotalOpening};
 use cases::Case;
 use countersigns::Countersign;
 use custody::Custody;
 use definition::DefinitionPart;
 use denial::Denial;
+use embargo::ProtocolNotice;
 use identification::{Identification, IdentificationVoid, Secret};
 use keys::{CarriedRevocation, HolderClass, KeyRegistration, KeyRevocation};
 use phases::{StationPhase, UnitClosure};
@@ -71,6 +79,7 @@ use statements::Statement;
 use summary::{SummaryTable, TerritorialTable};
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
+use unit_setup::UnitSetup;
 
 /// The inputs to a kind's rules other than the state and the body.
 pub(crate) struct Context<'a> {
@@ -257,14 +266,14 @@ kinds! {
     11 TotalOpening 1: TotalOpening(body: TotalOpening) => ballots::decide_opening;
         TOTALS, [COMMISSION, MEMBER], RESULTS, [];
     12 Protocol 1: Protocol(body: Protocol) => protocols::decide;
-        UNIT, [COMMISSION, MEMBER], RESULTS, [Corrects];
+        UNIT, [COMMISSION, SECOND, MEMBER], RESULTS, [Corrects];
     13 Countersign 1: Countersign(body: Countersign) => countersigns::decide;
         UNIT, [ORGANISATION, MEMBER, OBSERVER], ARCHIVE, [];
     15 SummaryTable 1: SummaryTable(body: SummaryTable) => summary::decide;
         TABLES, [COMMISSION, MEMBER, TERRITORIAL], RESULTS, [Corrects];
     15 SummaryTable 2: TerritorialTable(body: TerritorialTable) => summary::decide_territorial;
         TABLES, [COMMISSION, MEMBER, TERRITORIAL], RESULTS, [Corrects];
-    16 LegalAct 1: LegalAct(body: LegalAct) => acts::decide;
+    16 LegalAct 1: LegalAct(body: LegalAct) read acts::read => acts::decide;
         ANY, [ORGANISATION], ARCHIVE, [ReachesStations];
     17 Case 1: Case(body: Case) => cases::decide;
         ANY, [ORGANISATION, MEMBER, OBSERVER, TERRITORIAL], ARCHIVE, [ReachesStations];
@@ -273,13 +282,13 @@ kinds! {
     20 Governance 1: Governance(body: Governance) read governance::read => governance::decide;
         ELECTION, [ORGANISATION], NEVER, [Early, Background];
     21 Seal 1: Seal(body: Seal) => seals::decide;
-        ELECTION, [COMMISSION], ARCHIVE, [Background];
+        ELECTION, [COMMISSION, SECOND], ARCHIVE, [Background];
     21 Seal 2: VotingSeal(body: VotingSeal) => seals::decide_voting;
-        ELECTION, [COMMISSION], ARCHIVE, [Background];
+        ELECTION, [COMMISSION, SECOND], ARCHIVE, [Background];
     22 RefusalSummary 1: RefusalSummary(body: RefusalSummary) => refusals::decide;
         ELECTION, [NODE], ARCHIVE, [Early];
     23 UnitClosure 1: UnitClosure(body: UnitClosure) => phases::decide_closure;
-        UNIT, [COMMISSION], VOTING, [];
+        UNIT, [COMMISSION, SECOND], VOTING, [];
     24 Statement 1: Statement(body: Statement) => statements::decide;
         ANY, ANY_HOLDER, NEVER, [Early];
     25 Holders 1: Holders(body: Holders) => remote::holders::decide;
@@ -290,6 +299,12 @@ kinds! {
         UNIT, [SHARE_HOLDER], ARCHIVE, [];
     28 Release 1: Release(body: Release) => remote::releases::decide;
         ELECTION, [SHARE_HOLDER], ARCHIVE, [];
+    29 ProtocolNotice 1: ProtocolNotice(body: ProtocolNotice) => embargo::decide_notice;
+        UNIT, [MEMBER], RESULTS, [];
+    30 UnitSetup 1: UnitSetup(body: UnitSetup) => unit_setup::decide;
+        UNIT, [COMMISSION, TERRITORIAL, MEMBER], VOTING, [];
+    33 AdmissionTable 1: AdmissionTable(body: AdmissionTable) => admissions::decide;
+        ELECTION, [ORGANISATION, NODE], VOTING, [Background];
 }
 
 impl Row {

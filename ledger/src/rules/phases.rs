@@ -6,7 +6,7 @@ use super::keys::unit_of;
 use super::seals::Stage;
 use super::{Context, Decision, accept};
 use crate::balance;
-use crate::balance::Moment;
+use crate::balance::{Moment, Term};
 use crate::ids::{Digest, KeyId, Maybe};
 use crate::record::UnitId;
 use crate::state::{State, UnitState, UnitStatus};
@@ -119,7 +119,8 @@ pub struct MemberRole {
     pub role: u8,
 }
 
-/// Closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission.
+/// Closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission or, since
+/// rules version 4, by a quorum of organisations once the commission is late.
 ///
 /// Without this, a single unit that lost its connection would block the Voting seal for the whole country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -184,7 +185,11 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     if phase == Phase::Open && state.has_rules_2() && !state.seals.contains_key(&Stage::Roll) {
         return Err(Refusal::RollNotSealed.into());
     }
-    let mut flags = phase_flags(body, phase, unit);
+    // Later voters must not be able to see the unit's counts (since rules version 4).
+    if matches!(phase, Phase::Open | Phase::Resume) && state.has_shown_counts(unit_id) {
+        return Err(Refusal::PhaseInvalid.into());
+    }
+    let mut flags = phase_flags(body, phase, unit, state.has_working_scanner(unit_id));
     if phase == Phase::Open && !is_list_total(state, unit_id.station, body.list_total) {
         flags.push(Flag::new(FlagCode::ListTotalDiffers));
     }
@@ -235,17 +240,22 @@ fn may_reopen(state: &State, id: UnitId, unit: &UnitState, time_ms: u64) -> bool
     let counts_known = unit.own_opening.is_some()
         || unit.protocols.iter().flatten().any(|protocol| !protocol.counts.is_empty())
         || !state.remote_openings.is_empty();
-    state.has_rules_2() && unit.status == UnitStatus::Closed && !counts_known && state.before_closing_hour(id, time_ms)
+    state.has_rules_2()
+        && unit.status == UnitStatus::Closed
+        && !counts_known
+        && state.before_closing_hour(id, state.highest_time_ms(time_ms))
 }
 
-fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState) -> Vec<Flag> {
+fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState, has_working_scanner: bool) -> Vec<Flag> {
     let mut flags = Vec::new();
     let seals = seals_digest(&body.seals);
     match phase {
         Phase::Open if body.counters != Counters::default() => flags.push(Flag::new(FlagCode::CountersNotZero)),
         Phase::Balance | Phase::Close => {
             let moment = if phase == Phase::Close { Moment::Close } else { Moment::Running };
-            let terms = balance::discrepancies(&body.counters, unit, moment);
+            let mut terms = balance::discrepancies(&body.counters, unit, moment);
+            // Without a working scanner, the batches are only a lower bound on the ballots.
+            terms.retain(|one| has_working_scanner || one.term != Term::Scanned || one.reported < one.due);
             for code in terms.iter().map(|one| one.term.flag()).collect::<std::collections::BTreeSet<_>>() {
                 let detail = if code == FlagCode::CountersDiffer { unit.identified() } else { 0 };
                 flags.push(Flag::with(code, detail));
@@ -316,12 +326,12 @@ pub(super) fn decide_closure(
     body: &UnitClosure,
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
-    state.check_commission(record)?;
+    let without_commission = state.check_stage_signers(record, Stage::Voting, time_ms)?;
     let reason = ClosureReason::from_number(body.reason).ok_or(Denial::field("reason"))? as u8;
     let id = unit_of(record)?;
-    let unit = state.units.get(&id).filter(|unit| matches!(unit.status, UnitStatus::Open | UnitStatus::Suspended));
-    let unit = unit.ok_or(Refusal::PhaseInvalid)?;
+    let unit = state.units.get(&id).filter(|unit| can_be_closed(state, id, unit)).ok_or(Refusal::PhaseInvalid)?;
     let mut flags = vec![Flag::with(FlagCode::ClosedByCommission, u64::from(reason))];
+    flags.extend(without_commission);
     if state.closes_early(id, time_ms) {
         flags.push(Flag::new(FlagCode::OutsideHours));
     }
@@ -333,6 +343,16 @@ pub(super) fn decide_closure(
         (unit.status, unit.offline) = (UnitStatus::Closed, false);
         state.closures.insert(id, ClosedByCommission { leaf, reason });
     })
+}
+
+/// Returns whether a unit can be closed without its members. From version 4 of the rules, this includes a unit that has
+/// closed but withholds its last batch, which would otherwise block the Voting seal.
+fn can_be_closed(state: &State, id: UnitId, unit: &UnitState) -> bool {
+    match unit.status {
+        UnitStatus::NotOpened => false,
+        UnitStatus::Open | UnitStatus::Suspended => true,
+        UnitStatus::Closed => state.has_rules_4() && !unit.batches_complete && !state.closures.contains_key(&id),
+    }
 }
 
 /// Maximum number of pieces of equipment stored per unit.
@@ -358,12 +378,18 @@ impl PhaseEffect {
         if self.phase == Phase::Resume {
             state.closures.remove(&self.unit);
         }
+        if self.phase == Phase::Open && state.is_unused(self.unit) {
+            state.details_mut(self.unit).is_unused = false;
+        }
+        let has_working_scanner = state.has_working_scanner(self.unit);
         let unit = state.unit_entry(self.unit);
         if self.phase == Phase::Resume && unit.status == UnitStatus::Closed {
             // The unit is reopening, so more voters and ballot batches will follow.
             unit.batches_complete = false;
             (unit.closing, unit.closing_digest) = (None, None);
         }
+        // A unit without a working scanner owes no batch.
+        unit.batches_complete |= !has_working_scanner;
         unit.status = self.status;
         unit.offline = self.offline;
         match self.phase {

@@ -4,8 +4,8 @@
 //! from every sum. Figures are refused if they must not become public: counts before the embargo ends, or counts of too
 //! few ballots.
 
-use super::acts::{ActEffect, Issuer, in_force};
-use super::ballots::{Basis, Cell};
+use super::acts::{ActEffect, Issuer, Legal, RecordedAct, in_force};
+use super::ballots::{Basis, Cell, CellSum};
 use super::definition::Form;
 use super::denial::{Denial, require};
 use super::keys::unit_of;
@@ -14,7 +14,7 @@ use crate::commitment::Commitment;
 use crate::forms;
 use crate::forms::Operand;
 use crate::ids::{Digest, KeyId, Maybe, Nonce, RecordId};
-use crate::record::{Body as _, Record, UnitId};
+use crate::record::{Body as _, Record, Scope, UnitId};
 use crate::state::{State, UnitState};
 use crate::state_cache::packed;
 use crate::verdict::{Flag, FlagCode, Refusal};
@@ -137,7 +137,8 @@ pub struct ProtocolInForce {
     /// The protocol's record id.
     #[n(1)]
     pub id: RecordId,
-    /// Whether a hard relation is broken. The protocol is then shown, but excluded from every sum.
+    /// Whether a hard relation is broken or, since rules version 4, the ballots exceed the unit's capacity. The
+    /// protocol is then shown, but excluded from every sum. See [`State::block_reason`].
     #[n(2)]
     pub blocked: bool,
     /// The source of its figures.
@@ -179,6 +180,12 @@ pub struct ProtocolInForce {
 /// The maximum length of each of a protocol's lists of seals, present members and dissenting members.
 const SEALS_MAX: usize = 64;
 
+/// The maximum number of ballots in a hidden cell, which is the range of its proof (since rules version 4).
+pub const CELL_BALLOTS_MAX: u32 = 65_535;
+
+/// How many hand protocols a unit's members may file, plus one for each recount order (since rules version 4).
+pub const HAND_PROTOCOLS_MAX: usize = 8;
+
 /// The lowest protocol rank. A protocol cannot replace one of a higher rank.
 const RANK_PLAIN: u8 = 1;
 
@@ -187,6 +194,13 @@ const RANK_RECOUNT: u8 = 2;
 const RANK_COURT: u8 = 3;
 
 impl State {
+    /// Returns whether an act in `legal` orders a recount of this unit, and no hand protocol has been recorded since.
+    #[must_use]
+    pub fn awaits_recount(&self, unit: UnitId, legal: &Legal) -> bool {
+        let newest = self.units.get(&unit).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.leaf);
+        legal.recounts.get(&unit).is_some_and(|ordered| newest.is_none_or(|leaf| leaf < *ordered))
+    }
+
     /// Checks that the line values are in range and that the counts may be published. Counts must either be absent, or
     /// have one value for each ballot position of `home` and cover enough ballots.
     pub(super) fn check_shown(
@@ -208,71 +222,32 @@ impl State {
 
 pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
     let stated = ProtocolBasis::from_number(body.basis).ok_or(Denial::field("basis"))?;
-    // A paper protocol may arrive without its precinct commission, in which case the higher commission types it in.
-    if stated != ProtocolBasis::Transcribed || state.check_commission(record).is_err() {
-        state.check_member_quorum(record)?;
-    }
+    check_signers(state, record, stated)?;
     let unit_id = unit_of(record)?;
-    let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
+    let form = check_body(state, body, stated, unit_id, time_ms)?;
     let basis = stated.side();
-    let scan_due = stated == ProtocolBasis::Transcribed && body.scan.0.is_none();
-    require(!scan_due, "scan")?;
-    require(body.explanation <= EXPLANATION_MAX, "explanation")?;
-    let form = state.definition.form(&body.form, body.form_version).ok_or(Refusal::FormUnknown)?;
-    if !body.lines.iter().map(|line| &line.code).eq(form.lines.iter().map(|line| &line.code)) {
-        return Err(Refusal::LinesMissing.into());
-    }
-    if time_ms < election.embargo_ms && discloses(form, &body.lines, &body.counts) {
-        return Err(Refusal::Embargo.into());
-    }
-    let home = state.definition.station(unit_id.station).map_or(0, |station| station.constituency);
-    require(body.seals.len() <= SEALS_MAX, "seals")?;
-    require(body.present.len() <= SEALS_MAX, "present")?;
-    require(body.dissenting.len() <= SEALS_MAX, "dissenting")?;
-    state.check_shown(&body.lines, &body.counts, form, home)?;
-    check_cells(state, body, basis, home)?;
     let default = UnitState::default();
     let unit = state.units.get(&unit_id).unwrap_or(&default);
     let rank = rank(state, stated, unit_id, time_ms);
-    let replaced = check_supersedes(record, unit.protocol(basis), rank)?;
-    let late = replaced.is_none() && comes_after_total(state, unit_id, body);
-    if basis == Basis::Hand && (late || moves_own_papers(state, unit_id, home, body)) {
-        return Err(Refusal::OpeningExists.into());
-    }
-
-    let mut flags = Vec::new();
-    let mut blocked = false;
-    for (number, hard) in broken_relations(form, &body.lines, &Disclosure::of(&body.counts)) {
-        blocked |= hard;
-        let code = if hard { FlagCode::HardRelationBroken } else { FlagCode::SoftRelationBroken };
-        flags.push(Flag::with(code, number));
-    }
-    if let Some(leaf) = replaced {
-        flags.push(Flag::with(FlagCode::Correction, leaf));
-        if body.explanation == 0 {
-            flags.push(Flag::new(FlagCode::CorrectionUnexplained));
+    // From version 4 of the rules, a recount loses its rank when its order is cancelled.
+    let rank_max = if state.has_rules_4() { ordered_rank(state, unit_id, time_ms) } else { RANK_COURT };
+    let replaced = check_supersedes(record, unit.protocol(basis), rank, rank_max)?;
+    if state.has_rules_4() {
+        check_limits(state, body, stated, unit_id)?;
+    } else if basis == Basis::Hand {
+        let late = replaced.is_none() && comes_after_total(state, unit_id, body);
+        if late || moves_own_papers(state, unit_id, state.definition.shown_constituency(unit_id.station), body) {
+            return Err(Refusal::OpeningExists.into());
         }
     }
-    if stated == ProtocolBasis::Transcribed {
-        flags.push(Flag::new(FlagCode::Transcribed));
-    }
-    if stated == ProtocolBasis::Recount && rank == RANK_PLAIN {
-        flags.push(Flag::new(FlagCode::RecountNotOrdered));
-    }
-    if !body.dissenting.is_empty() {
-        flags.push(Flag::with(FlagCode::Dissent, body.dissenting.len() as u64));
-    }
-    if basis == Basis::Machine {
-        machine_flags(body, unit, &mut flags);
-    } else if papers_of(body) != unit.papers() {
-        flags.push(Flag::with(FlagCode::PapersDiffer, unit.papers()));
-    }
+
+    let broken = broken_relations(form, &body.lines, &Disclosure::of(&body.counts));
     let members = state.members_of(unit_id);
     let there = |member: &KeyId| record.signers.contains(member) || body.present.contains(member);
     let protocol = ProtocolInForce {
         leaf: 0,
         id,
-        blocked,
+        blocked: broken.iter().any(|(_, hard)| *hard),
         basis: stated,
         rank,
         explanation: body.explanation,
@@ -285,9 +260,112 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
         counts: body.counts.clone(),
         cells: body.cells.iter().map(|cell| (cell.constituency, (cell.papers, cell.commitment))).collect(),
     };
-    accept(flags, move |state, leaf| {
-        state.unit_entry(unit_id).protocols[basis as usize] = Some(ProtocolInForce { leaf, ..protocol });
-    })
+    let mut flags = general_flags(&protocol, &broken, replaced);
+    if basis == Basis::Machine {
+        machine_flags(body, unit, &mut flags);
+    } else if state.has_rules_4() {
+        flags.extend(state.reconciliation_flags(unit_id, &protocol));
+    } else if papers_of(body) != unit.papers() {
+        flags.push(Flag::with(FlagCode::PapersDiffer, unit.papers()));
+    }
+    accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
+}
+
+/// Checks the signers. A paper protocol may arrive without its precinct commission, in which case the higher commission
+/// types it in. From version 4 of the rules, it cannot do that alone.
+fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<(), Refusal> {
+    match stated {
+        ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record),
+        ProtocolBasis::Transcribed if state.check_commission(record).is_ok() => Ok(()),
+        _ => state.check_member_quorum(record),
+    }
+}
+
+/// Checks that the body is well-formed and that its figures may be published. Returns its form.
+fn check_body<'a>(
+    state: &'a State,
+    body: &Protocol,
+    stated: ProtocolBasis,
+    unit: UnitId,
+    time_ms: u64,
+) -> Result<&'a Form, Denial> {
+    require(stated != ProtocolBasis::Transcribed || body.scan.0.is_some(), "scan")?;
+    require(body.explanation <= EXPLANATION_MAX, "explanation")?;
+    let form = state.definition.form(&body.form, body.form_version).ok_or(Refusal::FormUnknown)?;
+    if !body.lines.iter().map(|line| &line.code).eq(form.lines.iter().map(|line| &line.code)) {
+        return Err(Refusal::LinesMissing.into());
+    }
+    if discloses(form, &body.lines, &body.counts) && state.is_embargoed(Scope::Unit(unit), time_ms) {
+        return Err(Refusal::Embargo.into());
+    }
+    let home = state.definition.shown_constituency(unit.station);
+    require(body.seals.len() <= SEALS_MAX, "seals")?;
+    require(body.present.len() <= SEALS_MAX, "present")?;
+    require(body.dissenting.len() <= SEALS_MAX, "dissenting")?;
+    state.check_shown(&body.lines, &body.counts, form, home)?;
+    check_cells(state, body, stated.side(), home)?;
+    Ok(form)
+}
+
+/// Applies the limits of rules version 4, which keep cells provable and bound the proofs that one unit can cause.
+fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: UnitId) -> Result<(), Denial> {
+    if stated == ProtocolBasis::Machine {
+        return Ok(state.check_working_scanner(unit)?);
+    }
+    // An empty cell needs no proof, so it must not be able to hide counts that add up to zero.
+    let identity = CellSum::empty().commitment;
+    let is_provable = |cell: &Cell| cell.papers <= CELL_BALLOTS_MAX && (cell.papers > 0 || cell.commitment == identity);
+    require(body.cells.iter().all(is_provable), "cells")?;
+    // Transcriptions are exempt, so that members cannot prevent one by using up the limit.
+    if stated == ProtocolBasis::Transcribed {
+        return Ok(());
+    }
+    let orders = state.acts.iter().filter(|act| orders_recount(state, act, unit)).count();
+    let filed = state.details(unit).map_or(0, |details| details.hand_protocols as usize);
+    if filed < HAND_PROTOCOLS_MAX + orders { Ok(()) } else { Err(Refusal::TooManyProtocols.into()) }
+}
+
+/// Returns the flags that do not depend on the unit's ballots.
+fn general_flags(protocol: &ProtocolInForce, broken: &[(u64, bool)], replaced: Option<u64>) -> Vec<Flag> {
+    let mut flags = Vec::new();
+    for (number, hard) in broken {
+        let code = if *hard { FlagCode::HardRelationBroken } else { FlagCode::SoftRelationBroken };
+        flags.push(Flag::with(code, *number));
+    }
+    if let Some(leaf) = replaced {
+        flags.push(Flag::with(FlagCode::Correction, leaf));
+        if protocol.explanation == 0 {
+            flags.push(Flag::new(FlagCode::CorrectionUnexplained));
+        }
+    }
+    if protocol.basis == ProtocolBasis::Transcribed {
+        flags.push(Flag::new(FlagCode::Transcribed));
+    }
+    if protocol.basis == ProtocolBasis::Recount && protocol.rank == RANK_PLAIN {
+        flags.push(Flag::new(FlagCode::RecountNotOrdered));
+    }
+    if !protocol.dissenting.is_empty() {
+        flags.push(Flag::with(FlagCode::Dissent, protocol.dissenting.len() as u64));
+    }
+    flags
+}
+
+fn put_in_force(state: &mut State, unit: UnitId, protocol: ProtocolInForce) {
+    let basis = protocol.basis.side();
+    if state.has_rules_4() {
+        let details = state.details_mut(unit);
+        let is_transcribed = protocol.basis == ProtocolBasis::Transcribed;
+        details.has_shown_counts |= !protocol.counts.is_empty();
+        details.was_transcribed |= is_transcribed;
+        if basis == Basis::Hand {
+            details.hand_protocols += u32::from(!is_transcribed);
+            details.breaks_hard_relation = protocol.blocked;
+        }
+    }
+    state.unit_entry(unit).protocols[basis as usize] = Some(protocol);
+    if state.has_rules_4() {
+        state.update_blocked(unit);
+    }
 }
 
 /// Returns whether this protocol has ballots for a total that was already opened without them.
@@ -321,11 +399,20 @@ pub(super) fn moves_own_papers(state: &State, unit: UnitId, home: u32, body: &Pr
 /// Returns a protocol's rank. An ordered recount outranks the original count, and a court-ordered recount outranks
 /// both.
 fn rank(state: &State, stated: ProtocolBasis, unit: UnitId, time_ms: u64) -> u8 {
-    if stated != ProtocolBasis::Recount {
-        return RANK_PLAIN;
-    }
-    let ordered = in_force(&state.acts, time_ms).into_iter().filter(|act| act.act.effect == ActEffect::Recount);
-    let own = ordered.filter(|act| state.units_of(act.scope).contains(&unit)).map(|act| act.act.issuer);
+    // From version 4 of the rules, the paper protocol of a recount can be transcribed like any other.
+    let may_be_recount =
+        stated == ProtocolBasis::Recount || (stated == ProtocolBasis::Transcribed && state.has_rules_4());
+    if may_be_recount { ordered_rank(state, unit, time_ms) } else { RANK_PLAIN }
+}
+
+fn orders_recount(state: &State, act: &RecordedAct, unit: UnitId) -> bool {
+    act.act.effect == ActEffect::Recount && state.units_of(act.scope).contains(&unit)
+}
+
+/// Returns the rank that the acts in force give to a recount of this unit.
+fn ordered_rank(state: &State, unit: UnitId, time_ms: u64) -> u8 {
+    let orders = in_force(&state.acts, time_ms).into_iter().filter(|act| orders_recount(state, act, unit));
+    let own = orders.map(|act| act.act.issuer);
     match own.max() {
         Some(issuer) if issuer >= Issuer::Court as u8 => RANK_COURT,
         Some(_) => RANK_RECOUNT,
@@ -342,12 +429,19 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
-/// Checks that a second protocol on the same basis names the one it corrects and has at least its rank. Returns the
-/// leaf of the corrected protocol.
-fn check_supersedes(record: &Record, in_force: Option<&ProtocolInForce>, rank: u8) -> Result<Option<u64>, Refusal> {
+/// Checks that a second protocol on the same basis names the one it corrects and has at least its rank, capped at
+/// `rank_max`. Returns the leaf of the corrected protocol.
+fn check_supersedes(
+    record: &Record,
+    in_force: Option<&ProtocolInForce>,
+    rank: u8,
+    rank_max: u8,
+) -> Result<Option<u64>, Refusal> {
     match (record.supersedes.0, in_force) {
         (None, None) => Ok(None),
-        (Some(named), Some(protocol)) if named == protocol.id && rank >= protocol.rank => Ok(Some(protocol.leaf)),
+        (Some(named), Some(protocol)) if named == protocol.id && rank >= protocol.rank.min(rank_max) => {
+            Ok(Some(protocol.leaf))
+        }
         _ => Err(Refusal::SupersedesInvalid),
     }
 }

@@ -41,6 +41,9 @@ impl Stage {
 }
 
 /// Ends a stage. Scope: the election; signed by the commission.
+///
+/// Since rules version 4, the Results and Archive seals need a second organisation, and a quorum can sign in place of a
+/// commission that is late ([`State::commission_deadline_ms`]).
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Seal {
@@ -113,7 +116,7 @@ const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 
 /// Judges a version 2 Voting seal, which lists the units that never opened.
 pub(super) fn decide_voting(state: &State, body: &VotingSeal, context: &Context<'_>) -> Decision {
-    state.check_commission(context.record)?;
+    state.check_stage_signers(context.record, Stage::Voting, context.time_ms)?;
     require(body.seal.stage == Stage::Voting as u8, "stage")?;
     require(body.units.is_sorted_by(|a, b| a < b), "units")?;
     decide_stage(state, &body.seal, &body.units, context)
@@ -130,8 +133,11 @@ fn decide_stage(
     never_opened: &[UnitId],
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
-    state.check_commission(record)?;
+    if !state.has_rules_4() {
+        state.check_commission(record)?;
+    }
     let stage = Stage::from_number(seal.stage).ok_or(Denial::field("stage"))?;
+    let without_commission = state.check_stage_signers(record, stage, time_ms)?;
     if state.seals.contains_key(&stage) {
         return Err(Refusal::StageClosed.into());
     }
@@ -156,8 +162,19 @@ fn decide_stage(
         (FlagCode::UnitsNeverOpened, never_opened.len() as u64),
     ];
     let flags = figures.into_iter().filter(|(_, many)| *many > 0).map(|(code, many)| Flag::with(code, many));
-    accept(flags.collect(), move |state, leaf| {
+    let mut flags: Vec<Flag> = flags.chain(without_commission).collect();
+    let fixes_capacities = stage == Stage::Voting && state.has_rules_4();
+    if fixes_capacities {
+        flags.extend(state.early_protocol_flags());
+    }
+    if stage == Stage::Results {
+        flags.extend(state.late_result_flag(time_ms));
+    }
+    accept(flags, move |state, leaf| {
         state.seals.insert(stage, leaf);
+        if fixes_capacities {
+            state.update_all_blocked();
+        }
         state.on_several.extend(on_several.into_iter().map(|voter| (voter.leaf, voter.stations)));
     })
 }
@@ -187,16 +204,23 @@ fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
     if found.len() <= most { Ok(found) } else { Err(Refusal::SealRollsOverlap) }
 }
 
-/// Checks that voting has ended in every unit and that no ballot batch is missing without explanation.
+impl State {
+    /// Returns whether voting has ended in every unit and no ballot batch is missing without explanation.
+    pub(super) fn has_voting_ended(&self, time_ms: u64) -> bool {
+        let legal = self.legal_at(time_ms);
+        let hours_are_over = self.definition.units().all(|id| time_ms >= self.closing_hour_ms(id, &legal));
+        let is_over = |(id, unit): (&UnitId, &UnitState)| match unit.status {
+            UnitStatus::NotOpened => true,
+            UnitStatus::Closed => unit.batches_complete || self.closures.contains_key(id),
+            UnitStatus::Open | UnitStatus::Suspended => false,
+        };
+        self.seals.contains_key(&Stage::Roll) && hours_are_over && self.units.iter().all(is_over)
+    }
+}
+
+/// Checks the conditions of the Voting seal from rules version 2 on.
 fn check_voting_sealable(state: &State, seal: &Seal, never_opened: &[UnitId], time_ms: u64) -> Result<(), Refusal> {
-    let legal = state.legal_at(time_ms);
-    let hours_are_over = state.definition.units().all(|id| time_ms >= state.closing_hour_ms(id, &legal));
-    let is_over = |(id, unit): (&UnitId, &UnitState)| match unit.status {
-        UnitStatus::NotOpened => true,
-        UnitStatus::Closed => unit.batches_complete || state.closures.contains_key(id),
-        UnitStatus::Open | UnitStatus::Suspended => false,
-    };
-    if !state.seals.contains_key(&Stage::Roll) || !hours_are_over || !state.units.iter().all(is_over) {
+    if !state.has_voting_ended(time_ms) || state.units_without_admissions().next().is_some() {
         return Err(Refusal::SealPremature);
     }
     if !state.never_opened().eq(never_opened.iter().copied()) {

@@ -1,13 +1,15 @@
 //! Which rejected records must stay out of the ledger because of the counts in them.
 //!
-//! A rejected record is published in full unless the *first* rule that it breaks is the embargo (170) or the minimum
-//! cell size (171). So a protocol that also lacks a signature would reveal its counts. Entry bytes cannot change within
-//! a rules version, so nodes ask [`State::exposes_counts`] at admission and turn such records away.
+//! From version 4 of the rules, every rejected record with counts becomes a stub. In earlier versions, it is published
+//! in full unless the *first* rule that it breaks is the embargo (170) or the minimum cell size (171), so a protocol
+//! that also lacks a signature would reveal its counts. Under every version, nodes ask [`State::exposes_counts`] at
+//! admission and turn such records away.
 
 use super::Content;
 use super::protocols::{LineValue, moves_own_papers};
 use super::summary::{SummaryTable, check_table};
-use crate::record::Scope;
+use crate::entry::Stub;
+use crate::record::{Kind, Scope};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Refusal, Verdict};
@@ -16,8 +18,24 @@ impl Content {
     /// Whether a record of this kind can show how ballots were marked.
     #[must_use]
     pub const fn can_show_counts(&self) -> bool {
-        matches!(self, Self::TotalOpening(_) | Self::Protocol(_) | Self::Countersign(_) | Self::SummaryTable(_))
+        can_be_stub(self.kind())
     }
+
+    /// Returns the lines and counts of a record that consists of a form's figures.
+    fn figures(&self) -> Option<(&[LineValue], &[u64])> {
+        match self {
+            Self::Protocol(body) => Some((&body.lines, &body.counts)),
+            Self::Countersign(copy) => Some((&copy.lines, &copy.counts)),
+            Self::SummaryTable(table) => Some((&table.lines, &table.counts)),
+            Self::TerritorialTable(body) => Some((&body.table.lines, &body.table.counts)),
+            _ => None,
+        }
+    }
+}
+
+/// Returns whether a rejected record of this kind can become a stub.
+const fn can_be_stub(kind: Kind) -> bool {
+    matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable)
 }
 
 impl State {
@@ -34,26 +52,67 @@ impl State {
         is_secret.then_some(refusal)
     }
 
+    /// Returns whether the entry for a record with this verdict holds a stub instead of the record.
+    pub(crate) fn needs_stub(&self, content: &Content, verdict: &Verdict) -> bool {
+        match verdict {
+            Verdict::Accepted(_) => false,
+            Verdict::Refused(_) if self.has_rules_4() => self.has_counts(content),
+            Verdict::Refused(refusal) => matches!(refusal, Refusal::Embargo | Refusal::SmallCell),
+        }
+    }
+
+    /// Returns why version 4 of the rules cannot have produced this stub with this code as the next entry, or `None` if
+    /// they may have. A stub has no scope, so only its kind, signers, sequence number and time can be checked.
+    pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
+        let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
+            return Some(format!("a record of kind {} is never a stub", stub.kind));
+        };
+        match self.check_stub_authority(time_ms, stub, kind) {
+            Err(first) => {
+                // The keys' scopes and the record's expiry are checked earlier, but are not in the stub.
+                let may_have_expired = matches!(first, Refusal::StageClosed | Refusal::NotReady);
+                let is_possible = stated == first
+                    || stated == Refusal::KeyNotAuthorised
+                    || (stated == Refusal::Expired && may_have_expired);
+                (!is_possible).then(|| format!("the rules give \"{}\" first", Verdict::Refused(first)))
+            }
+            Ok(()) => match stated {
+                Refusal::KeyNotValidNow
+                | Refusal::KeyRevoked
+                | Refusal::SequenceUsed
+                | Refusal::SequenceTooOld
+                | Refusal::StageClosed => Some("the record does not break that rule".to_owned()),
+                Refusal::Embargo if !self.is_embargoed(Scope::Election, time_ms) => {
+                    Some("the embargo had ended".to_owned())
+                }
+                _ => None,
+            },
+        }
+    }
+
+    /// Whether the record says anything about how ballots were marked.
+    fn has_counts(&self, content: &Content) -> bool {
+        let discloses = |line: &LineValue| line.value != 0 && self.may_disclose(&line.code);
+        match content.figures() {
+            Some((lines, counts)) => !counts.is_empty() || lines.iter().any(discloses),
+            None => content.can_show_counts(),
+        }
+    }
+
     fn has_secret_counts(&self, time_ms: u64, authentic: &Authentic) -> bool {
         let scope = authentic.record().scope;
-        let station = scope.station().and_then(|station| self.definition.station(station));
-        let home = station.map_or(0, |station| station.constituency);
-        let (lines, counts, is_publishable) = match authentic.content() {
-            // Only an accepted total is known to be safe. Any other may differ from it by a single ballot.
-            Content::TotalOpening(_) => return true,
+        let home = scope.station().map_or(0, |station| self.definition.shown_constituency(station));
+        let is_publishable = match authentic.content() {
             Content::Protocol(body) => {
                 let is_in_total = matches!(scope, Scope::Unit(unit) if moves_own_papers(self, unit, home, body));
-                (&body.lines, &body.counts, self.is_large_cell(home, &body.counts) && !is_in_total)
+                self.is_large_cell(home, &body.counts) && !is_in_total
             }
-            Content::Countersign(copy) => (&copy.lines, &copy.counts, self.is_large_cell(home, &copy.counts)),
-            Content::SummaryTable(table) => {
-                (&table.lines, &table.counts, self.sums_public_counts(scope, table, time_ms))
-            }
-            _ => return false,
+            Content::Countersign(copy) => self.is_large_cell(home, &copy.counts),
+            Content::SummaryTable(table) => self.sums_public_counts(scope, table, time_ms),
+            // Only an accepted total is known to be safe. Any other may differ from it by a single ballot.
+            _ => false,
         };
-        let discloses = |line: &LineValue| line.value != 0 && self.may_disclose(&line.code);
-        let is_embargoed = self.election.as_ref().is_none_or(|election| time_ms < election.embargo_ms);
-        (!counts.is_empty() || lines.iter().any(discloses)) && (is_embargoed || !is_publishable)
+        self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 
     /// Whether a line may say how ballots were marked. An unknown code counts, because it may be a mistyped one.

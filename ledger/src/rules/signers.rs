@@ -22,7 +22,6 @@ impl State {
 
     /// Checks that at least two organisations and nobody else signed, and that they include the commission or form a
     /// quorum.
-    #[allow(dead_code, reason = "the rules of protocols, acts and seals are about to use it")]
     pub(super) fn check_two_organisations(&self, record: &Record) -> Result<(), Refusal> {
         if self.signer_class(record)? != HolderClass::Organisation {
             return Err(Refusal::KeyNotAuthorised);

@@ -119,7 +119,7 @@ fn check_shape<'a>(
         return Err(Refusal::LinesMissing.into());
     }
     let waits_for_all = state.definition.choices().embargo == EmbargoRule::LastStation;
-    if waits_for_all && is_embargoed(state, time_ms) && discloses(form, &table.lines, &table.counts) {
+    if waits_for_all && state.is_embargoed(Scope::Election, time_ms) && discloses(form, &table.lines, &table.counts) {
         return Err(Refusal::Embargo.into());
     }
     let positions = state.definition.constituency(constituency).map_or(0, |one| one.positions());
@@ -140,7 +140,7 @@ fn check_figures(
     let check = compare(state, area, table, &state.legal_at(time_ms));
     let votes_differ = !check.counts.is_empty() || check.lines.iter().any(|(code, ..)| is_disclosing(form, code));
     // While some stations are still embargoed, a table may only repeat what its sources have published.
-    if votes_differ && is_embargoed(state, time_ms) && discloses(form, &table.lines, &table.counts) {
+    if votes_differ && state.is_embargoed(Scope::Election, time_ms) && discloses(form, &table.lines, &table.counts) {
         return Err(Refusal::Embargo);
     }
     // Subtracting the computed sum from the table's figures would reveal the votes in a withheld unit.
@@ -154,10 +154,6 @@ fn check_figures(
         (FlagCode::Dissent, table.dissenting.len()),
     ];
     Ok(figures.iter().filter(|(_, many)| *many > 0).map(|(code, many)| Flag::with(*code, *many as u64)).collect())
-}
-
-fn is_embargoed(state: &State, time_ms: u64) -> bool {
-    state.election.as_ref().is_none_or(|election| time_ms < election.embargo_ms)
 }
 
 fn is_disclosing(form: &Form, code: &str) -> bool {

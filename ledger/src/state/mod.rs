@@ -31,12 +31,14 @@ use tamga_platform::disk::DiskFile;
 use tamga_proof::genesis::Election;
 
 mod records;
+mod unit_details;
 mod units;
 mod voters;
 
 pub use crate::balance::Collision;
 pub use crate::rules::acts::{Legal, RecordedAct, in_force};
 pub use crate::rules::ballots::{CellSum, RemoteOpening};
+pub use crate::rules::capacity::{BlockReason, Reconciliation};
 pub use crate::rules::cases::RecordedCase;
 pub use crate::rules::countersigns::Countersigned;
 pub use crate::rules::custody::{Piece, Stand};
@@ -138,6 +140,9 @@ pub struct State {
     /// The holders, proofs and releases of the remote totals, from the first Holders record on.
     #[n(28)]
     pub(crate) remote: Option<crate::rules::remote::RemoteTotals>,
+    /// Scanners, admissions and capacities of units, and the highest time seen (since rules version 4).
+    #[n(29)]
+    pub(crate) unit_register: Option<unit_details::UnitRegister>,
     /// Territorial tables and appeals (rules version 4).
     #[n(30)]
     pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,

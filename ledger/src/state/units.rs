@@ -168,9 +168,10 @@ impl State {
         self.units.get(&unit).is_some_and(|unit| unit.status != UnitStatus::NotOpened)
     }
 
-    /// Returns the units that have never opened, in ascending order. The Voting seal lists them.
+    /// Returns the units that have never opened, in ascending order. The Voting seal lists them. Mobile boxes that
+    /// were declared unused are left out.
     pub fn never_opened(&self) -> impl Iterator<Item = UnitId> + '_ {
-        self.definition.units().filter(|id| !self.has_opened(*id))
+        self.definition.units().filter(|id| !self.has_opened(*id) && !self.is_unused(*id))
     }
 
     /// Returns whether a unit has sent all its batches. Since rules version 2, this is always true after the Voting
@@ -183,11 +184,16 @@ impl State {
     /// Returns whether results on this basis must wait for a unit.
     ///
     /// Since rules version 2, a unit that had not opened by the Voting seal is left out of the machine count. It is
-    /// included in the hand count only if it has a hand protocol.
+    /// included in the hand count only if it has a hand protocol. Since version 4, the same holds for an unused mobile
+    /// box before the seal, and a unit without a working scanner has no machine count.
     #[must_use]
     pub fn is_due(&self, unit: UnitId, basis: Basis) -> bool {
         let has_protocol = || self.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());
-        !self.voting_is_over() || self.has_opened(unit) || (basis == Basis::Hand && has_protocol())
+        let may_have_ballots = self.has_opened(unit) || !(self.voting_is_over() || self.is_unused(unit));
+        match basis {
+            Basis::Machine => may_have_ballots && self.has_working_scanner(unit),
+            Basis::Hand => may_have_ballots || has_protocol(),
+        }
     }
 
     /// Returns whether the Voting seal is recorded. Always false under rules version 1, where that seal says nothing
@@ -206,7 +212,7 @@ impl State {
         let opens_ms = self.definition.station(unit.station).map_or(0, |station| station.opens_ms);
         let opens_ms = if unit.is_mobile() { opens_ms.saturating_sub(MOBILE_BEFORE_MS) } else { opens_ms };
         let early = self.has_rules_2() && time_ms < opens_ms;
-        !early && self.before_closing_hour(unit, time_ms)
+        !early && self.before_closing_hour(unit, self.highest_time_ms(time_ms))
     }
 
     /// Returns whether closing at `time_ms` is too early. A mobile box is never early: it closes when it returns.

@@ -14,6 +14,7 @@ use tamga_ledger::kinds::{
     RemovalReason, RollAmendment, RollChunk, RotationReason, Seal, SeatRule, Stage, Statement, Station, StationPhase,
     SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
 };
+use tamga_ledger::kinds::{AdmissionRow, AdmissionTable, ProtocolNotice, Setup, UnitSetup};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 
 /// Renders a record body as JSON. Returns null if this version cannot decode the kind or the body.
@@ -56,6 +57,12 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         Kind::CellProof => read(body, remote::cell_proof),
         Kind::ShareComplaint => read(body, remote::share_complaint),
         Kind::Release => read(body, remote::release),
+        Kind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
+        Kind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": Setup::from_number(body.setup) })),
+        Kind::AdmissionTable => read(body, |table: &AdmissionTable| {
+            let row = |row: &AdmissionRow| json!({ "unit": row.unit.to_string(), "visitors": row.visitors });
+            json!({ "rows": table.rows.iter().map(row).collect::<Vec<_>>() })
+        }),
     }
 }
 
@@ -173,6 +180,7 @@ fn governance(change: &Governance) -> Value {
         Governance::Release { version, digests } => {
             json!({ "action": "release", "version": version, "sha256": digests })
         }
+        Governance::ClockCorrection { leaf } => json!({ "action": "clock-correction", "leaf": leaf }),
     }
 }
 
@@ -333,6 +341,9 @@ fn legal_act(act: &LegalAct) -> Value {
         ActEffect::Extend { until_ms } => json!({ "until_ms": until_ms }),
         ActEffect::Elect { positions } => json!({ "positions": positions }),
         ActEffect::Succeed { vacated, successor } => json!({ "vacated": vacated, "successor": successor }),
+        ActEffect::RaiseCapacity { constituency, ballots } => {
+            json!({ "constituency": constituency, "ballots": ballots })
+        }
     };
     json!({
         "number": act.number,

@@ -315,6 +315,7 @@ pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
         "extend" => scene.say("Voting goes on for longer"),
         "elect" => scene.say("Declared elected"),
         "succeed" => scene.say("A seat goes to another"),
+        "raise-capacity" => scene.say("Limit on ballots raised"),
         _ => scene.t(words::KIND_OTHER),
     }
 }

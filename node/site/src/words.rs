@@ -223,6 +223,9 @@ named! {
         CellProof: "Proof of hidden counts";
         ShareComplaint: "Complaint about a share";
         Release: "Release of remote totals";
+        ProtocolNotice: "Notice of a protocol";
+        UnitSetup: "Scanner or mobile box status";
+        AdmissionTable: "Admitted voters by constituency";
     }
     phase(Phase) {
         Open: "opened";

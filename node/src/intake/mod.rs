@@ -17,8 +17,10 @@
 //! | `refusals` | counts and summarises refusals at admission |
 //! | `drafts`, `numbers` | previews the verdict on an unsigned record, and assigns its sequence number |
 //! | `own_records`, `program` | records that this node writes itself, including one that states which program it runs |
+//! | `admission_table` | publishes each unit's voters by constituency once voting is over |
 
 pub(crate) mod admission;
+mod admission_table;
 pub(crate) mod drafts;
 pub(crate) mod forward;
 mod inquiry;

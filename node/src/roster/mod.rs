@@ -152,7 +152,8 @@ impl Roster {
             | Governance::OrganisationKeys { .. }
             | Governance::PolicyEpoch { .. }
             | Governance::ClusterEpoch { .. }
-            | Governance::Release { .. } => {}
+            | Governance::Release { .. }
+            | Governance::ClockCorrection { .. } => {}
         }
     }
 }
@@ -214,7 +215,8 @@ pub(crate) fn voters_after(genesis: &Nodes, decisions: &[Governed]) -> BTreeSet<
             | Governance::OrganisationKeys { .. }
             | Governance::PolicyEpoch { .. }
             | Governance::ClusterEpoch { .. }
-            | Governance::Release { .. } => continue,
+            | Governance::Release { .. }
+            | Governance::ClockCorrection { .. } => continue,
         };
         if role == Some(NodeRole::Voter) {
             voters.insert(node);

@@ -16,6 +16,7 @@ pub mod founding;
 #[cfg(feature = "shelved")]
 pub mod shelved;
 pub mod version_2;
+pub mod version_4;
 
 pub use bodies::{attest, secret, unit};
 pub use founding::{Founding, Role, relation, sign_by, title};

@@ -244,6 +244,13 @@ pub(crate) fn in_words(scope: Scope, act: &LegalAct, language: Language) -> Stri
             place,
             successor
         ),
+        ActEffect::RaiseCapacity { constituency, ballots } => say!(
+            language,
+            "allows {place} up to {ballots} ballots for constituency {constituency}",
+            place,
+            ballots,
+            constituency
+        ),
     };
     let issuer = Issuer::from_number(act.issuer);
     let issuer = issuer.map_or(language.say("unknown issuer"), |issuer| issuer_word(issuer, language));

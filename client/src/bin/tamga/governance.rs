@@ -144,6 +144,9 @@ pub(crate) fn in_words(decision: &Decision, language: Language) -> String {
             let files: String = digests.iter().map(|digest| format!("\n  SHA-256 {digest}")).collect();
             say!(language, "release {version} of the program; nodes run one of these files{files}", version, files)
         }
+        Decision::ClockCorrection { leaf } => {
+            say!(language, "the step back in time at leaf {leaf} corrected a clock that was ahead", leaf)
+        }
         Decision::PolicyEpoch { number, policy } => {
             let lines: String = policy.lines().map(|line| format!("\n  | {line}")).collect();
             say!(language, "trust policy epoch {number}: from this record on checkpoints need{lines}", number, lines)

@@ -384,6 +384,9 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
         Some(Kind::UnitClosure) => language.say("closure of a unit by the commission"),
         Some(Kind::Statement) => language.say("statement"),
         Some(Kind::RefusalSummary) => language.say("summary of refusals"),
+        Some(Kind::ProtocolNotice) => language.say("notice of a protocol"),
+        Some(Kind::UnitSetup) => language.say("setup of a unit"),
+        Some(Kind::AdmissionTable) => language.say("table of admitted voters"),
         None => language.say("a record without its content"),
     }
 }

@@ -99,7 +99,14 @@ impl AnomalyKind {
             | FlagCode::CountersDiffer
             | FlagCode::CountersNotZero
             | FlagCode::ListTotalDiffers => Self::BalanceBroken,
-            FlagCode::PapersAboveIdentified => Self::PapersAboveVoters,
+            FlagCode::PapersAboveIdentified
+            | FlagCode::BallotsAboveAdmitted
+            | FlagCode::AboveCapacity
+            | FlagCode::ProtocolsAboveAdmitted
+            | FlagCode::ProtocolsAboveCapacity => Self::PapersAboveVoters,
+            FlagCode::CellDiffers => Self::CountsDiffer,
+            FlagCode::ScannerFailed => Self::CustodyFlagged,
+            FlagCode::WithoutCommission | FlagCode::TimeSteppedBack => Self::OtherFlagged,
             FlagCode::BatchNumberGap | FlagCode::CounterGap => Self::NumberGap,
             FlagCode::HardRelationBroken => Self::RelationBroken,
             FlagCode::Correction | FlagCode::CorrectionUnexplained => Self::Correction,

@@ -35,6 +35,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
         "extend" => language.say("extends the voting"),
         "elect" => language.say("declares who is elected"),
         "succeed" => language.say("a seat passes on"),
+        "raise-capacity" => language.say("raises the limit on ballots"),
         other => other,
     }
 }

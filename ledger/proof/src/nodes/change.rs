@@ -73,7 +73,7 @@ impl Nodes {
                 next
             }
             // A release concerns the software, not the nodes or their keys.
-            Governance::Release { .. } => false,
+            Governance::Release { .. } | Governance::ClockCorrection { .. } => false,
         }
     }
 }

@@ -63,6 +63,12 @@ crate::numbered! {
         ShareComplaint = 27,
         /// A holder's step towards opening the totals of hidden cells. Requires rules version 4.
         Release = 28,
+        /// The id of a protocol that waits for the end of the embargo. Requires rules version 4.
+        ProtocolNotice = 29,
+        /// Whether a unit has a working scanner, or is an unused mobile box. Requires rules version 4.
+        UnitSetup = 30,
+        /// The voters whom units admitted from other stations, by constituency. Requires rules version 4.
+        AdmissionTable = 33,
     }
 }
 
@@ -81,6 +87,7 @@ impl Kind {
             (Self::UnitClosure | Self::Statement, 1) | (Self::Seal, 2) => Some(2),
             (Self::Holders | Self::CellProof | Self::ShareComplaint | Self::Release, 1) => Some(4),
             (Self::KeyRevocation | Self::SummaryTable, 2) => Some(4),
+            (Self::ProtocolNotice | Self::UnitSetup | Self::AdmissionTable, 1) => Some(4),
             (_, 1) => Some(1),
             _ => None,
         }

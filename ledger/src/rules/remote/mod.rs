@@ -15,7 +15,6 @@
 
 pub(super) mod complaints;
 pub(super) mod holders;
-mod pending;
 pub(super) mod proofs;
 pub(super) mod releases;
 mod sets;

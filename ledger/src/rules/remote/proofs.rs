@@ -11,7 +11,6 @@ use crate::codec::CodecError;
 use crate::hidden::{EncryptionKey, HolderSet, ProvenCell, ProvenCells, Sharing};
 use crate::ids::{Digest, RecordId};
 use crate::record::{Body as _, Record, UnitId};
-use crate::rules::ballots::Basis;
 use crate::rules::denial::{Denial, require};
 use crate::rules::keys::{HolderClass, unit_of};
 use crate::rules::protocols::{ProtocolBasis, ProtocolInForce};
@@ -219,10 +218,6 @@ impl State {
         matches!(authentic.content(), Content::CellProof(..))
             && self.check_authority(self.sequenced_ms(time_ms), authentic).is_ok()
             && check_signers(self, authentic.record()).is_ok()
-    }
-
-    pub(super) fn hand_protocol(&self, unit: UnitId) -> Option<&ProtocolInForce> {
-        self.units.get(&unit)?.protocol(Basis::Hand)
     }
 
     /// Returns the number of ballot positions in a constituency, or 0 if there is no such constituency.

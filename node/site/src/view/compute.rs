@@ -31,7 +31,7 @@ struct Last {
     pieces: Pieces,
     /// Cached results and decisions, keyed by the entry counts of the kinds they depend on and by the acts in force.
     /// The acts are part of the key because they can take effect through time alone.
-    results: Option<([u64; 10], Vec<u64>, Results)>,
+    results: Option<([u64; 11], Vec<u64>, Results)>,
     /// The last view whose figures were computed.
     whole: Option<Arc<View>>,
     /// No figures are computed before this sequenced time.
@@ -113,6 +113,7 @@ impl Last {
             Kind::Case,
             // These change which counts are still expected.
             Kind::UnitClosure,
+            Kind::UnitSetup,
             Kind::Seal,
         ];
         let entries = inputs.map(|kind| state.counts().by_kind.get(&kind).map_or(0, |counts| counts.iter().sum()));

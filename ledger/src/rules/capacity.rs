@@ -1,0 +1,223 @@
+//! Reconciles a hand protocol's ballots by constituency, and limits them to the unit's capacity (since rules
+//! version 4).
+//!
+//! A unit's *capacity* for a constituency is the most ballots that it can plausibly hold: the voters of that
+//! constituency whom it admitted, plus an allowance. A protocol above capacity is blocked. That is what makes the
+//! capacity a bound on the ballots of a unit whose protocol is missing.
+
+use super::acts::{ActEffect, in_force};
+use super::ballots::Basis;
+use super::protocols::ProtocolInForce;
+use crate::record::{Scope, UnitId};
+use crate::state::{State, UnitState};
+use crate::verdict::{Flag, FlagCode};
+use std::collections::BTreeMap;
+
+/// Why a hand protocol is excluded from every sum.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "reason")]
+#[non_exhaustive]
+pub enum BlockReason {
+    /// It breaks a hard relation of its form.
+    HardRelation,
+    /// It has more ballots for a constituency than the unit's capacity.
+    AboveCapacity {
+        /// The first such constituency.
+        constituency: u32,
+        /// The protocol's ballots for it.
+        ballots: u64,
+        /// The unit's capacity for it.
+        capacity: u64,
+    },
+}
+
+/// The figures that should agree for one unit and one constituency.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
+pub struct Reconciliation {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// The ballots in the hand protocol, if there is one.
+    pub protocol: Option<u64>,
+    /// The ballots in the scanner's batches, if the unit has a scanner.
+    pub scanner: Option<u64>,
+    /// See [`State::admitted_voters`].
+    pub admitted: Option<u64>,
+    /// See [`State::capacity`].
+    pub capacity: Option<u64>,
+}
+
+impl Reconciliation {
+    fn is_above_admitted(&self) -> bool {
+        self.protocol.zip(self.admitted).is_some_and(|(ballots, admitted)| ballots > admitted)
+    }
+
+    fn excess(&self) -> Option<BlockReason> {
+        let (ballots, capacity) = self.protocol.zip(self.capacity)?;
+        let constituency = self.constituency;
+        (ballots > capacity).then_some(BlockReason::AboveCapacity { constituency, ballots, capacity })
+    }
+}
+
+impl State {
+    /// Returns the most ballots for `constituency` that the unit's hand protocol may have. Returns `None` before the
+    /// Voting seal, and before version 4 of the rules.
+    #[must_use]
+    pub fn capacity(&self, unit: UnitId, constituency: u32) -> Option<u64> {
+        self.has_final_admissions().then(|| self.final_capacity(unit, constituency))
+    }
+
+    /// Returns the ballots for `constituency` in the unit's hand protocol, whether they are shown or hidden and whether
+    /// or not it is blocked. Returns `None` if there is no such protocol.
+    #[must_use]
+    pub fn hand_ballots(&self, unit: UnitId, constituency: u32) -> Option<u64> {
+        self.hand_protocol(unit).map(|protocol| self.ballots_in(protocol, unit, constituency))
+    }
+
+    /// Returns why the unit's hand protocol is blocked, or `None` if it has none or it is not blocked.
+    #[must_use]
+    pub fn block_reason(&self, unit: UnitId) -> Option<BlockReason> {
+        self.hand_protocol(unit).filter(|protocol| protocol.blocked)?;
+        if self.details(unit).is_none_or(|details| details.breaks_hard_relation) {
+            return Some(BlockReason::HardRelation);
+        }
+        self.reconcile(unit).iter().find_map(Reconciliation::excess)
+    }
+
+    /// Returns the unit's ballots and voters for each constituency, in the order of the definition.
+    #[must_use]
+    pub fn reconcile(&self, unit: UnitId) -> Vec<Reconciliation> {
+        self.reconcile_with(unit, self.hand_protocol(unit))
+    }
+
+    fn reconcile_with(&self, unit: UnitId, protocol: Option<&ProtocolInForce>) -> Vec<Reconciliation> {
+        let batches = self.units.get(&unit).map_or(&[][..], |unit| &unit.cells);
+        let has_scanner = self.has_scanner(unit);
+        let constituencies = self.definition.constituencies().iter().map(|constituency| constituency.number);
+        let row = |(column, constituency): (usize, u32)| Reconciliation {
+            constituency,
+            protocol: protocol.map(|protocol| self.ballots_in(protocol, unit, constituency)),
+            scanner: has_scanner.then(|| batches.get(column).map_or(0, |cell| u64::from(cell.papers))),
+            admitted: self.admitted_voters(unit, constituency),
+            capacity: self.capacity(unit, constituency),
+        };
+        constituencies.enumerate().map(row).collect()
+    }
+
+    /// Returns the flags that a new hand protocol gets for its ballots.
+    pub(super) fn reconciliation_flags(&self, unit: UnitId, protocol: &ProtocolInForce) -> Vec<Flag> {
+        let rows = self.reconcile_with(unit, Some(protocol));
+        let ballots: u64 = rows.iter().filter_map(|row| row.protocol).sum();
+        let scanned = self.units.get(&unit).map_or(0, UnitState::papers);
+        let voters = self.units.get(&unit).map_or(0, UnitState::with_ballot);
+        let mut flags = Vec::new();
+        if self.has_working_scanner(unit) && ballots != scanned {
+            flags.push(Flag::with(FlagCode::PapersDiffer, scanned));
+        }
+        if ballots > voters {
+            flags.push(Flag::with(FlagCode::PapersAboveIdentified, voters));
+        }
+        let scanner_failed = self.scanner_failed(unit);
+        let differs_from_scanner = |row: &Reconciliation| match row.protocol.zip(row.scanner) {
+            // More ballots may have followed the last batch of a failed scanner.
+            Some((counted, scanned)) if scanner_failed => counted < scanned,
+            Some((counted, scanned)) => counted != scanned,
+            None => false,
+        };
+        let first_rows = [
+            (FlagCode::CellDiffers, rows.iter().find(|row| differs_from_scanner(row))),
+            (FlagCode::BallotsAboveAdmitted, rows.iter().find(|row| row.is_above_admitted())),
+            (FlagCode::AboveCapacity, rows.iter().find(|row| row.excess().is_some())),
+        ];
+        let flag = |(code, row): (FlagCode, Option<&Reconciliation>)| Some(Flag::with(code, row?.constituency.into()));
+        flags.extend(first_rows.into_iter().filter_map(flag));
+        flags
+    }
+
+    /// Returns the flags that the Voting seal gets for earlier hand protocols, which were accepted before the admitted
+    /// voters and capacities were known.
+    pub(super) fn early_protocol_flags(&self) -> Vec<Flag> {
+        let mut above_admitted = 0;
+        let mut above_capacity = 0;
+        for (id, protocol) in self.units.iter().filter_map(|(id, unit)| Some((*id, unit.protocol(Basis::Hand)?))) {
+            let numbers = || self.definition.constituencies().iter().map(|constituency| constituency.number);
+            let ballots = |number| self.ballots_in(protocol, id, number);
+            above_admitted += u64::from(numbers().any(|number| ballots(number) > self.published_voters(id, number)));
+            above_capacity += u64::from(numbers().any(|number| ballots(number) > self.final_capacity(id, number)));
+        }
+        let figures =
+            [(FlagCode::ProtocolsAboveAdmitted, above_admitted), (FlagCode::ProtocolsAboveCapacity, above_capacity)];
+        figures.into_iter().filter(|(_, units)| *units > 0).map(|(code, units)| Flag::with(code, units)).collect()
+    }
+
+    /// Updates whether the unit's hand protocol is blocked. Call this whenever the protocol or a capacity changes.
+    pub(super) fn update_blocked(&mut self, unit: UnitId) {
+        let breaks_hard_relation = self.details(unit).is_some_and(|details| details.breaks_hard_relation);
+        let blocked = breaks_hard_relation || self.reconcile(unit).iter().any(|row| row.excess().is_some());
+        let protocol = self.units.get_mut(&unit).and_then(|unit| unit.protocols[Basis::Hand as usize].as_mut());
+        if let Some(protocol) = protocol {
+            protocol.blocked = blocked;
+        }
+    }
+
+    /// Applies the capacities to every hand protocol.
+    pub(super) fn update_all_blocked(&mut self) {
+        let units: Vec<UnitId> = self.units.keys().copied().collect();
+        units.into_iter().for_each(|unit| self.update_blocked(unit));
+    }
+
+    /// Recomputes the capacities that acts grant to a unit, after an act about one of them.
+    pub(super) fn apply_capacity_acts(&mut self, unit: UnitId) {
+        let mut raised = BTreeMap::new();
+        // These acts take effect as soon as they are recorded, so the time does not matter.
+        for act in in_force(&self.acts, u64::MAX).into_iter().filter(|act| act.scope == Scope::Unit(unit)) {
+            if let ActEffect::RaiseCapacity { constituency, ballots } = act.act.effect {
+                let highest = raised.entry(constituency).or_insert(ballots);
+                *highest = ballots.max(*highest);
+            }
+        }
+        self.details_mut(unit).raised_capacity = raised;
+        self.update_blocked(unit);
+    }
+
+    /// Returns the capacity without asking whether voting is sealed. It is only final once the admission table is.
+    fn final_capacity(&self, unit: UnitId, constituency: u32) -> u64 {
+        let raised = self.details(unit).and_then(|details| details.raised_capacity.get(&constituency).copied());
+        let computed = self.published_voters(unit, constituency) + self.allowance(unit, constituency);
+        computed.max(u64::from(raised.unwrap_or(0)))
+    }
+
+    /// Returns how many ballots the unit may have beyond the voters of `constituency` whom it admitted.
+    fn allowance(&self, unit: UnitId, constituency: u32) -> u64 {
+        if self.is_unused(unit) {
+            return 0;
+        }
+        if constituency != self.definition.shown_constituency(unit.station) {
+            return u64::from(self.definition.choices().wrong_ballots_max);
+        }
+        let offline = self.election.as_ref().map_or(0, |election| u64::from(election.offline_identifications_max));
+        let closed_by_members = self.units.get(&unit).is_some_and(|unit| unit.closing.is_some());
+        // A unit that fell silent may have served its whole roll on paper.
+        if closed_by_members { offline } else { offline.max(self.voters_not_seen_at(unit.station)) }
+    }
+
+    /// Returns how many voters on a station's roll none of its own units admitted. Those who voted elsewhere are
+    /// included, because their home station is confidential.
+    fn voters_not_seen_at(&self, station: u32) -> u64 {
+        let roll = self.rolls.get(&station).map_or(0, |roll| u64::from(roll.total));
+        let units = self.units.range(UnitId { station, unit: 0 }..=UnitId { station, unit: u32::MAX });
+        roll.saturating_sub(units.map(|(_, unit)| u64::from(unit.identified_local)).sum())
+    }
+
+    pub(super) fn hand_protocol(&self, unit: UnitId) -> Option<&ProtocolInForce> {
+        self.units.get(&unit)?.protocol(Basis::Hand)
+    }
+
+    fn ballots_in(&self, protocol: &ProtocolInForce, unit: UnitId, constituency: u32) -> u64 {
+        match protocol.cells.get(&constituency) {
+            Some((ballots, _)) => u64::from(*ballots),
+            None if constituency == self.definition.shown_constituency(unit.station) => protocol.counts.iter().sum(),
+            None => 0,
+        }
+    }
+}

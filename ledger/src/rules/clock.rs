@@ -1,0 +1,49 @@
+//! The consequences of a step back in the ledger's time (since rules version 4).
+//!
+//! The rules cannot tell a corrected clock from a backdated batch. So the entry that steps back is flagged, and voting
+//! hours are judged by the highest time seen until a quorum of organisations confirms that the clock was wrong.
+
+use super::{Decision, accept};
+use crate::state::State;
+use crate::verdict::{Flag, FlagCode, Refusal};
+
+impl State {
+    /// Returns the time by which voting hours are judged for an entry dated `time_ms`. It is later than `time_ms` after
+    /// a step back that no quorum has confirmed. Before version 4 of the rules, it is always `time_ms`.
+    #[must_use]
+    pub fn highest_time_ms(&self, time_ms: u64) -> u64 {
+        if !self.has_rules_4() {
+            return time_ms;
+        }
+        let unconfirmed_ms = self.unit_register.as_ref().map_or(0, |register| register.unconfirmed_time_ms);
+        time_ms.max(self.time_ms).max(unconfirmed_ms)
+    }
+
+    /// Returns the flag for an accepted entry that is dated before its predecessor.
+    pub(crate) fn step_back_flag(&self, time_ms: u64) -> Option<Flag> {
+        (self.has_rules_4() && time_ms < self.time_ms).then(|| Flag::with(FlagCode::TimeSteppedBack, self.time_ms))
+    }
+
+    /// Moves the ledger's time to that of the next leaf, whatever its verdict, and remembers the highest time seen.
+    pub(crate) fn move_clock(&mut self, time_ms: u64) {
+        if self.step_back_flag(time_ms).is_some() {
+            let highest_ms = self.highest_time_ms(time_ms);
+            self.unit_register.get_or_insert_default().unconfirmed_time_ms = highest_ms;
+        }
+        self.set_time(time_ms);
+    }
+}
+
+/// Judges a quorum's confirmation that the latest step back, at `leaf`, corrected a wrong clock.
+pub(super) fn decide_correction(state: &State, leaf: u64) -> Decision {
+    let is_latest = move |state: &State| state.steps_back().last().is_some_and(|step| step.leaf == leaf);
+    if !is_latest(state) {
+        return Err(Refusal::StepBackUnknown.into());
+    }
+    accept(Vec::new(), move |state, _| {
+        // If this entry steps back too, the quorum has not seen that step.
+        if is_latest(state) {
+            state.unit_register.get_or_insert_default().unconfirmed_time_ms = 0;
+        }
+    })
+}

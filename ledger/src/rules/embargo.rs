@@ -1,0 +1,93 @@
+//! The embargo on counts, and notices of protocols that wait for its end.
+//!
+//! Up to version 3 of the rules, the embargo ends at one fixed time. From version 4, the definition chooses whether
+//! shown counts wait for the last station or only for their own (article 39 of constitutional law No. 68, not confirmed
+//! against its current text), and extending the vote extends the embargo.
+
+use super::definition::EmbargoRule;
+use super::denial::require;
+use super::keys::unit_of;
+use super::seals::Stage;
+use super::{Context, Decision, accept};
+use crate::ids::RecordId;
+use crate::record::{Scope, UnitId};
+use crate::state::State;
+use crate::verdict::Refusal;
+use minicbor::{Decode, Encode};
+
+/// The maximum number of notices for each unit. They are kept in the judging state.
+pub const NOTICES_MAX: usize = 16;
+
+/// Announces a signed protocol that cannot be submitted until the embargo ends, so that the QR code on its paper copy
+/// can say when it will appear. Scope: the unit; signed by the member quorum.
+///
+/// The protocol's nonce must be random. Otherwise its counts could be guessed from the id.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct ProtocolNotice {
+    /// The record id of the protocol.
+    #[n(0)]
+    pub protocol: RecordId,
+}
+
+body!(ProtocolNotice, ProtocolNotice);
+
+impl State {
+    /// Returns the time from which counts about `scope` may be published, under the acts in force at `time_ms`.
+    ///
+    /// Counts about a constituency or the election, such as totals of hidden cells, always wait for the last station.
+    #[must_use]
+    pub fn embargo_end_ms(&self, scope: Scope, time_ms: u64) -> u64 {
+        let Some(election) = &self.election else { return u64::MAX };
+        if !self.has_rules_4() {
+            return election.embargo_ms;
+        }
+        let waits_for_own_station = self.definition.choices().embargo == EmbargoRule::OwnStation;
+        let station = scope.station().and_then(|number| self.definition.station(number));
+        match station.filter(|_| waits_for_own_station) {
+            Some(station) => station.closes_ms.max(self.extended_until_ms(Some(station.number), time_ms)),
+            None => election.embargo_ms.max(self.last_closing_hour_ms(time_ms)),
+        }
+    }
+
+    /// Returns whether counts about `scope` are still under embargo at `time_ms`.
+    #[must_use]
+    pub fn is_embargoed(&self, scope: Scope, time_ms: u64) -> bool {
+        time_ms < self.embargo_end_ms(scope, time_ms)
+    }
+
+    /// Returns the announced protocols in order of unit, each with its record id and the leaf of its notice.
+    pub fn protocol_notices(&self) -> impl Iterator<Item = (UnitId, RecordId, u64)> + '_ {
+        let units = self.unit_register.iter().flat_map(|register| &register.units);
+        units.flat_map(|(unit, details)| details.notices.iter().map(|(protocol, leaf)| (*unit, *protocol, *leaf)))
+    }
+
+    /// Returns when the last station closes, including extensions.
+    pub(super) fn last_closing_hour_ms(&self, time_ms: u64) -> u64 {
+        self.definition.last_closing_ms().max(self.extended_until_ms(None, time_ms))
+    }
+
+    /// Returns the latest extended closing time at one station or at any, or 0 if there is none.
+    ///
+    /// Extensions no longer count after the Voting seal. Nobody can vote then, so they would only delay the result.
+    fn extended_until_ms(&self, station: Option<u32>, time_ms: u64) -> u64 {
+        if self.seals.contains_key(&Stage::Voting) {
+            return 0;
+        }
+        let extensions = self.legal_at(time_ms).extended_until_ms.into_iter();
+        let relevant = extensions.filter(|(unit, _)| station.is_none_or(|station| unit.station == station));
+        relevant.map(|(_, until_ms)| until_ms).max().unwrap_or(0)
+    }
+}
+
+pub(super) fn decide_notice(state: &State, notice: &ProtocolNotice, &Context { record, .. }: &Context<'_>) -> Decision {
+    state.check_member_quorum(record)?;
+    let unit = unit_of(record)?;
+    let earlier = state.details(unit).map_or(&[][..], |details| &details.notices);
+    let protocol = notice.protocol;
+    require(earlier.iter().all(|(announced, _)| *announced != protocol), "protocol")?;
+    if earlier.len() >= NOTICES_MAX {
+        return Err(Refusal::TooManyActs.into());
+    }
+    accept(Vec::new(), move |state, leaf| state.details_mut(unit).notices.push((protocol, leaf)))
+}

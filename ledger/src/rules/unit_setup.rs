@@ -1,0 +1,103 @@
+//! Units that count without a ballot scanner, and mobile boxes that were not used (since rules version 4).
+
+use super::denial::Denial;
+use super::keys::unit_of;
+use super::{Context, Decision, accept};
+use crate::record::UnitId;
+use crate::state::State;
+use crate::verdict::{Flag, FlagCode, Refusal};
+use minicbor::{Decode, Encode};
+
+/// States how a unit counts its ballots, or that it has none. Scope: the unit. The signers depend on the [`Setup`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct UnitSetup {
+    /// A [`Setup`], as a number.
+    #[n(0)]
+    pub setup: u8,
+}
+
+body!(UnitSetup, UnitSetup);
+
+tamga_proof::numbered! {
+    /// The fact that a [`UnitSetup`] record states.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum Setup: u8 {
+        /// The unit has a scanner. The commission or a territorial key signs this before the unit opens.
+        Scanner = 1,
+        /// The unit only counts by hand. The commission or a territorial key signs this before the unit opens.
+        NoScanner = 2,
+        /// The scanner failed and sends no more batches. The member quorum signs this.
+        ScannerFailed = 3,
+        /// The mobile box never opened and has no ballots. The member quorum signs this.
+        Unused = 4,
+    }
+}
+
+impl State {
+    /// Returns whether the unit was set up with a ballot scanner. Always true before version 4 of the rules.
+    #[must_use]
+    pub fn has_scanner(&self, unit: UnitId) -> bool {
+        self.details(unit).and_then(|details| details.scanner).unwrap_or_else(|| self.definition.has_scanner(unit))
+    }
+
+    /// Returns whether the unit's members have reported that its scanner failed.
+    #[must_use]
+    pub fn scanner_failed(&self, unit: UnitId) -> bool {
+        self.details(unit).is_some_and(|details| details.scanner_failed)
+    }
+
+    /// Returns whether the unit has a machine count: it has a scanner, and that scanner has not failed.
+    #[must_use]
+    pub fn has_working_scanner(&self, unit: UnitId) -> bool {
+        self.has_scanner(unit) && !self.scanner_failed(unit)
+    }
+
+    /// Returns whether this is a mobile box that its members have declared unused.
+    #[must_use]
+    pub fn is_unused(&self, unit: UnitId) -> bool {
+        self.details(unit).is_some_and(|details| details.is_unused)
+    }
+
+    /// Checks that the unit has a machine count. The partial count of a failed scanner must stay hidden, because its
+    /// difference from the hand count would reveal the ballots of the last voters.
+    pub(super) fn check_working_scanner(&self, unit: UnitId) -> Result<(), Refusal> {
+        if self.has_working_scanner(unit) { Ok(()) } else { Err(Refusal::NoScanner) }
+    }
+}
+
+pub(super) fn decide(state: &State, body: &UnitSetup, &Context { record, .. }: &Context<'_>) -> Decision {
+    let setup = Setup::from_number(body.setup).ok_or(Denial::field("setup"))?;
+    let unit = unit_of(record)?;
+    match setup {
+        Setup::Scanner | Setup::NoScanner => {
+            state.check_commission_or_territory(record)?;
+            check_not_opened(state, unit)?;
+            accept(Vec::new(), move |state, _| state.details_mut(unit).scanner = Some(setup == Setup::Scanner))
+        }
+        Setup::ScannerFailed => {
+            state.check_member_quorum(record)?;
+            state.check_working_scanner(unit)?;
+            if state.unit_with_voters(unit)?.batches_complete {
+                return Err(Refusal::BatchAfterLast.into());
+            }
+            accept(vec![Flag::new(FlagCode::ScannerFailed)], move |state, _| {
+                state.details_mut(unit).scanner_failed = true;
+                state.unit_entry(unit).batches_complete = true;
+            })
+        }
+        Setup::Unused => {
+            state.check_member_quorum(record)?;
+            if !unit.is_mobile() {
+                return Err(Refusal::ScopeInvalid.into());
+            }
+            check_not_opened(state, unit)?;
+            accept(Vec::new(), move |state, _| state.details_mut(unit).is_unused = true)
+        }
+    }
+}
+
+fn check_not_opened(state: &State, unit: UnitId) -> Result<(), Refusal> {
+    if state.has_opened(unit) { Err(Refusal::PhaseInvalid) } else { Ok(()) }
+}

@@ -1,0 +1,78 @@
+//! The facts about each unit that only version 4 of the rules keeps.
+
+use super::State;
+use crate::ids::RecordId;
+use crate::record::UnitId;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// The part of the state that the version 4 rules of units add. Earlier versions never create it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct UnitRegister {
+    #[n(0)]
+    pub(crate) units: BTreeMap<UnitId, UnitDetails>,
+    /// The highest time from which the ledger stepped back since the last confirmed clock correction, or 0.
+    #[n(1)]
+    pub(crate) unconfirmed_time_ms: u64,
+}
+
+/// A unit's setup, its visitors and the history of its protocols.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct UnitDetails {
+    /// Whether the unit has a scanner, if a UnitSetup record overrides the definition.
+    #[n(0)]
+    pub(crate) scanner: Option<bool>,
+    #[n(1)]
+    pub(crate) scanner_failed: bool,
+    #[n(2)]
+    pub(crate) is_unused: bool,
+    /// Voters admitted from other stations, by constituency. This comes from confidential bodies, so an auditor may
+    /// have only part of it. It is only used to check and to draft admission tables.
+    #[n(3)]
+    pub(crate) visitors: Vec<u32>,
+    /// The same figures from the latest admission table. Everyone has these.
+    #[n(4)]
+    pub(crate) published_visitors: Vec<u32>,
+    /// The capacities that acts in force grant, by constituency.
+    #[n(5)]
+    pub(crate) raised_capacity: BTreeMap<u32, u32>,
+    /// The number of accepted hand protocols that the members signed.
+    #[n(6)]
+    pub(crate) hand_protocols: u32,
+    /// Whether the hand protocol in force breaks a hard relation.
+    #[n(7)]
+    pub(crate) breaks_hard_relation: bool,
+    #[n(8)]
+    pub(crate) has_shown_counts: bool,
+    #[n(9)]
+    pub(crate) was_transcribed: bool,
+    /// The ids of announced protocols, each with the leaf of its notice.
+    #[n(10)]
+    pub(crate) notices: Vec<(RecordId, u64)>,
+}
+
+impl State {
+    pub(crate) fn details(&self, unit: UnitId) -> Option<&UnitDetails> {
+        self.unit_register.as_ref()?.units.get(&unit)
+    }
+
+    /// Returns a unit's details, creating them on first use. Only call this under version 4 of the rules.
+    pub(crate) fn details_mut(&mut self, unit: UnitId) -> &mut UnitDetails {
+        self.unit_register.get_or_insert_default().units.entry(unit).or_default()
+    }
+
+    /// Returns whether any protocol or scanner opening of this unit has ever shown its counts, even if it was replaced
+    /// since. Always false before version 4 of the rules.
+    #[must_use]
+    pub fn has_shown_counts(&self, unit: UnitId) -> bool {
+        self.details(unit).is_some_and(|details| details.has_shown_counts)
+    }
+
+    /// Returns whether this unit has ever had a transcribed protocol. Always false before version 4 of the rules.
+    #[must_use]
+    pub fn was_transcribed(&self, unit: UnitId) -> bool {
+        self.details(unit).is_some_and(|details| details.was_transcribed)
+    }
+}

@@ -1,0 +1,53 @@
+//! Version 4 of the rules. Each file tests one guarantee, usually by attacking it as a single party with real keys.
+
+#![allow(clippy::unwrap_used, reason = "test code")]
+
+use tamga_test_election as kit;
+
+mod admissions;
+mod capacity;
+mod clock;
+mod embargo;
+mod protocols;
+mod scanners;
+mod signatures;
+mod stubs;
+mod visitors;
+
+use kit::World;
+use kit::audited::audited;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::saved::{self, Mark};
+use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
+
+fn refused(refusal: Refusal) -> Verdict {
+    Verdict::Refused(refusal)
+}
+
+fn clean() -> Verdict {
+    Verdict::Accepted(vec![])
+}
+
+/// Returns an acceptance with these flags and details, which must be in ascending order.
+fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
+    Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
+}
+
+/// Returns the id of the last record.
+fn last_id(world: &World) -> RecordId {
+    world.leaves.last().unwrap().id
+}
+
+/// Checks what must hold at the end of every test: an auditor gets the same verdicts and roots with or without
+/// confidential bodies, and a node that restarts from its saved state has the same state.
+fn check_story(world: &World) {
+    kit::shelved::judge_again(world, 0);
+    let election = world.state.election().unwrap();
+    for with_bodies in [true, false] {
+        assert_eq!(audited(election, world, with_bodies).findings, [], "with bodies: {with_bodies}");
+    }
+    let step = world.state.save(&Mark::new(), None);
+    let head = step.head.expect("one step is enough for a small ledger");
+    let loaded = saved::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
+    assert_eq!(format!("{:?}", loaded.state), format!("{:?}", world.state));
+}

@@ -1,0 +1,62 @@
+//! Publishes the admission table once voting is over, because the Voting seal waits for it (rules version 4).
+//!
+//! Only nodes know the visitors' constituencies before that seal. The leader writes the table at once. The other nodes
+//! write it if it is still missing some time later, so no single node can withhold it. Duplicates are harmless.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tamga_ledger::kinds::{AdmissionTable, Stage};
+use tamga_platform::blocking::BlockingExt as _;
+use tokio::time::sleep;
+
+use super::own_records::OwnRecords;
+
+/// How often to check whether voting is over.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// How many polls a follower waits for the leader's table, and any node waits before it writes the table again.
+const PATIENCE_POLLS: u32 = 40;
+
+impl OwnRecords {
+    /// Writes the missing rows of the admission table whenever there are any, until the node stops.
+    pub(crate) async fn publish_admission_table(self: Arc<Self>) -> Result<(), String> {
+        let mut polls_missing = 0_u32;
+        while self.context.trust.election().rules_version >= 4 {
+            tokio::select! {
+                () = sleep(POLL_INTERVAL) => {}
+                () = self.context.stopped() => return Ok(()),
+            }
+            let Some(tables) = self.missing_tables().await else { break };
+            if tables.is_empty() || self.context.is_catching_up() {
+                polls_missing = 0;
+                continue;
+            }
+            if polls_missing.is_multiple_of(PATIENCE_POLLS) && (polls_missing > 0 || self.is_leader()) {
+                for table in &tables {
+                    // A table that is not accepted is still missing at a later poll.
+                    let _answer = self.write_own(table).await;
+                }
+            }
+            polls_missing = polls_missing.wrapping_add(1);
+        }
+        self.context.stopped().await;
+        Ok(())
+    }
+
+    /// Returns the records that are due now, or `None` once voting is sealed.
+    async fn missing_tables(self: &Arc<Self>) -> Option<Vec<AdmissionTable>> {
+        let ledger = Arc::clone(&self.ledger);
+        let now_ms = self.intake.time.now_ms();
+        let draft = move || {
+            let state = ledger.state.read();
+            state.seal(Stage::Voting).is_none().then(|| state.admission_tables(now_ms))
+        };
+        self.context.seams.blocking.run(draft).await
+    }
+
+    fn is_leader(&self) -> bool {
+        let leader = self.context.consensus.get().and_then(|consensus| consensus.leader_id());
+        leader.is_some_and(|leader| leader.0 == u64::from(self.context.node))
+    }
+}
