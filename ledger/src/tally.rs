@@ -4,6 +4,7 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `certain` | [`CertainResult`]: the bound on uncounted ballots, and the winners whom they cannot affect |
 //! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
 //! | `majority` | [`MajorityContest`]: who wins an absolute majority or advances to a second round |
 //! | `standing` | the effect of the acts in force on a constituency's result |
@@ -13,6 +14,7 @@
 //! | `succession` | [`successor`]: who takes a vacant seat |
 //! | `margin` | [`Contest`]: winning margins, and what would change the outcome |
 
+mod certain;
 mod difference;
 mod majority;
 mod margin;
@@ -22,6 +24,11 @@ mod share;
 mod standing;
 mod succession;
 
+pub(crate) use certain::certainly_succeeds;
+pub use certain::{
+    BaseKind, Bound, Cause, CertainResult, Effect, Outcome, Reason, Remedy, ShareBase, TerritoryCounts,
+    TerritoryResult, Turnout, UnitBallots, certain_result, certain_results, certain_results_under, territory_results,
+};
 pub use difference::{Difference, differences};
 pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
@@ -184,8 +191,9 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Returns the digest that the Results seal carries: BLAKE3 (context `tamga 2025 tally v1`) over each
-    /// constituency's number, machine counts and hand counts.
+    /// Returns the digest that the Results seal carries under rules versions 1 to 3: BLAKE3 (context
+    /// `tamga 2025 tally v1`) over each constituency's number, machine counts and hand counts. [`results_digest`] is
+    /// right for every version.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let rows: Vec<(u32, &Vec<u64>, &Vec<u64>)> =
@@ -193,6 +201,24 @@ impl Tally {
         let bytes = codec::encode(&rows);
         Digest(*blake3::Hasher::new_derive_key("tamga 2025 tally v1").update(&bytes).finalize().as_bytes())
     }
+}
+
+/// Returns the digest that a Results seal sequenced at `time_ms` must carry.
+///
+/// Since rules version 4 it also covers each constituency's [`Bound`], so that the seal states what was left uncounted.
+#[must_use]
+pub fn results_digest(state: &State, time_ms: u64) -> Digest {
+    if !state.has_rules_4() {
+        return tally_at(state, time_ms).digest();
+    }
+    let legal = state.legal_at(time_ms);
+    let row = |(constituency, result): (&Constituency, CertainResult)| {
+        let machine = basis_result(state, constituency, Basis::Machine, &legal).counts;
+        (result.constituency, machine, result.counts, result.bound.missing, result.bound.excess)
+    };
+    let constituencies = state.definition().constituencies().iter();
+    let rows: Vec<_> = constituencies.zip(certain_results_under(state, &legal)).map(row).collect();
+    Digest(blake3::derive_key("tamga 2026 tally v2", &codec::encode(&rows)))
 }
 
 /// Computes the results, under the acts in force at the state's sequenced time.
@@ -206,7 +232,7 @@ pub fn tally(state: &State) -> Tally {
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     let (definition, legal) = (state.definition(), state.legal_at(time_ms));
     let mut tally = Tally {
-        constituencies: definition.constituencies().iter().map(|one| result_of(state, one, &legal)).collect(),
+        constituencies: constituency_results(state, &legal),
         machine_protocols: Coverage::default(),
         hand_protocols: Coverage::default(),
         blocked: Vec::new(),
@@ -232,9 +258,41 @@ pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     tally
 }
 
-/// Computes one constituency's result under the acts in `legal`.
+fn constituency_results(state: &State, legal: &Legal) -> Vec<ConstituencyResult> {
+    let constituencies = state.definition().constituencies().iter();
+    if !state.has_rules_4() {
+        return constituencies.map(|one| result_of(state, one, legal)).collect();
+    }
+    let results = constituencies.zip(certain_results_under(state, legal));
+    results.map(|(one, certain)| convert_certain(state, one, legal, &certain)).collect()
+}
+
+/// Expresses a certain result as a [`ConstituencyResult`], which names winners only once all of them are certain.
+fn convert_certain(
+    state: &State,
+    constituency: &Constituency,
+    legal: &Legal,
+    certain: &CertainResult,
+) -> ConstituencyResult {
+    let (seats, second_round) = certain.seats();
+    let mut standing = Standing { second_round, ..Standing::of(state, constituency, legal) };
+    standing.apply_declaration(&seats, legal, constituency.number);
+    ConstituencyResult {
+        constituency: constituency.number,
+        machine: basis_result(state, constituency, Basis::Machine, legal),
+        hand: certain.hand_result(),
+        seats,
+        standing,
+    }
+}
+
+/// Computes one constituency's result under the acts in `legal`. Since rules version 4, the hand count and the seats
+/// are those of the [`CertainResult`].
 #[must_use]
 pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
+    if state.has_rules_4() {
+        return convert_certain(state, constituency, legal, &certain_result(state, constituency, legal));
+    }
     let number = constituency.number;
     let mut result = ConstituencyResult {
         constituency: number,
@@ -302,9 +360,11 @@ pub fn units_missing(state: &State, constituency: u32, basis: Basis, legal: &Leg
     due.filter(|id| !counted(id)).collect()
 }
 
-/// Returns the units of a constituency's stations, in ascending order.
+/// Returns the units that show a constituency's counts, in ascending order.
 fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
-    let stations = state.definition().stations().values().filter(move |station| station.constituency == constituency);
+    let definition = state.definition();
+    let stations = definition.stations().values();
+    let stations = stations.filter(move |station| definition.shown_constituency(station.number) == constituency);
     stations.flat_map(|station| station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit }))
 }
 

@@ -12,7 +12,7 @@ use crate::codec::CodecError;
 use crate::ids::{Digest, RecordId};
 use crate::record::{Body as _, Record, Scope, UnitId};
 use crate::state::State;
-use crate::tally::{Seats, Succession, result_of, successor};
+use crate::tally::{Seats, Succession, certainly_succeeds, result_of, successor};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -533,6 +533,9 @@ fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, nam
     let seated = &result.standing.seated;
     if !seated.contains(&vacated) {
         return false;
+    }
+    if state.has_rules_4() {
+        return certainly_succeeds(state, constituency, &legal, seated, vacated, &gone, named);
     }
     let counts = &result.hand.counts;
     match successor(&constituency.candidates, counts, seated, vacated, &gone, same_sex_max) {

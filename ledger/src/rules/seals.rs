@@ -247,6 +247,6 @@ fn check_results(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal
     if !state.seals.contains_key(&Stage::Voting) {
         return Err(Refusal::SealPremature);
     }
-    let digest: Digest = crate::tally::tally_at(state, time_ms).digest();
+    let digest: Digest = crate::tally::results_digest(state, time_ms);
     if seal.tally.0 == Some(digest) { Ok(()) } else { Err(Refusal::SealTallyMismatch) }
 }

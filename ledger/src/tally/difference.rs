@@ -31,7 +31,7 @@ pub struct Difference {
 pub fn differences(state: &State) -> (Vec<Difference>, Coverage) {
     let (mut found, mut compared) = (Vec::new(), Coverage::default());
     for id in state.definition().units() {
-        let home = state.definition().station(id.station).map_or(0, |station| station.constituency);
+        let home = state.definition().shown_constituency(id.station);
         if home == 0 {
             continue;
         }

@@ -1,10 +1,10 @@
 //! Margins: by how many votes a seat was won or missed, and which places would change the outcome if annulled.
 //!
-//! Every calculation calls [`seats`] again with modified counts, so the gender quota and ties are handled exactly as in
-//! the real result.
+//! Every calculation calls [`seats`] again with modified counts, so the gender quota is handled exactly as in the real
+//! result. Lots that were drawn are not applied to modified counts: a lot decides only the tie for which it was drawn.
 
-use super::{ConstituencyResult, MajorityContest, Seats, seats};
-use crate::definition::Definition;
+use super::{ConstituencyResult, MajorityContest, Seats, seats, seats_with_lots};
+use crate::definition::{Base, Definition};
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
 
@@ -17,11 +17,12 @@ pub struct Margin {
     pub elected: bool,
     /// For an elected candidate, the smallest loss of votes that would cost the seat or make it depend on a lot.
     /// Otherwise, the smallest gain that would win a seat or force a lot, or `None` if no gain would be enough.
+    /// It is 0 for the candidates in a tie that has been broken.
     pub votes: Option<u64>,
 }
 
 /// Returns each candidate's margin in a constituency under this election's seat rule, or `None` while the outcome is
-/// undetermined.
+/// undetermined. A majority of a protocol line or of the roll has no margins, because `result` lacks that base.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
@@ -29,11 +30,17 @@ pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<V
     let counts = &ranked[..];
     if definition.needs_majority() {
         let known = matches!(result.seats, Seats::Filled { .. } | Seats::NeedsLot { .. });
-        return known.then(|| MajorityContest { candidates, counts, took_part: result.took_part() }.margins());
+        let took_part = match definition.choices().majority_base {
+            Base::AllBallots => result.took_part(),
+            Base::ValidBallots => result.valid().into_iter().fold(0, u64::saturating_add),
+            _ => return None,
+        };
+        return known.then(|| MajorityContest { candidates, counts, took_part }.margins());
     }
-    result.seats.positions()?;
+    let elected = result.seats.positions()?;
     let same_sex_max = definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    Contest { candidates, counts, seats, same_sex_max }.margins()
+    let contest = Contest { candidates, counts, seats, same_sex_max };
+    Some(contest.margins().unwrap_or_else(|| contest.margins_after_tie(&elected)))
 }
 
 /// A plurality contest, for what-if calculations.
@@ -67,6 +74,35 @@ impl Contest<'_> {
             Margin { position, elected, votes }
         };
         Some(self.candidates.iter().enumerate().map(margin).collect())
+    }
+
+    /// Returns all candidates' margins where a tie was broken so that `elected` have the seats.
+    fn margins_after_tie(&self, elected: &[u32]) -> Vec<Margin> {
+        let top = self.counts.iter().copied().max().unwrap_or(0).saturating_add(1);
+        let margin = |(place, candidate): (usize, &Candidate)| {
+            let position = candidate.position;
+            let own = self.counts.get(place).copied().unwrap_or(0);
+            let elected = elected.contains(&position);
+            let votes = match elected {
+                true => least(0, own, |loss| !self.wins_with(place, own - loss, false)),
+                false => least(0, top - own, |gain| self.wins_with(place, own + gain, true)),
+            };
+            Margin { position, elected, votes: Some(votes) }
+        };
+        self.candidates.iter().enumerate().map(margin).collect()
+    }
+
+    /// Returns whether the candidate at index `place` is elected with `votes` votes, winning or losing every tie.
+    fn wins_with(&self, place: usize, votes: u64, wins_ties: bool) -> bool {
+        let mut counts = self.counts.to_vec();
+        if let Some(own) = counts.get_mut(place) {
+            *own = votes;
+        }
+        let position = self.candidates.get(place).map_or(0, |candidate| candidate.position);
+        let mut order: Vec<u32> = self.candidates.iter().map(|candidate| candidate.position).collect();
+        order.sort_by_key(|other| (*other == position) != wins_ties);
+        let outcome = seats_with_lots(self.candidates, &counts, self.seats, self.same_sex_max, &[order]);
+        outcome.positions().is_some_and(|elected| elected.contains(&position))
     }
 
     /// Returns whether the same candidates stay elected if any `papers` ballots are added or removed.

@@ -44,7 +44,7 @@ pub enum UnitWithheld {
 #[must_use]
 pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
     let one = |id: UnitId| {
-        let home = state.definition().station(id.station).map_or(0, |station| station.constituency);
+        let home = state.definition().shown_constituency(id.station);
         let unit = state.unit(id);
         let hand_protocol = unit.and_then(|unit| unit.protocol(Basis::Hand));
         let counts = |basis| {
@@ -107,6 +107,9 @@ struct Part {
 #[must_use]
 pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<Flip> {
     let Some(constituency) = state.definition().constituency(result.constituency) else { return Vec::new() };
+    if state.has_rules_4() {
+        return super::certain::find_flips(state, constituency, legal);
+    }
     let named = |seats: &Seats, second_round: &Option<SecondRound>| {
         seats.positions().map(|elected| (elected, second_round.as_ref().and_then(SecondRound::positions)))
     };

@@ -45,18 +45,12 @@ impl Standing {
     pub(super) fn of(state: &State, constituency: &Constituency, legal: &Legal) -> Self {
         let number = constituency.number;
         let declared = legal.declared.get(&number);
-        let declared_leaf = declared.map_or(u64::MAX, |(leaf, _)| *leaf);
-        let withdrawn = legal.withdrawn.get(&number).into_iter().flatten();
-        let early = withdrawn.filter(|(_, leaf)| **leaf < declared_leaf).map(|(position, _)| *position);
-        let mut without_seat: Vec<u32> = legal.struck(number).chain(early).collect();
-        without_seat.sort_unstable();
-        without_seat.dedup();
         Self {
             annulled_by: legal.annulled_constituencies.get(&number).cloned().unwrap_or_default(),
             annulled_units: super::units_of(state, number).filter(|id| legal.is_annulled(*id)).collect(),
             awaiting_recount: super::units_of(state, number).filter(|id| awaits_recount(state, *id, legal)).collect(),
             struck: legal.struck(number).collect(),
-            without_seat,
+            without_seat: Self::without_seat(legal, number),
             second_round: None,
             declared: declared.map(|(leaf, positions)| Declared {
                 leaf: *leaf,
@@ -66,6 +60,17 @@ impl Standing {
             seated: Vec::new(),
             vacant: Vec::new(),
         }
+    }
+
+    /// Returns the candidates who were struck off, or who withdrew before the winners were declared.
+    pub(super) fn without_seat(legal: &Legal, constituency: u32) -> Vec<u32> {
+        let declared_leaf = legal.declared.get(&constituency).map_or(u64::MAX, |(leaf, _)| *leaf);
+        let withdrawn = legal.withdrawn.get(&constituency).into_iter().flatten();
+        let early = withdrawn.filter(|(_, leaf)| **leaf < declared_leaf).map(|(position, _)| *position);
+        let mut positions: Vec<u32> = legal.struck(constituency).chain(early).collect();
+        positions.sort_unstable();
+        positions.dedup();
+        positions
     }
 
     /// Fills in the fields that depend on who is elected.

@@ -16,6 +16,7 @@
 pub mod arguments;
 mod fault;
 mod places;
+pub mod results;
 
 pub use fault::SYSTEM;
 pub use places::{check, fill};

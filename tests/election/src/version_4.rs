@@ -227,7 +227,7 @@ impl World {
     pub fn seal_by(&mut self, organisations: &[u32], stage: Stage) -> Verdict {
         let mut seal = self.seal_of(stage);
         if stage == Stage::Results {
-            seal.tally = Maybe(Some(tamga_ledger::tally::tally_at(&self.state, self.time_ms).digest()));
+            seal.tally = Maybe(Some(tamga_ledger::tally::results_digest(&self.state, self.time_ms)));
         }
         if stage == Stage::Voting {
             let units = self.state.never_opened().collect();

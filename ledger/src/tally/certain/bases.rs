@@ -1,0 +1,198 @@
+//! The figures that shares and turnout are based on. The definition chooses them (constitutional law No. 68 of 2011,
+//! art. 37 and 55; see `docs/reference/legal-choices.md` for what is confirmed).
+
+use super::contest::{Interval, MajorityBase};
+use super::units::{Unit, Units};
+use crate::definition::{Base, Definition};
+use crate::state::{State, UnitState};
+use crate::tally::{Shares, share, shares_of, without};
+use serde::{Deserialize, Serialize};
+
+/// The kind of figure that a [`ShareBase`] is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum BaseKind {
+    /// Valid votes, including those against all and excluding those for struck candidates.
+    ValidBallots,
+    /// All counted ballots, including invalid ones.
+    AllBallots,
+    /// The sum of one line of the protocols.
+    ProtocolLine,
+    /// The voters on the roll.
+    Roll,
+}
+
+impl BaseKind {
+    /// Returns the name used in JSON and exports.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::ValidBallots => "valid-ballots",
+            Self::AllBallots => "all-ballots",
+            Self::ProtocolLine => "protocol-line",
+            Self::Roll => "roll",
+        }
+    }
+}
+
+/// The figure that candidates' votes are divided by.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ShareBase {
+    /// The kind of figure.
+    pub kind: BaseKind,
+    /// Its value so far.
+    pub value: u64,
+}
+
+impl ShareBase {
+    /// Returns the shares of the candidates and of "against all".
+    pub(super) fn shares(self, counts: &[u64], struck: &[u32]) -> Shares {
+        let mut votes = without(counts, struck);
+        votes.pop();
+        shares_of(&votes, self.value)
+    }
+}
+
+/// The voters who took part, as a share of the roll.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Turnout {
+    /// The voters who took part, counted as the definition prescribes.
+    pub voters: u64,
+    /// The voters on the roll.
+    pub roll: u64,
+    /// The share in hundredths of a per cent, or `None` if the roll is empty or smaller than `voters`.
+    pub hundredths: Option<u32>,
+}
+
+/// The sums over a set of units from which any base can be taken.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Participation {
+    pub(super) roll: u64,
+    pub(super) identified: u64,
+    /// The ballots in counted protocols, whether shown or hidden.
+    pub(super) ballots: u64,
+    /// The line that shares are based on, if there is one.
+    pub(super) share_line: Interval,
+    /// The line that turnout is based on, if there is one.
+    pub(super) turnout_line: u64,
+}
+
+impl Participation {
+    pub(super) fn of_constituency(units: &Units<'_>, constituency: u32) -> Self {
+        let definition = units.state.definition();
+        let is_national = definition.constituencies().len() == 1;
+        let stations = definition.stations().values();
+        let stations = stations.filter(|station| is_national || station.constituency == constituency);
+        let roll = stations.map(|station| roll_size(units.state, station.number)).sum();
+        let mut sums = Self { roll, ..Self::default() };
+        for unit in &units.all {
+            sums.identified += match is_national {
+                true => unit.recorded.map_or(0, UnitState::identified),
+                false => identified_for(units.state, unit, constituency),
+            };
+            sums.ballots += unit.counted().map_or(0, |protocol| unit.ballots(protocol, constituency));
+            sums.share_line.add(read_line(units, unit, share_base(definition)));
+            sums.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
+        }
+        sums
+    }
+
+    /// Returns the base of the shares of `counts`.
+    pub(super) fn base(&self, definition: &Definition, counts: &[u64], struck: &[u32]) -> ShareBase {
+        let (kind, value) = match share_base(definition) {
+            Base::ValidBallots => (BaseKind::ValidBallots, valid_votes(counts, struck)),
+            Base::Line(_) => (BaseKind::ProtocolLine, self.share_line.min),
+            Base::Roll => (BaseKind::Roll, self.roll),
+            // The definition allows identified voters only as the base of turnout.
+            Base::AllBallots | Base::IdentifiedVoters => (BaseKind::AllBallots, counts.iter().sum()),
+        };
+        ShareBase { kind, value }
+    }
+
+    /// Returns how uncounted ballots can change `base`.
+    pub(super) const fn majority_base(&self, base: ShareBase) -> MajorityBase {
+        match base.kind {
+            BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),
+            BaseKind::ProtocolLine => MajorityBase::External(self.share_line),
+            BaseKind::Roll => MajorityBase::External(Interval::exactly(base.value)),
+        }
+    }
+
+    pub(super) fn turnout(&self, definition: &Definition, valid_votes: u64) -> Turnout {
+        let voters = match definition.choices().turnout_base {
+            Base::ValidBallots => valid_votes,
+            Base::AllBallots => self.ballots,
+            Base::Line(_) => self.turnout_line,
+            // The definition does not allow the roll as the base of turnout.
+            Base::IdentifiedVoters | Base::Roll => self.identified,
+        };
+        Turnout { voters, roll: self.roll, hundredths: share(voters, self.roll).ok() }
+    }
+}
+
+/// Returns the base of the displayed shares. Where a majority is needed it is the base of the majority, so that no
+/// page shows more than 50 % beside "second round".
+pub(super) fn share_base(definition: &Definition) -> &Base {
+    let choices = definition.choices();
+    if definition.needs_majority() { &choices.majority_base } else { &choices.share_base }
+}
+
+pub(super) fn valid_votes(counts: &[u64], struck: &[u32]) -> u64 {
+    without(counts, struck).iter().rev().skip(1).sum()
+}
+
+pub(super) fn roll_size(state: &State, station: u32) -> u64 {
+    state.roll(station).map_or(0, |roll| u64::from(roll.total()))
+}
+
+/// Returns a unit's part in a base that is a protocol line, or zero for any other base.
+///
+/// A line counts only up to the unit's capacity. Otherwise nothing would bound the line of a missing protocol, and one
+/// station could force a second round by inflating its own.
+pub(super) fn read_line(units: &Units<'_>, unit: &Unit<'_>, base: &Base) -> Interval {
+    let Base::Line(code) = base else { return Interval::default() };
+    // A line can be a base only in an election with one constituency.
+    let capacity = units.state.capacity(unit.id, 1);
+    match unit.protocol {
+        _ if unit.is_annulled => Interval::default(),
+        Err(_) => Interval::up_to(capacity.unwrap_or(0)),
+        Ok(protocol) => {
+            let value = protocol.lines.iter().find(|line| line.code == *code).map_or(0, |line| line.value);
+            Interval::exactly(capacity.map_or(value, |capacity| value.min(capacity)))
+        }
+    }
+}
+
+/// Returns the voters of a constituency whom a unit identified. Visitors are known only after version 4's Voting seal.
+fn identified_for(state: &State, unit: &Unit<'_>, constituency: u32) -> u64 {
+    state.admitted_voters(unit.id, constituency).unwrap_or_else(|| {
+        let own = unit.recorded.filter(|_| unit.shown == constituency);
+        own.map_or(0, |recorded| u64::from(recorded.identified_local))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::codec;
+    use crate::definition::{DefinitionPart, MAJORITY_PART_KIND, MajorityRule};
+
+    /// The final figures of the presidential election of 2021, as the Kyrgyz Ministry of Foreign Affairs published them
+    /// (mfa.gov.kg, news 10523): the first two candidates, all other valid votes together, and the invalid ballots.
+    #[test]
+    fn the_figures_of_2021_give_the_published_share_and_turnout() {
+        let counts = [1_105_248, 94_741, 184_477, 11_047];
+        let participation = Participation { roll: 3_563_574, identified: 1_395_513, ..Participation::default() };
+        let mut definition = Definition::default();
+        let shares = |definition: &Definition| participation.base(definition, &counts, &[]).shares(&counts, &[]);
+        assert_eq!(shares(&definition), Shares::Shown { hundredths: vec![7_983, 684, 1_332] }, "of the valid votes");
+
+        let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
+        assert_eq!(definition.add(&DefinitionPart { part_kind: MAJORITY_PART_KIND, number: 0, content }), Ok(()));
+        assert_eq!(shares(&definition), Shares::Shown { hundredths: vec![7_920, 679, 1_322] });
+        assert_eq!(participation.turnout(&definition, valid_votes(&counts, &[])).hundredths, Some(3_916));
+    }
+}

@@ -1,0 +1,277 @@
+//! Adds up a constituency's counts, and bounds the ballots that they lack or wrongly include.
+
+use super::contest::Interval;
+use super::total::Total;
+use super::units::{Unit, Units, hidden_ballots};
+use crate::kinds::{Basis, Constituency};
+use crate::record::UnitId;
+use crate::tally::{Coverage, add};
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The bound on a constituency's uncounted ballots, with the units that cause it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Bound {
+    /// The most ballots that the counts may lack (`M`).
+    pub missing: u64,
+    /// The ballots in the counts that should not count, or may not after a recount (`X`).
+    pub excess: u64,
+    /// The causes, largest first. A unit can appear in two, for example if its released cell was replaced.
+    pub causes: Vec<Cause>,
+}
+
+impl Bound {
+    /// Returns `M + X`, the most by which the difference between two candidates can change.
+    #[must_use]
+    pub const fn total(&self) -> u64 {
+        self.missing.saturating_add(self.excess)
+    }
+}
+
+/// The units whose ballots are uncertain for the same reason.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Cause {
+    /// Why the ballots are uncertain.
+    pub reason: Reason,
+    /// Which figure they add to.
+    pub effect: Effect,
+    /// The record that would resolve it.
+    pub remedy: Remedy,
+    /// The ballots of all these units. For a unit without a usable protocol, this is its capacity.
+    pub ballots: u64,
+    /// The number of units, even if `units` was truncated.
+    pub unit_count: u64,
+    /// The units, largest first.
+    pub units: Vec<UnitBallots>,
+}
+
+/// One unit's part in a [`Cause`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UnitBallots {
+    /// The unit.
+    pub unit: UnitId,
+    /// Its ballots, or its capacity.
+    pub ballots: u64,
+}
+
+/// Why a unit's ballots are uncertain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Reason {
+    /// The unit has no hand protocol.
+    ProtocolMissing,
+    /// Its hand protocol breaks a hard relation or exceeds its capacity.
+    ProtocolBlocked,
+    /// A recount was ordered and has not been filed.
+    RecountAwaited,
+    /// Its hidden cell has no valid proof, or a holder has shown that its share is bad.
+    CellUnproven,
+    /// Its hidden cell is waiting for a total to be opened.
+    NotReleased,
+    /// Its hidden cell cannot be opened, because that would reveal too few ballots or no release is left.
+    NotReleasable,
+    /// The unit was annulled after its cell went into the total.
+    AnnulledInTotal,
+    /// The unit's cell was corrected or shown after it went into the total.
+    ReplacedInTotal,
+    /// The unit is annulled and has no usable protocol, so the number of cancelled votes is unknown.
+    AnnulledWithoutProtocol,
+}
+
+impl Reason {
+    /// Returns the name used in JSON and exports.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::ProtocolMissing => "protocol-missing",
+            Self::ProtocolBlocked => "protocol-blocked",
+            Self::RecountAwaited => "recount-awaited",
+            Self::CellUnproven => "cell-unproven",
+            Self::NotReleased => "not-released",
+            Self::NotReleasable => "not-releasable",
+            Self::AnnulledInTotal => "annulled-in-total",
+            Self::ReplacedInTotal => "replaced-in-total",
+            Self::AnnulledWithoutProtocol => "annulled-without-protocol",
+        }
+    }
+}
+
+/// The figure that a [`Cause`] adds to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Effect {
+    /// [`Bound::missing`].
+    Missing,
+    /// [`Bound::excess`].
+    Excess,
+    /// The votes that may have been cancelled. Listed only if the definition limits them.
+    Cancelled,
+}
+
+impl Effect {
+    /// Returns the name used in JSON and exports.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Missing => "missing",
+            Self::Excess => "excess",
+            Self::Cancelled => "cancelled",
+        }
+    }
+}
+
+/// The record that would resolve a [`Cause`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Remedy {
+    /// The unit's hand protocol, filed by its members or transcribed.
+    Protocol,
+    /// A corrected protocol, a recount, or an act that raises the unit's capacity.
+    Correction,
+    /// The protocol of the ordered recount.
+    Recount,
+    /// A new proof of the unit's cells.
+    CellProof,
+    /// A release of the total.
+    Release,
+    /// Only a legal act, because no count can resolve it without revealing votes.
+    Act,
+}
+
+impl Remedy {
+    /// Returns the name used in JSON and exports.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Protocol => "protocol",
+            Self::Correction => "correction",
+            Self::Recount => "recount",
+            Self::CellProof => "cell-proof",
+            Self::Release => "release",
+            Self::Act => "act",
+        }
+    }
+}
+
+/// A constituency's hand count and everything that is uncertain about it.
+pub(super) struct Count {
+    pub(super) counts: Vec<u64>,
+    pub(super) remote_counts: Vec<u64>,
+    pub(super) coverage: Coverage,
+    pub(super) bound: Bound,
+    /// The ballots of annulled units.
+    pub(super) annulled: Interval,
+}
+
+impl Count {
+    pub(super) fn new(units: &Units<'_>, constituency: &Constituency) -> Self {
+        let number = constituency.number;
+        let total = Total::new(units, number);
+        let mut counts = vec![0; constituency.positions()];
+        add(&mut counts, total.counts);
+        let mut coverage = Coverage::default();
+        for unit in units.all.iter().filter(|unit| unit.shown == number && !unit.is_annulled) {
+            coverage.of += u32::from(units.state.is_due(unit.id, Basis::Hand));
+            if let Some(protocol) = unit.counted() {
+                coverage.n += 1;
+                add(&mut counts, &protocol.counts);
+            }
+        }
+        let mut builder = BoundBuilder::new(units, number, &total);
+        if units.are_bounded {
+            units.all.iter().for_each(|unit| builder.add_unit(unit));
+        }
+        let annulled = builder.annulled;
+        Self { counts, remote_counts: total.counts.to_vec(), coverage, bound: builder.finish(), annulled }
+    }
+}
+
+struct BoundBuilder<'b, 'a> {
+    units: &'a Units<'a>,
+    constituency: u32,
+    total: &'b Total<'a>,
+    causes: BTreeMap<(Reason, Effect), Vec<UnitBallots>>,
+    annulled: Interval,
+}
+
+impl<'b, 'a> BoundBuilder<'b, 'a> {
+    fn new(units: &'a Units<'a>, constituency: u32, total: &'b Total<'a>) -> Self {
+        Self { units, constituency, total, causes: BTreeMap::new(), annulled: Interval::default() }
+    }
+
+    fn add_unit(&mut self, unit: &Unit<'_>) {
+        let in_total = self.total.cell(unit.id);
+        match unit.protocol {
+            _ if unit.is_annulled => {
+                self.push(Reason::AnnulledInTotal, Effect::Excess, unit, in_total.ballots);
+                self.add_cancelled(unit);
+            }
+            Err(reason) => {
+                self.push(reason, Effect::Missing, unit, self.units.capacity(unit, self.constituency));
+                self.push(reason, Effect::Excess, unit, in_total.ballots);
+            }
+            Ok(_) if in_total.is_current => {}
+            Ok(protocol) => {
+                self.push(Reason::ReplacedInTotal, Effect::Excess, unit, in_total.ballots);
+                let hidden = hidden_ballots(protocol, self.constituency);
+                if hidden > 0 {
+                    self.push(self.total.reason_for_omitting(unit.id), Effect::Missing, unit, hidden);
+                }
+            }
+        }
+    }
+
+    fn add_cancelled(&mut self, unit: &Unit<'_>) {
+        if let Ok(protocol) = unit.protocol {
+            self.annulled.add(Interval::exactly(unit.ballots(protocol, self.constituency)));
+            return;
+        }
+        let capacity = self.units.capacity(unit, self.constituency);
+        self.annulled.add(Interval::up_to(capacity));
+        if self.units.state.definition().choices().cancelled_limit().is_some() {
+            self.push(Reason::AnnulledWithoutProtocol, Effect::Cancelled, unit, capacity);
+        }
+    }
+
+    fn push(&mut self, reason: Reason, effect: Effect, unit: &Unit<'_>, ballots: u64) {
+        if ballots > 0 {
+            self.causes.entry((reason, effect)).or_default().push(UnitBallots { unit: unit.id, ballots });
+        }
+    }
+
+    fn finish(self) -> Bound {
+        let mut bound = Bound::default();
+        for ((reason, effect), mut units) in self.causes {
+            units.sort_by_key(|one| Reverse(one.ballots));
+            let ballots = units.iter().map(|one| one.ballots).fold(0, u64::saturating_add);
+            match effect {
+                Effect::Missing => bound.missing = bound.missing.saturating_add(ballots),
+                Effect::Excess => bound.excess = bound.excess.saturating_add(ballots),
+                Effect::Cancelled => {}
+            }
+            let remedy = remedy_for(reason, self.total);
+            bound.causes.push(Cause { reason, effect, remedy, ballots, unit_count: units.len() as u64, units });
+        }
+        bound.causes.sort_by_key(|cause| Reverse(cause.ballots));
+        bound
+    }
+}
+
+fn remedy_for(reason: Reason, total: &Total<'_>) -> Remedy {
+    match reason {
+        Reason::ProtocolMissing | Reason::AnnulledWithoutProtocol => Remedy::Protocol,
+        Reason::ProtocolBlocked => Remedy::Correction,
+        Reason::RecountAwaited => Remedy::Recount,
+        Reason::CellUnproven => Remedy::CellProof,
+        Reason::NotReleased => Remedy::Release,
+        Reason::NotReleasable => Remedy::Act,
+        Reason::AnnulledInTotal | Reason::ReplacedInTotal => total.remedy_for_excess(),
+    }
+}

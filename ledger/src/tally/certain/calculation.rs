@@ -1,0 +1,114 @@
+//! Applies the definition's legal choices and the acts in force to one constituency's count.
+
+use super::bases::{Participation, valid_votes};
+use super::bound::Count;
+use super::contest::{BoundedContest, CancellationLimit, Conclusion, Majority, TieBreak};
+use super::units::Units;
+use super::{CertainResult, Outcome, ShareBase};
+use crate::definition::{AgainstAllRule, StruckVotes};
+use crate::kinds::Constituency;
+use crate::state::{Legal, State};
+use crate::tally::Standing;
+
+/// The inputs of one constituency's [`CertainResult`].
+pub(super) struct Calculation<'a> {
+    units: &'a Units<'a>,
+    constituency: &'a Constituency,
+    struck: Vec<u32>,
+    without_seat: Vec<u32>,
+    pub(super) count: Count,
+    pub(super) participation: Participation,
+}
+
+impl<'a> Calculation<'a> {
+    pub(super) fn new(units: &'a Units<'a>, constituency: &'a Constituency) -> Self {
+        let number = constituency.number;
+        Self {
+            units,
+            constituency,
+            struck: units.legal.struck(number).collect(),
+            without_seat: Standing::without_seat(units.legal, number),
+            count: Count::new(units, constituency),
+            participation: Participation::of_constituency(units, number),
+        }
+    }
+
+    pub(super) fn finish(self) -> CertainResult {
+        let state = self.units.state;
+        let Conclusion { outcome, elected, second_round, advancing, contenders } = self.conclude();
+        let base = self.base();
+        let contest = self.contest();
+        let includes_struck = contest.cancellation_limit.is_some_and(|limit| limit.includes_struck);
+        let cancelled = self.count.annulled.min + if includes_struck { contest.struck_votes() } else { 0 };
+        let Count { counts, remote_counts, coverage, bound, .. } = self.count;
+        CertainResult {
+            constituency: self.constituency.number,
+            advisory: !state.has_rules_4(),
+            remote_unproven: !state.has_rules_4() && !remote_counts.is_empty(),
+            shares: base.shares(&counts, &self.struck),
+            turnout: self.participation.turnout(state.definition(), valid_votes(&counts, &self.struck)),
+            counts,
+            remote_counts,
+            coverage,
+            bound,
+            outcome,
+            elected,
+            second_round,
+            advancing,
+            contenders,
+            base,
+            cancelled,
+        }
+    }
+
+    pub(super) fn conclude(&self) -> Conclusion {
+        let number = self.constituency.number;
+        if !self.units.state.definition().holds_vote(number) {
+            Conclusion::new(Outcome::NoVote)
+        } else if self.units.legal.annulled_constituencies.contains_key(&number) {
+            Conclusion::new(Outcome::Annulled)
+        } else if self.units.are_bounded {
+            self.contest().conclude()
+        } else {
+            Conclusion::new(Outcome::Voting)
+        }
+    }
+
+    pub(super) fn base(&self) -> ShareBase {
+        self.participation.base(self.units.state.definition(), &self.count.counts, &self.struck)
+    }
+
+    fn contest(&self) -> BoundedContest<'_> {
+        let definition = self.units.state.definition();
+        let choices = definition.choices();
+        BoundedContest {
+            candidates: &self.constituency.candidates,
+            counts: &self.count.counts,
+            missing: self.count.bound.missing,
+            excess: self.count.bound.excess,
+            annulled: self.count.annulled,
+            struck: &self.struck,
+            without_seat: &self.without_seat,
+            seats: self.constituency.seats,
+            same_sex_max: definition.seat_rule().map_or(0, |rule| rule.same_sex_max),
+            ties: tie_break(self.units.state, self.units.legal, self.constituency.number),
+            majority: definition.needs_majority().then(|| Majority {
+                base: self.participation.majority_base(self.base()),
+                advancing: if definition.is_second_round() { 0 } else { choices.second_round.candidates },
+            }),
+            against_all_fails: choices.against_all == AgainstAllRule::FailsIfAhead && definition.offers_against_all(),
+            cancellation_limit: choices.cancelled_limit().map(|limit| CancellationLimit {
+                numerator: limit.numerator,
+                denominator: limit.denominator,
+                includes_struck: limit.struck_votes == StruckVotes::Counted,
+            }),
+        }
+    }
+}
+
+pub(super) fn tie_break<'a>(state: &'a State, legal: &'a Legal, constituency: u32) -> TieBreak<'a> {
+    match state.definition().registration_order(constituency) {
+        Some(order) => TieBreak::Order(order),
+        None => TieBreak::Lots(legal.lots.get(&constituency).map_or(&[][..], Vec::as_slice)),
+    }
+}

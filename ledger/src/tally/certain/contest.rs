@@ -1,0 +1,321 @@
+//! Decides what is certain in one constituency, given its counts and the bound on uncounted ballots.
+//!
+//! A *completion* of the counts removes up to `excess` ballots and adds up to `missing` ballots, marked in any way.
+//! Every conclusion of this module holds in all completions. The tests may withhold a seat that a finer analysis would
+//! name. This module knows nothing about the ledger's state. `docs/reference/certain-results.md` is the specification.
+
+use super::Outcome;
+use crate::kinds::Candidate;
+use crate::tally::{Elected, Seats, seats_with_lots};
+use std::cmp::{Ordering, Reverse};
+
+/// The least and the greatest value of a figure that is not fully known.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Interval {
+    pub(super) min: u64,
+    pub(super) max: u64,
+}
+
+impl Interval {
+    pub(super) const fn exactly(value: u64) -> Self {
+        Self { min: value, max: value }
+    }
+
+    pub(super) const fn up_to(max: u64) -> Self {
+        Self { min: 0, max }
+    }
+
+    pub(super) const fn add(&mut self, other: Self) {
+        self.min = self.min.saturating_add(other.min);
+        self.max = self.max.saturating_add(other.max);
+    }
+}
+
+/// How candidates with equal votes are ranked.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum TieBreak<'a> {
+    /// By the lots drawn so far. A lot is drawn for one particular tie, so it says nothing while counts can change.
+    Lots(&'a [Vec<u32>]),
+    /// By this order of all ballot positions, which was fixed before the vote.
+    Order(&'a [u32]),
+}
+
+/// The figure of which a winner needs more than half.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum MajorityBase {
+    /// A sum of counts, which changes when ballots are added or removed.
+    Ballots(u64),
+    /// A figure from outside the counts: a protocol line or the roll.
+    External(Interval),
+}
+
+/// Requires a majority for the only seat (constitutional law No. 68 of 2011, art. 55(4)).
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Majority {
+    pub(super) base: MajorityBase,
+    /// How many candidates advance if nobody has a majority. It is 0 in a second round, which then fails.
+    pub(super) advancing: u32,
+}
+
+/// The election fails if more than this fraction of all ballots is cancelled. The rule is known from press reports.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct CancellationLimit {
+    pub(super) numerator: u32,
+    pub(super) denominator: u32,
+    /// Whether votes for struck candidates count as cancelled, in addition to the ballots of annulled units.
+    pub(super) includes_struck: bool,
+}
+
+/// A constituency's counts, their bound, and the rules that turn them into an outcome.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct BoundedContest<'a> {
+    pub(super) candidates: &'a [Candidate],
+    /// Votes by ballot position, followed by votes against all and invalid ballots.
+    pub(super) counts: &'a [u64],
+    /// The most ballots that `counts` may lack (`M`).
+    pub(super) missing: u64,
+    /// The most ballots in `counts` that may not count (`X`).
+    pub(super) excess: u64,
+    /// The ballots of annulled units.
+    pub(super) annulled: Interval,
+    pub(super) struck: &'a [u32],
+    /// Candidates who cannot win, because they were struck off or withdrew.
+    pub(super) without_seat: &'a [u32],
+    pub(super) seats: u32,
+    pub(super) same_sex_max: u32,
+    pub(super) ties: TieBreak<'a>,
+    pub(super) majority: Option<Majority>,
+    /// Whether the election fails if the leader has fewer votes than "against all" (art. 37(3), in an old wording).
+    pub(super) against_all_fails: bool,
+    pub(super) cancellation_limit: Option<CancellationLimit>,
+}
+
+/// The outcome and the names that hold in every completion. [`super::CertainResult`] documents the fields.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Conclusion {
+    pub(super) outcome: Outcome,
+    pub(super) elected: Vec<Elected>,
+    pub(super) second_round: bool,
+    pub(super) advancing: Vec<Elected>,
+    pub(super) contenders: Vec<u32>,
+}
+
+impl Conclusion {
+    /// Returns a conclusion that names nobody.
+    pub(super) const fn new(outcome: Outcome) -> Self {
+        Self { outcome, elected: Vec::new(), second_round: false, advancing: Vec::new(), contenders: Vec::new() }
+    }
+
+    /// Withdraws all names, because the election might fail.
+    fn withhold(self) -> Self {
+        if self.outcome == Outcome::Undecided && self.elected.is_empty() && !self.second_round {
+            // The counts decide nothing yet, so a warning about failure would only reflect how few of them are in.
+            return self;
+        }
+        if self.outcome == Outcome::FailedNoMajority {
+            // It fails either way.
+            return self;
+        }
+        let named = self.elected.iter().chain(&self.advancing).map(|one| one.position);
+        let mut contenders: Vec<u32> = named.chain(self.contenders).collect();
+        contenders.sort_unstable();
+        contenders.dedup();
+        Self { contenders, ..Self::new(Outcome::MayFail) }
+    }
+}
+
+/// In how many completions a statement holds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Holds {
+    Never,
+    Possibly,
+    Always,
+}
+
+impl Holds {
+    /// Judges the statement that a figure between `min` and `max` is above zero.
+    const fn positive(min: i128, max: i128) -> Self {
+        match (min > 0, max > 0) {
+            (true, _) => Self::Always,
+            (false, true) => Self::Possibly,
+            (false, false) => Self::Never,
+        }
+    }
+}
+
+/// A candidate who may win, with their votes.
+type Runner<'a> = (&'a Candidate, u64);
+
+impl<'a> BoundedContest<'a> {
+    /// Returns what holds in every completion of the counts.
+    pub(super) fn conclude(&self) -> Conclusion {
+        match (self.too_many_cancelled(), self.against_all_leads()) {
+            (Holds::Always, _) => Conclusion::new(Outcome::FailedCancelled),
+            (_, Holds::Always) => Conclusion::new(Outcome::FailedAgainstAll),
+            (Holds::Never, Holds::Never) => self.conclude_if_valid(),
+            _ => self.conclude_if_valid().withhold(),
+        }
+    }
+
+    /// Returns the votes for struck candidates.
+    pub(super) fn struck_votes(&self) -> u64 {
+        let struck = self.counts.iter().zip(1..).filter(|(_, position)| self.struck.contains(position));
+        struck.fold(0, |sum, (votes, _)| sum.saturating_add(*votes))
+    }
+
+    fn conclude_if_valid(&self) -> Conclusion {
+        let Some(majority) = self.majority else { return self.allocate(self.seats, self.same_sex_max) };
+        match self.has_majority(self.leading_votes(), majority.base) {
+            // Whoever ends up first has at least the votes of the present leader, and so a majority.
+            Holds::Always => self.allocate(1, 0),
+            Holds::Possibly => {
+                let may_win = |(_, votes): &Runner<'_>| self.has_majority(*votes, majority.base) != Holds::Never;
+                let places = self.allocate(majority.advancing, 0);
+                let placed = |(candidate, _): &Runner<'_>| {
+                    let position = candidate.position;
+                    places.contenders.contains(&position) || places.elected.iter().any(|one| one.position == position)
+                };
+                let contenders = self.runners().filter(|runner| may_win(runner) || placed(runner));
+                let contenders = contenders.map(|(candidate, _)| candidate.position).collect();
+                Conclusion { contenders, ..Conclusion::new(Outcome::Undecided) }
+            }
+            Holds::Never if majority.advancing == 0 => Conclusion::new(Outcome::FailedNoMajority),
+            Holds::Never => {
+                let Conclusion { outcome, elected, contenders, .. } = self.allocate(majority.advancing, 0);
+                let outcome = if outcome == Outcome::Elected { Outcome::SecondRound } else { outcome };
+                Conclusion { outcome, elected: Vec::new(), second_round: true, advancing: elected, contenders }
+            }
+        }
+    }
+
+    /// Names the candidates who take one of `seats` in every completion.
+    fn allocate(&self, seats: u32, same_sex_max: u32) -> Conclusion {
+        let mut elected = Vec::new();
+        let mut contenders = Vec::new();
+        for runner in self.runners() {
+            let (candidate, votes) = runner;
+            let others = || self.runners().filter(move |(other, _)| other.position != candidate.position);
+            let rivals = others().filter(|other| !self.always_outranks(runner, *other));
+            let ahead = others().filter(|other| self.always_outranks(*other, runner));
+            if votes > self.excess && leaves_a_seat(rivals, candidate, seats, same_sex_max) {
+                elected.push(Elected { position: candidate.position, votes });
+            } else if (votes > 0 || self.missing > 0) && leaves_a_seat(ahead, candidate, seats, same_sex_max) {
+                contenders.push(candidate.position);
+            }
+        }
+        elected.sort_by_key(|one| (Reverse(one.votes), one.position));
+        if contenders.is_empty() || elected.len() >= seats as usize {
+            return Conclusion { elected, ..Conclusion::new(Outcome::Elected) };
+        }
+        match self.ties {
+            TieBreak::Lots(lots) if self.bound() == 0 => self.apply_lots(elected, seats, same_sex_max, lots),
+            _ => Conclusion { elected, contenders, ..Conclusion::new(Outcome::Undecided) },
+        }
+    }
+
+    /// Completes an allocation of exact counts that a tie leaves open. `certain` win whichever way the tie is broken.
+    fn apply_lots(&self, mut certain: Vec<Elected>, seats: u32, same_sex_max: u32, lots: &[Vec<u32>]) -> Conclusion {
+        let ranked = crate::tally::without(self.counts, self.without_seat);
+        let (outcome, drawn, contenders) = match seats_with_lots(self.candidates, &ranked, seats, same_sex_max, lots) {
+            Seats::Filled { elected } => (Outcome::Elected, elected, Vec::new()),
+            Seats::NeedsLot { tied, elected } => (Outcome::Tied, elected, tied),
+            Seats::Incomplete | Seats::Annulled | Seats::Uncertain { .. } => {
+                return Conclusion::new(Outcome::Undecided);
+            }
+        };
+        certain.extend(drawn);
+        certain.sort_by_key(|one| (Reverse(one.votes), one.position));
+        certain.dedup();
+        Conclusion { elected: certain, contenders, ..Conclusion::new(outcome) }
+    }
+
+    /// Returns whether `first` ranks above `second` in every completion. No completion changes the difference between
+    /// two candidates by more than the bound.
+    fn always_outranks(&self, (first, first_votes): Runner<'_>, (second, second_votes): Runner<'_>) -> bool {
+        match (i128::from(first_votes) - i128::from(second_votes)).cmp(&self.bound()) {
+            Ordering::Greater => true,
+            Ordering::Less => false,
+            Ordering::Equal => match self.ties {
+                TieBreak::Lots(_) => false,
+                TieBreak::Order(order) => {
+                    let earlier = order.iter().find(|position| [first.position, second.position].contains(position));
+                    earlier == Some(&first.position)
+                }
+            },
+        }
+    }
+
+    fn has_majority(&self, votes: u64, base: MajorityBase) -> Holds {
+        let votes = i128::from(votes);
+        match base {
+            MajorityBase::Ballots(ballots) => {
+                let surplus = 2 * votes - i128::from(ballots);
+                Holds::positive(surplus - self.bound(), surplus + self.bound())
+            }
+            MajorityBase::External(base) => Holds::positive(
+                2 * (votes - i128::from(self.excess)) - i128::from(base.max),
+                2 * (votes + i128::from(self.missing)) - i128::from(base.min),
+            ),
+        }
+    }
+
+    fn against_all_leads(&self) -> Holds {
+        if !self.against_all_fails {
+            return Holds::Never;
+        }
+        let against_all = self.counts.get(self.candidates.len()).copied().unwrap_or(0);
+        let lead = i128::from(against_all) - i128::from(self.leading_votes());
+        Holds::positive(lead - self.bound(), lead + self.bound())
+    }
+
+    /// Compares the cancelled votes with the others. `cancelled / (cancelled + kept) > n / d` is the same as
+    /// `(d − n)·cancelled − n·kept > 0`, which is monotonic in both figures.
+    fn too_many_cancelled(&self) -> Holds {
+        let Some(limit) = self.cancellation_limit else { return Holds::Never };
+        let counts_struck = limit.includes_struck && !self.struck.is_empty();
+        let struck = if counts_struck { i128::from(self.struck_votes()) } else { 0 };
+        let kept = self.counts.iter().map(|count| i128::from(*count)).sum::<i128>() - struck;
+        let missing = i128::from(self.missing);
+        let excess = i128::from(self.excess);
+        let numerator = i128::from(limit.numerator);
+        let complement = i128::from(limit.denominator.saturating_sub(limit.numerator));
+        let balance = |cancelled: i128, kept: i128| complement * cancelled - numerator * kept;
+        let fewest = i128::from(self.annulled.min) + (struck - excess).max(0);
+        let most = i128::from(self.annulled.max) + struck + if counts_struck { missing } else { 0 };
+        Holds::positive(balance(fewest, kept + missing), balance(most, (kept - excess).max(0)))
+    }
+
+    fn bound(&self) -> i128 {
+        i128::from(self.missing) + i128::from(self.excess)
+    }
+
+    fn leading_votes(&self) -> u64 {
+        self.runners().map(|(_, votes)| votes).max().unwrap_or(0)
+    }
+
+    fn runners(&self) -> impl Iterator<Item = Runner<'a>> {
+        let without_seat = self.without_seat;
+        let all = self.candidates.iter().zip(self.counts.iter().copied());
+        all.filter(move |(candidate, _)| !without_seat.contains(&candidate.position))
+    }
+}
+
+/// Returns whether the seat rule elects `candidate` when exactly the candidates in `above` rank higher. Their order
+/// does not matter, and one more of them never helps.
+fn leaves_a_seat<'a>(
+    above: impl Iterator<Item = Runner<'a>>,
+    candidate: &Candidate,
+    seats: u32,
+    same_sex_max: u32,
+) -> bool {
+    let limit = if same_sex_max == 0 { u32::MAX } else { same_sex_max };
+    let mut same_sex = 0;
+    let mut other_sex = 0;
+    for (other, _) in above {
+        if other.sex == candidate.sex { same_sex += 1 } else { other_sex += 1 }
+    }
+    same_sex < limit && same_sex + limit.min(other_sex) < seats
+}
+
+#[cfg(test)]
+mod tests;

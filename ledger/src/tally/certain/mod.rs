@@ -1,0 +1,215 @@
+//! The certain result: what follows from the counts, however the ballots that cannot be counted were marked.
+//!
+//! Under rules version 4 this is the result. Under earlier versions it is advisory, because they enforce neither the
+//! validity of hidden counts nor a unit's capacity. `docs/reference/certain-results.md` is the specification.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `units` | whether each unit's protocol counts, and its capacity if it does not |
+//! | `total` | the opened total of a constituency's hidden cells, and the cells in it |
+//! | `bound` | [`Bound`]: the counts, the ballots that they lack or wrongly include, and why |
+//! | `bases` | [`ShareBase`], [`Turnout`]: the figures that percentages are based on |
+//! | `contest` | the outcome, as a pure function of the counts and the bound |
+//! | `calculation` | applies the definition and the acts in force to one constituency |
+//! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
+//! | `territories` | [`territory_results`]: sums of the shown counts by territory |
+
+mod bases;
+mod bound;
+mod calculation;
+mod contest;
+mod territories;
+mod total;
+mod units;
+mod what_if;
+
+pub use bases::{BaseKind, ShareBase, Turnout};
+pub use bound::{Bound, Cause, Effect, Reason, Remedy, UnitBallots};
+pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
+pub(crate) use what_if::certainly_succeeds;
+pub(super) use what_if::find_flips;
+
+use super::{BasisResult, Coverage, Elected, Seats, SecondRound, Shares};
+use crate::kinds::Constituency;
+use crate::state::{Legal, State};
+use calculation::Calculation;
+use contest::Conclusion;
+use serde::{Deserialize, Serialize};
+use units::Units;
+
+/// The state of a constituency's election, as far as it is certain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The voting is not sealed, so nothing bounds the ballots that are still to come.
+    Voting,
+    /// Uncounted ballots could change who takes at least one seat or place in the second round.
+    Undecided,
+    /// The counts are exact, and a lot must decide a tie.
+    Tied,
+    /// Every seat that can be filled is certain.
+    Elected,
+    /// Nobody has a majority, and everybody who advances is certain.
+    SecondRound,
+    /// The counts would name somebody, but uncounted ballots could make the election fail.
+    MayFail,
+    /// The election has failed: the leading candidate has fewer votes than "against all".
+    FailedAgainstAll,
+    /// The election has failed: too many votes were cancelled.
+    FailedCancelled,
+    /// The election has failed: a second round that requires a majority produced none.
+    FailedNoMajority,
+    /// An act in force annuls the vote in the constituency.
+    Annulled,
+    /// The constituency does not vote, because all its candidates are of one sex.
+    NoVote,
+}
+
+impl Outcome {
+    /// Returns the name used in JSON and exports.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Voting => "voting",
+            Self::Undecided => "undecided",
+            Self::Tied => "tied",
+            Self::Elected => "elected",
+            Self::SecondRound => "second-round",
+            Self::MayFail => "may-fail",
+            Self::FailedAgainstAll => "failed-against-all",
+            Self::FailedCancelled => "failed-cancelled",
+            Self::FailedNoMajority => "failed-no-majority",
+            Self::Annulled => "annulled",
+            Self::NoVote => "no-vote",
+        }
+    }
+}
+
+/// One constituency's counts, the bound on its uncounted ballots, and the winners whom those ballots cannot affect.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CertainResult {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// Whether this is only advice. Under rules versions 1 to 3, the [`Tally`](super::Tally) is the result.
+    pub advisory: bool,
+    /// Whether `counts` include a total of hidden cells that were never proven valid. Never true under version 4.
+    pub remote_unproven: bool,
+    /// The shown counts plus the opened total, by ballot position, followed by "against all" and invalid ballots.
+    pub counts: Vec<u64>,
+    /// The part of `counts` that comes from the opened total. Empty if no total is open.
+    pub remote_counts: Vec<u64>,
+    /// How many of the units that show this constituency's counts have a protocol that counts.
+    pub coverage: Coverage,
+    /// The ballots that `counts` may lack or wrongly include. Empty while the outcome is [`Outcome::Voting`].
+    pub bound: Bound,
+    /// The outcome.
+    pub outcome: Outcome,
+    /// The candidates who are certainly elected, in order of votes. Other seats may still be open.
+    pub elected: Vec<Elected>,
+    /// Whether a second round is certain, even if some of its candidates are not.
+    pub second_round: bool,
+    /// The candidates who are certain to be in the second round, in order of votes.
+    pub advancing: Vec<Elected>,
+    /// Ballot positions of the candidates who may still take an open seat or place. For [`Outcome::Tied`], these are
+    /// the candidates whom the lot must include.
+    pub contenders: Vec<u32>,
+    /// The base of `shares`. Where a majority is needed, this is the base of the majority.
+    pub base: ShareBase,
+    /// One share for each candidate, followed by "against all". Struck candidates have zero.
+    pub shares: Shares,
+    /// The turnout, by the definition's base.
+    pub turnout: Turnout,
+    /// The votes known to be cancelled: ballots of annulled units, and struck votes if the definition counts them.
+    pub cancelled: u64,
+}
+
+impl CertainResult {
+    /// Returns whether the outcome no longer depends on uncounted ballots or on a lot. An act or a corrected protocol
+    /// can still change it.
+    #[must_use]
+    pub const fn is_decided(&self) -> bool {
+        !matches!(self.outcome, Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail)
+    }
+
+    /// Keeps only the `max` largest units of each cause. The totals and [`Cause::unit_count`] do not change.
+    pub fn truncate_units(&mut self, max: usize) {
+        for cause in &mut self.bound.causes {
+            cause.units.truncate(max);
+            cause.units.shrink_to_fit();
+        }
+    }
+
+    /// Returns the counts in the form that [`super::ConstituencyResult`] has.
+    pub(super) fn hand_result(&self) -> BasisResult {
+        let nothing_is_hidden = self.outcome != Outcome::Voting && self.bound.missing == 0;
+        BasisResult {
+            coverage: self.coverage,
+            remote_opened: nothing_is_hidden || !self.remote_counts.is_empty(),
+            counts: self.counts.clone(),
+            remote_counts: self.remote_counts.clone(),
+            remote_uncertain: self.bound.excess,
+        }
+    }
+
+    /// Returns the outcome in the form that [`super::ConstituencyResult`] has.
+    pub(super) fn seats(&self) -> (Seats, Option<SecondRound>) {
+        let conclusion = Conclusion {
+            outcome: self.outcome,
+            elected: self.elected.clone(),
+            second_round: self.second_round,
+            advancing: self.advancing.clone(),
+            contenders: self.contenders.clone(),
+        };
+        let is_counted = self.outcome != Outcome::Voting && self.hand_result().is_complete();
+        let uncertain = is_counted.then(|| self.bound.total());
+        conclusion.into_seats(uncertain, self.base.value)
+    }
+}
+
+impl Conclusion {
+    /// Converts to [`Seats`], which cannot name only some winners and has one variant for every void election.
+    /// `uncertain` is the bound, or `None` while protocols or the total are outstanding.
+    fn into_seats(self, uncertain: Option<u64>, base: u64) -> (Seats, Option<SecondRound>) {
+        let Self { outcome, elected, second_round, advancing, contenders } = self;
+        let seats = match outcome {
+            Outcome::Elected | Outcome::SecondRound => Seats::Filled { elected },
+            Outcome::Tied => Seats::NeedsLot { tied: contenders.clone(), elected },
+            Outcome::Voting | Outcome::Undecided | Outcome::MayFail => {
+                uncertain.map_or(Seats::Incomplete, |papers| Seats::Uncertain { papers })
+            }
+            Outcome::FailedAgainstAll
+            | Outcome::FailedCancelled
+            | Outcome::FailedNoMajority
+            | Outcome::Annulled
+            | Outcome::NoVote => Seats::Annulled,
+        };
+        let is_settled = second_round && outcome != Outcome::Undecided;
+        (seats, is_settled.then_some(SecondRound { going_on: advancing, tied: contenders, took_part: base }))
+    }
+}
+
+/// Computes every constituency's certain result, under the acts in force at the state's sequenced time.
+#[must_use]
+pub fn certain_results(state: &State) -> Vec<CertainResult> {
+    certain_results_under(state, &state.legal())
+}
+
+/// Like [`certain_results`], under the acts in `legal`. The time taken is proportional to the number of cells.
+#[must_use]
+pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
+    let units = Units::new(state, legal);
+    state
+        .definition()
+        .constituencies()
+        .iter()
+        .map(|constituency| Calculation::new(&units, constituency).finish())
+        .collect()
+}
+
+/// Computes one constituency's certain result under the acts in `legal`.
+#[must_use]
+pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
+    Calculation::new(&Units::new(state, legal), constituency).finish()
+}

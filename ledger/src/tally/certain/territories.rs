@@ -1,0 +1,127 @@
+//! Results and turnout by territory.
+//!
+//! These figures are sums of what units publish. They never include an opened total: it covers the whole country, and
+//! dividing it among territories would let a subtraction reveal a hidden cell.
+
+use super::bases::{Participation, read_line, roll_size, share_base, valid_votes};
+use super::contest::Interval;
+use super::units::{Unit, Units};
+use super::{ShareBase, Turnout};
+use crate::kinds::Basis;
+use crate::state::{Legal, State, UnitState};
+use crate::tally::{Coverage, Shares, add};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The shown counts and the turnout of a region or district. A region includes its districts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TerritoryResult {
+    /// The territory's number.
+    pub territory: u32,
+    /// The number of its stations.
+    pub stations: u32,
+    /// How many of its units have a hand protocol that counts. Annulled units are left out.
+    pub protocols: Coverage,
+    /// The voters who took part at its stations, including visitors, as a share of those stations' rolls.
+    pub turnout: Turnout,
+    /// The ballots in the hidden cells of its counted protocols. They appear only in national totals.
+    pub hidden_ballots: u64,
+    /// The shown counts, for each constituency whose counts any of its stations shows.
+    pub constituencies: Vec<TerritoryCounts>,
+}
+
+/// A territory's shown counts for one constituency.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TerritoryCounts {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// Votes by ballot position, followed by "against all" and invalid ballots.
+    pub counts: Vec<u64>,
+    /// The base of `shares`.
+    pub base: ShareBase,
+    /// One share for each candidate, followed by "against all".
+    pub shares: Shares,
+}
+
+/// Computes the result of every territory, in order of number. Returns an empty list if the definition has none.
+#[must_use]
+pub fn territory_results(state: &State, legal: &Legal) -> Vec<TerritoryResult> {
+    let territories = state.definition().territories();
+    if territories.is_empty() {
+        return Vec::new();
+    }
+    let units = Units::new(state, legal);
+    let mut sums: BTreeMap<u32, TerritorySums> = BTreeMap::new();
+    for territory in territories {
+        for number in [territory.number, territory.parent].into_iter().filter(|number| *number != 0) {
+            let sum = sums.entry(number).or_default();
+            territory.stations.iter().for_each(|station| sum.add_station(&units, *station));
+        }
+    }
+    sums.into_iter().map(|(territory, sum)| sum.finish(&units, territory)).collect()
+}
+
+#[derive(Default)]
+struct TerritorySums {
+    stations: u32,
+    protocols: Coverage,
+    hidden_ballots: u64,
+    participation: Participation,
+    /// By constituency: the shown counts, and the base figures of the stations that show them.
+    shown: BTreeMap<u32, (Vec<u64>, Participation)>,
+}
+
+impl TerritorySums {
+    fn add_station(&mut self, units: &Units<'_>, station: u32) {
+        let definition = units.state.definition();
+        let roll = roll_size(units.state, station);
+        self.stations += 1;
+        self.participation.roll += roll;
+        if let Some(constituency) = definition.constituency(definition.shown_constituency(station)) {
+            let empty = || (vec![0; constituency.positions()], Participation::default());
+            self.shown.entry(constituency.number).or_insert_with(empty).1.roll += roll;
+        }
+        let first = units.all.partition_point(|unit| unit.id.station < station);
+        for unit in units.all.iter().skip(first).take_while(|unit| unit.id.station == station) {
+            self.add_unit(units, unit);
+        }
+    }
+
+    fn add_unit(&mut self, units: &Units<'_>, unit: &Unit<'_>) {
+        let definition = units.state.definition();
+        self.participation.identified += unit.recorded.map_or(0, UnitState::identified);
+        self.protocols.of += u32::from(!unit.is_annulled && units.state.is_due(unit.id, Basis::Hand));
+        let Some(protocol) = unit.counted() else { return };
+        let hidden: u64 = protocol.cells.values().map(|(ballots, _)| u64::from(*ballots)).sum();
+        self.protocols.n += 1;
+        self.hidden_ballots += hidden;
+        self.participation.ballots += hidden + protocol.counts.iter().sum::<u64>();
+        self.participation.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
+        if let Some((counts, bases)) = self.shown.get_mut(&unit.shown).filter(|_| !protocol.counts.is_empty()) {
+            add(counts, &protocol.counts);
+            bases.share_line.add(Interval::exactly(read_line(units, unit, share_base(definition)).min));
+        }
+    }
+
+    fn finish(self, units: &Units<'_>, territory: u32) -> TerritoryResult {
+        let definition = units.state.definition();
+        let mut valid = 0;
+        let mut constituencies = Vec::new();
+        for (constituency, (counts, bases)) in self.shown {
+            let struck: Vec<u32> = units.legal.struck(constituency).collect();
+            let base = bases.base(definition, &counts, &struck);
+            valid += valid_votes(&counts, &struck);
+            constituencies.push(TerritoryCounts { constituency, shares: base.shares(&counts, &struck), counts, base });
+        }
+        TerritoryResult {
+            territory,
+            stations: self.stations,
+            protocols: self.protocols,
+            turnout: self.participation.turnout(definition, valid),
+            hidden_ballots: self.hidden_ballots,
+            constituencies,
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! The latest opened total of a constituency's hidden cells, and each unit's part in it.
+
+use super::units::{Unit, Units, hidden_ballots};
+use super::{Reason, Remedy};
+use crate::kinds::Basis;
+use crate::record::UnitId;
+use crate::remote::{CellStatus, ReleaseSet};
+use crate::state::RemoteOpening;
+use crate::verdict::Refusal;
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+/// A unit's cell as it went into the total.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct CellInTotal {
+    pub(super) ballots: u64,
+    /// Whether the unit's protocol still has exactly this cell.
+    pub(super) is_current: bool,
+}
+
+/// A constituency's opened total. Without one, it has no counts and no cells.
+pub(super) struct Total<'a> {
+    units: &'a Units<'a>,
+    constituency: u32,
+    pub(super) counts: &'a [u64],
+    cells: Cells<'a>,
+    /// The result of [`Self::may_change`], which reads every unit and is often not needed.
+    may_change: OnceCell<bool>,
+}
+
+enum Cells<'a> {
+    Released(&'a ReleaseSet),
+    Inferred(BTreeMap<UnitId, CellInTotal>),
+}
+
+impl<'a> Total<'a> {
+    pub(super) fn new(units: &'a Units<'a>, constituency: u32) -> Self {
+        let state = units.state;
+        let opened = if state.has_rules_4() {
+            state.opened_total(constituency).map(|(set, total)| (&total.counts[..], Cells::Released(set)))
+        } else {
+            let opening = state.remote_openings(Basis::Hand, constituency).last();
+            opening.map(|opening| (&opening.counts[..], Cells::Inferred(infer_cells(units, constituency, opening))))
+        };
+        let (counts, cells) = opened.unwrap_or((&[], Cells::Inferred(BTreeMap::new())));
+        Self { units, constituency, counts, cells, may_change: OnceCell::new() }
+    }
+
+    pub(super) fn cell(&self, unit: UnitId) -> CellInTotal {
+        match &self.cells {
+            Cells::Inferred(cells) => cells.get(&unit).copied().unwrap_or_default(),
+            Cells::Released(set) => set.cell(unit).map_or_else(CellInTotal::default, |released| {
+                let in_force = self.units.state.hidden_cell_in_force(unit, self.constituency);
+                let is_current = in_force.is_some_and(|cell| released.matches(&cell));
+                CellInTotal { ballots: u64::from(released.ballots), is_current }
+            }),
+        }
+    }
+
+    /// Returns why a unit's hidden cell is not in the total.
+    pub(super) fn reason_for_omitting(&self, unit: UnitId) -> Reason {
+        let state = self.units.state;
+        let cell = || state.hidden_cell_in_force(unit, self.constituency);
+        // A proof is no remedy if too few ballots are hidden for a first release, or if both releases are used.
+        let proof_would_help = || state.total_releases(self.constituency).len() == 1 || self.may_change();
+        if state.has_rules_4() && cell().is_some_and(|cell| cell.status != CellStatus::Proven) && proof_would_help() {
+            Reason::CellUnproven
+        } else if self.may_change() {
+            Reason::NotReleased
+        } else {
+            Reason::NotReleasable
+        }
+    }
+
+    /// Returns what can take a cell out of the total.
+    pub(super) fn remedy_for_excess(&self) -> Remedy {
+        if self.may_change() { Remedy::Release } else { Remedy::Act }
+    }
+
+    /// Returns whether a new total is under way or could be opened. This only selects the wording of a cause.
+    fn may_change(&self) -> bool {
+        *self.may_change.get_or_init(|| {
+            let Units { state, legal, .. } = *self.units;
+            if !state.has_rules_4() {
+                let refusal = state.remote_cells_to_open(Basis::Hand, self.constituency, legal).err();
+                return !matches!(refusal, Some(Refusal::SmallCell | Refusal::OpeningExists));
+            }
+            match state.total_releases(self.constituency).last() {
+                Some(release) if release.opened.is_none() => true,
+                Some(_) => state.next_release_set(self.constituency, legal).is_ok(),
+                None => self.may_reach_the_minimum(),
+            }
+        })
+    }
+
+    /// Returns whether enough hidden ballots for a first release are recorded or may still come.
+    fn may_reach_the_minimum(&self) -> bool {
+        let ballots = |unit: &Unit<'_>| match unit.protocol {
+            Ok(protocol) => hidden_ballots(protocol, self.constituency),
+            Err(_) => self.units.capacity(unit, self.constituency),
+        };
+        let units = self.units.all.iter().filter(|unit| !unit.is_annulled);
+        self.units.state.may_show(units.map(ballots).fold(0, u64::saturating_add))
+    }
+}
+
+/// Reconstructs the cells of a total under versions 1 to 3, whose state does not keep them.
+///
+/// A protocol that is older than the opening went into it as it is. The rest of the total came from protocols that
+/// were replaced since. That rest is exact, but its division among their units is an estimate.
+fn infer_cells(units: &Units<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
+    let mut cells = BTreeMap::new();
+    let mut replaced = Vec::new();
+    let mut rest: u64 = opening.counts.iter().sum();
+    for unit in units.all.iter().filter(|unit| opening.without.binary_search(&unit.id).is_err()) {
+        let Some(protocol) = unit.recorded.and_then(|recorded| recorded.protocol(Basis::Hand)) else { continue };
+        let ballots = hidden_ballots(protocol, constituency);
+        if protocol.leaf < opening.leaf {
+            rest = rest.saturating_sub(ballots);
+            cells.insert(unit.id, CellInTotal { ballots, is_current: true });
+        } else {
+            replaced.push((unit.id, ballots));
+        }
+    }
+    for (place, (unit, ballots)) in replaced.iter().enumerate() {
+        let ballots = if place + 1 == replaced.len() { rest } else { rest.min(*ballots) };
+        rest -= ballots;
+        cells.insert(*unit, CellInTotal { ballots, is_current: false });
+    }
+    cells
+}

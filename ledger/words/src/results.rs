@@ -1,0 +1,79 @@
+//! The wording of a certain result, shared by the site and the programs.
+//!
+//! This crate does not know the ledger's types, so each function takes the name that a value has in JSON. An unknown
+//! name is returned unchanged.
+
+use crate::Language;
+
+/// Describes a constituency's outcome.
+#[must_use]
+pub fn outcome(slug: &str, language: Language) -> &str {
+    match slug {
+        "voting" => language.say("Nobody can be named before the voting is sealed"),
+        "undecided" => language.say("Not decided: uncounted ballots could change the outcome"),
+        "tied" => language.say("Tied: to be decided by lot"),
+        "elected" => language.say_as("outcome", "Elected"),
+        "second-round" => language.say_as("outcome", "Second round"),
+        "may-fail" => language.say("Not decided: uncounted ballots could make the election fail"),
+        "failed-against-all" => language.say("The election has failed: \"against all\" has the most votes"),
+        "failed-cancelled" => language.say("The election has failed: too many votes were cancelled"),
+        "failed-no-majority" => language.say("The election has failed: nobody won a majority in the second round"),
+        "annulled" => language.say("An act in force annuls the vote"),
+        "no-vote" => language.say("No vote is held: all candidates are of one sex"),
+        other => other,
+    }
+}
+
+/// Says why a unit's ballots are uncertain.
+#[must_use]
+pub fn reason(slug: &str, language: Language) -> &str {
+    match slug {
+        "protocol-missing" => language.say("No hand protocol"),
+        "protocol-blocked" => language.say("The hand protocol is blocked"),
+        "recount-awaited" => language.say("A recount has been ordered"),
+        "cell-unproven" => language.say("Hidden counts are not proven"),
+        "not-released" => language.say("Hidden counts are waiting for their total to be opened"),
+        "not-releasable" => language.say("Hidden counts cannot be opened without revealing votes"),
+        "annulled-in-total" => language.say("Annulled after the total was opened"),
+        "replaced-in-total" => language.say("Corrected after the total was opened"),
+        "annulled-without-protocol" => language.say("Annulled without a usable protocol"),
+        other => other,
+    }
+}
+
+/// Labels a number of uncertain ballots with the figure that they add to.
+#[must_use]
+pub fn effect(slug: &str, language: Language) -> &str {
+    match slug {
+        "missing" => language.say("ballots that may be missing"),
+        "excess" => language.say("ballots that may be wrongly counted"),
+        "cancelled" => language.say("ballots that may have been cancelled"),
+        other => other,
+    }
+}
+
+/// Says who can resolve a cause, and how.
+#[must_use]
+pub fn remedy(slug: &str, language: Language) -> &str {
+    match slug {
+        "protocol" => language.say("The unit files its protocol, or two organisations transcribe it."),
+        "correction" => language.say("The unit corrects its protocol, or the commission orders a recount."),
+        "recount" => language.say("The unit files the protocol of the recount."),
+        "cell-proof" => language.say("The unit files a new proof of its hidden counts."),
+        "release" => language.say("The holders open the total."),
+        "act" => language.say("No count can resolve this. The commission or a court decides by an act."),
+        other => other,
+    }
+}
+
+/// Names the figure that shares are based on.
+#[must_use]
+pub fn base(slug: &str, language: Language) -> &str {
+    match slug {
+        "valid-ballots" => language.say("valid votes, including those against all"),
+        "all-ballots" => language.say("all ballots, including invalid ones"),
+        "protocol-line" => language.say("voters who took part, as the protocols state"),
+        "roll" => language.say("voters on the roll"),
+        other => other,
+    }
+}
