@@ -12,12 +12,13 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::evidence::Language;
 use tamga_client::report::audit::{
-    Page, class_name, not_proven, page_with_steps, program_word, sentence, step_back_sentence,
+    Page, class_name, not_proven, page_with_result, program_word, sentence, step_back_sentence,
 };
-use tamga_client::report::{Program, programs};
-use tamga_client::verify::{Opened, VerifyError, Weight};
+use tamga_client::report::{Program, programs, summary_lines};
+use tamga_client::verify::{CertainView, Opened, VerifyError, Weight};
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
+use tamga_ledger::tally::CertainResult;
 use tamga_ledger::time::StepBack;
 use tamga_platform::disk::Disk;
 
@@ -34,6 +35,9 @@ struct Content {
     /// Every entry that is dated before the previous one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     steps_back: Vec<StepBack>,
+    /// The certain result of each constituency. Empty unless the audit passed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    certain: Vec<CertainResult>,
     audit: Value,
 }
 
@@ -53,6 +57,7 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
     let going = Going { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
     let (audited, checkpoint) = judge(&opened, &going, output)?;
     let (report, programs) = (&audited.report, programs(&audited.state));
+    let certain = CertainView::new(&audited.state);
     if let Some(path) = &arguments.html {
         let election = checkpoint.election.to_string();
         let about = Page {
@@ -66,17 +71,20 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
             version: env!("CARGO_PKG_VERSION"),
             report,
         };
-        write(disk, path, page_with_steps(&about, &programs, audited.state.steps_back()).as_bytes())?;
+        write(disk, path, page_with_result(&about, &audited.state, &certain).as_bytes())?;
     }
+    let definition = audited.state.definition();
+    let result = if report.ok { summary_lines(&certain, definition, output.language()) } else { Vec::new() };
     let content = Content {
         checkpoint,
         confidential: audited.confidential,
         memory_unused: audited.memory_unused,
         programs,
         steps_back: audited.state.steps_back().to_vec(),
+        certain: if report.ok { certain.constituencies } else { Vec::new() },
         audit: told(report),
     };
-    let text = || text(&content, report, arguments.findings, output.language());
+    let text = || text(&content, report, &result, arguments.findings, output.language());
     let (outcome, weight) = outcome(report);
     output.print("audit", outcome, &content, text);
     weight.map_or(Ok(()), |weight| Err(Failure::Shown(weight)))
@@ -114,7 +122,7 @@ fn told(report: &Report) -> Value {
     value
 }
 
-fn text(content: &Content, report: &Report, listed: usize, language: Language) -> String {
+fn text(content: &Content, report: &Report, result: &[String], listed: usize, language: Language) -> String {
     let mut lines = vec![
         format!("{}  {}: {}", lead(report, language), language.say("entries"), report.entries),
         content.checkpoint.line_in(language),
@@ -146,6 +154,10 @@ fn text(content: &Content, report: &Report, listed: usize, language: Language) -
             let (said, digest) = (program_word(program, language), program.sha256.as_deref().unwrap_or_default());
             format!("  - {} {}: {said} {digest}", program.node, program.organisation).trim_end().to_owned()
         }));
+    }
+    if !result.is_empty() {
+        lines.push(format!("{}:", language.say("Result")));
+        lines.extend(result.iter().map(|line| format!("  {line}")));
     }
     lines.push(format!("{}:", language.say("not proven by this")));
     lines.extend(report.not_proven.iter().map(|what| format!("  - {}", not_proven(*what, language))));

@@ -14,9 +14,9 @@ use std::sync::Arc;
 use tamga_client::author::place_in_words;
 use tamga_client::evidence::Language;
 use tamga_client::report::{
-    Anomalies, Finding, NIST_FILE, Stamp, WORKBOOK_FILE, anomalies, nist_report, result_tables,
+    Anomalies, Finding, NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, anomalies, nist_report_with,
 };
-use tamga_client::verify::{Opened, Weight, cited, over_entries, results};
+use tamga_client::verify::{CertainView, Opened, Weight, cited, over_entries, results};
 use tamga_ledger::audit::Report;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::{Scope, UnitId};
@@ -223,8 +223,9 @@ pub(crate) fn run_export(arguments: &Export, disk: &Arc<dyn Disk>, output: &Outp
         rehearsal: checkpoint.rehearsal,
     };
     let shown = results(&state);
-    let made = result_tables(&shown, state.definition(), &stamp, language);
-    let nist = nist_report(&shown, state.definition(), opened.trust.election(), &stamp, state.time_ms());
+    let certain = CertainView::new(&state);
+    let made = all_result_tables(&shown, &certain, state.definition(), &stamp, language);
+    let nist = nist_report_with(&shown, &certain, state.definition(), opened.trust.election(), &stamp, state.time_ms());
     let nist = serde_json::to_vec_pretty(&nist).map_err(failed)?;
     disk.create_dir_all(&arguments.out).map_err(|error| unwritten(&arguments.out, error))?;
     let mut files = Vec::new();

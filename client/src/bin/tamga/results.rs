@@ -1,5 +1,10 @@
 //! `tamga results`: prints the election's results, but only if the ledger passes its audit.
 
+mod constituency;
+mod territories;
+
+pub(crate) use constituency::heading;
+
 use crate::args::Results;
 use crate::drafting::listed;
 use crate::duplicates::survivor_in_words;
@@ -9,15 +14,16 @@ use crate::output::{CheckpointView, Output, open_source, scratch, standing as ve
 use crate::report::refused;
 use crate::sheet::SheetFile;
 use crate::words::{about_word, effect_word, issuer_word, withheld_word};
+use constituency::Section;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::evidence::Language;
-use tamga_client::report::{Stamp, SurvivingCopy, majority_in_words, result_tables, surviving_copies};
-use tamga_client::verify::{ConstituencyView, Opened, ResultsView, cited, results};
+use tamga_client::report::{Stamp, SurvivingCopy, all_result_tables, surviving_copies};
+use tamga_client::verify::{CertainView, Opened, ResultsView, cited, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{BasisResult, ConstituencyResult, Coverage, Flip, Seats, Shares};
+use tamga_ledger::tally::{Coverage, Shares};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
@@ -28,6 +34,8 @@ struct Content {
     /// The number of entries that the results are based on: the checkpoint's size, or an earlier size if requested.
     size: u64,
     results: ResultsView,
+    /// The result since rules version 4, and advisory before.
+    certain: CertainView,
     /// Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     deciding_shares: Vec<DecidingShares>,
@@ -39,7 +47,7 @@ struct Content {
 #[derive(Serialize)]
 struct DecidingShares {
     constituency: u32,
-    /// The base of the shares: all ballots counted by hand.
+    /// The base of the shares: all ballots counted by hand, or since rules version 4 what the definition names.
     took_part: u64,
     shares: Shares,
 }
@@ -74,22 +82,31 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
     // Entries may follow the Archive seal, but they do not change the results.
     let size = earlier.map_or(checkpoint.size, |_| state.size().get());
     let mut results = results(&state);
+    let mut certain = CertainView::new(&state);
+    if let Some(number) = arguments.territory {
+        if state.definition().territory(number).is_none() {
+            return Err(said!("there is no territory {number}", number));
+        }
+        keep_territory(&mut results, &mut certain, state.definition(), number);
+    }
     if let Some(number) = arguments.constituency {
-        only(&mut results, number);
+        keep_constituency(&mut results, &mut certain, number);
         if results.constituencies.is_empty() {
             return Err(no_constituency(number));
         }
     }
     let by_majority = results.tally.constituencies.iter().filter(|_| state.definition().needs_majority());
     let deciding_shares = by_majority
-        .map(|row| DecidingShares {
-            constituency: row.constituency,
-            took_part: row.took_part(),
-            shares: row.shares_of_voters(),
+        .map(|row| {
+            let (took_part, shares) = match certain.official(row.constituency) {
+                Some(result) => (result.base.value, result.shares.clone()),
+                None => (row.took_part(), row.shares_of_voters()),
+            };
+            DecidingShares { constituency: row.constituency, took_part, shares }
         })
         .collect();
     let surviving_copies = surviving_copies(state.acts(), state.time_ms());
-    let content = Content { checkpoint, size, results, deciding_shares, surviving_copies };
+    let content = Content { checkpoint, size, results, certain, deciding_shares, surviving_copies };
     if let Some(file) = file {
         let stamp = Stamp {
             election: content.checkpoint.election.to_string(),
@@ -97,7 +114,10 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
             sha256: earlier.map_or(content.checkpoint.sha256.clone(), |_| state.head().roots.sha256.to_base64()),
             rehearsal: content.checkpoint.rehearsal,
         };
-        let tables = result_tables(&content.results, state.definition(), &stamp, output.language());
+        let mut tables =
+            all_result_tables(&content.results, &content.certain, state.definition(), &stamp, output.language());
+        // A CSV file gets only the first table, which should be the one that was asked for.
+        tables.sort_by_key(|(name, _)| arguments.territory.is_none() || *name != "territories.csv");
         file.write(&tables.into_iter().map(|(_, table)| table).collect::<Vec<_>>(), disk)?;
     }
     output.answer("results", &content, || text(&content, state.definition(), arguments, output.language()));
@@ -105,15 +125,27 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
 }
 
 /// Narrows the results to one constituency.
-fn only(results: &mut ResultsView, number: u32) {
+fn keep_constituency(results: &mut ResultsView, certain: &mut CertainView, number: u32) {
+    certain.constituencies.retain(|result| result.constituency == number);
+    for territory in &mut certain.territories {
+        territory.constituencies.retain(|shown| shown.constituency == number);
+    }
     results.tally.constituencies.retain(|row| row.constituency == number);
     results.constituencies.retain(|row| row.constituency == number);
     results.units.retain(|unit| unit.constituency == number);
     results.differences.retain(|one| one.constituency == number);
 }
 
+/// Narrows the territories and units to one territory. The constituencies' results stay national.
+fn keep_territory(results: &mut ResultsView, certain: &mut CertainView, definition: &Definition, number: u32) {
+    let is_district = |other: u32| definition.territory(other).is_some_and(|known| known.parent == number);
+    certain.territories.retain(|result| result.territory == number || is_district(result.territory));
+    results.units.retain(|unit| definition.territory_contains(number, unit.unit.station));
+    results.differences.retain(|one| definition.territory_contains(number, one.unit.station));
+}
+
 fn text(content: &Content, definition: &Definition, arguments: &Results, language: Language) -> String {
-    let Content { checkpoint, size, results, surviving_copies, .. } = content;
+    let Content { checkpoint, size, results, certain, surviving_copies, .. } = content;
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
     let mut text = format!("{}  {final_or_not}\n  {}\n", verdict(true, language), checkpoint.line_in(language));
     if *size != checkpoint.size {
@@ -122,6 +154,10 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
             "  {}",
             say!(language, "AS IT WAS after {size} entries, before the entry at leaf {size}", size)
         );
+    }
+    if let Some(number) = arguments.territory {
+        let details = territories::details(&certain.territories, number, definition, language);
+        return format!("{text}\n{details}{}", places(results, language));
     }
     let on_roll = language.say("voters on the roll");
     let _ = writeln!(text, "\n{} ({on_roll}: {})", language.say("Turnout"), results.roll);
@@ -161,10 +197,15 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
     );
     text += &legal(results, surviving_copies, language);
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
-        text += &constituency(row, view, definition, language);
+        let number = row.constituency;
+        if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
+            text += &Section { definition, known, row, view, certain, language }.text();
+        }
     }
     if arguments.constituency.is_some() {
         text += &places(results, language);
+    } else {
+        text += &territories::overview(&certain.territories, 0, definition, language);
     }
     text += &differences(results, arguments.differences, language);
     text
@@ -256,93 +297,6 @@ fn coverage(coverage: Coverage) -> String {
     format!("{} / {}", coverage.n, coverage.of)
 }
 
-fn constituency(
-    row: &ConstituencyResult,
-    view: &ConstituencyView,
-    definition: &Definition,
-    language: Language,
-) -> String {
-    let Some(known) = definition.constituency(row.constituency) else { return String::new() };
-    let title = language.of(&known.title.ky, &known.title.ru, &known.title.en);
-    let mut text = format!("{} {} {title}\n", language.say("Constituency"), row.constituency);
-    let (by_hand, by_machine) = (language.say("by hand"), language.say("by machine"));
-    let _ = writeln!(
-        text,
-        "  {by_hand:<10} {}{}",
-        basis(&row.hand, language),
-        missing(&view.missing_by_hand, "; ", language)
-    );
-    let preliminary = language.say("preliminary");
-    let lacking = missing(&view.missing_by_machine, "; ", language);
-    let _ = writeln!(text, "  {by_machine:<10} {} ({preliminary}){lacking}", basis(&row.machine, language));
-    let (shares, base) = shares_with_base(row, view, definition, language);
-    if matches!(shares, Shares::Shown { .. }) {
-        let _ = writeln!(text, "  {base}");
-    }
-    let elected: Vec<u32> = match &row.seats {
-        _ if !row.recounts().is_empty() => Vec::new(),
-        Seats::Filled { elected } | Seats::NeedsLot { elected, .. } => elected.iter().map(|one| one.position).collect(),
-        Seats::Incomplete | Seats::Annulled | Seats::Uncertain { .. } => Vec::new(),
-    };
-    let count = |result: &BasisResult, place: usize| result.counts.get(place).copied().unwrap_or(0);
-    let last = [language.say("against all"), language.say("invalid")];
-    let names = known.candidates.iter();
-    let names = names.map(|candidate| language.of(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru));
-    for (place, name) in names.chain(last).enumerate() {
-        let position = place as u32 + 1;
-        let struck =
-            if row.standing.struck.contains(&position) { language.say("  struck out: votes do not count") } else { "" };
-        let mark = if elected.contains(&position) { "*" } else { " " };
-        let _ = writeln!(
-            text,
-            "  {mark} {position:>3}  {name:<32}  {by_hand} {:>8} {:>8}  {by_machine} {:>8}{struck}",
-            count(&row.hand, place),
-            percent(&shares, place, language),
-            count(&row.machine, place)
-        );
-    }
-    let _ = writeln!(text, "  {}", seats(row, view, known.seats, language));
-    if definition.needs_majority()
-        && row.recounts().is_empty()
-        && let Some(why) = majority_in_words(known, row, language)
-    {
-        let _ = writeln!(text, "  {why}");
-    }
-    text.push('\n');
-    text += &standing(row, view, language);
-    text
-}
-
-fn seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language: Language) -> String {
-    let recounts = row.recounts();
-    match &row.seats {
-        _ if !recounts.is_empty() => {
-            let units = listed(&recounts);
-            say!(language, "seats: papers are being counted again in {units}, nobody can be named yet", units)
-        }
-        _ if row.standing.second_round.is_some() => {
-            language.say("the seat is not given: a second round is needed").to_owned()
-        }
-        Seats::Filled { elected } => {
-            let given = elected.len();
-            let said = say!(language, "{given} of {seats} seats given (*)", given, seats);
-            said + &closest(view, language)
-        }
-        Seats::Incomplete => language.say("seats: counts are missing, nobody can be named yet").to_owned(),
-        Seats::Annulled => language.say("ANNULLED: an act in force says that the vote here is void").to_owned(),
-        Seats::Uncertain { papers } => say!(
-            language,
-            "seats: withheld. {papers} papers of annulled units cannot be taken out of the nationwide total without \
-             opening them, and might decide",
-            papers
-        ),
-        Seats::NeedsLot { tied, .. } => {
-            let tied = list(tied.iter());
-            say!(language, "a tie between positions {tied} decides a seat: a lot is due", tied)
-        }
-    }
-}
-
 /// Lists the units that have not reported yet, or returns an empty string if there are none.
 fn missing(units: &[UnitId], lead: &str, language: Language) -> String {
     if units.is_empty() {
@@ -350,91 +304,4 @@ fn missing(units: &[UnitId], lead: &str, language: Language) -> String {
     }
     let what = language.say("waiting for units");
     format!("{lead}{what} {}", listed(units))
-}
-
-/// Describes who holds the seats now, and what could change that.
-fn standing(row: &ConstituencyResult, view: &ConstituencyView, language: Language) -> String {
-    let mut text = String::new();
-    if let Some(declared) = &row.standing.declared {
-        let fits = if declared.as_computed { language.say("as computed") } else { language.say("NOT as computed") };
-        let what = language.say("declared elected by the act at leaf");
-        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, list(declared.positions.iter()));
-    }
-    if row.elected().is_some_and(|elected| elected != row.standing.seated) {
-        let what = language.say("seats are held by");
-        let _ = writeln!(text, "  {what}: {}", list(row.standing.seated.iter()));
-    }
-    if !row.standing.vacant.is_empty() {
-        let what = language.say("given back, no successor yet");
-        let _ = writeln!(text, "  {what}: {}", list(row.standing.vacant.iter()));
-    }
-    if row.hand.remote_uncertain > 0 {
-        let papers = row.hand.remote_uncertain;
-        let _ = writeln!(
-            text,
-            "  {}",
-            say!(language, "papers cast elsewhere still hold, or lack, {papers} of annulled units", papers)
-        );
-    }
-    if !view.flips.is_empty() {
-        let (station, back) = (language.say("station"), language.say("reinstated"));
-        let named = |flip: &Flip| {
-            let place = flip
-                .unit
-                .map_or_else(|| format!("{station} {}", flip.station), |unit| format!("{}/{unit}", flip.station));
-            if flip.annulled_now { format!("{place} ({back})") } else { place }
-        };
-        let what = language.say("without one of these the outcome is another");
-        let _ = writeln!(text, "  {what}: {}", list(view.flips.iter().map(named)));
-    }
-    if !text.is_empty() {
-        text.push('\n');
-    }
-    text
-}
-
-/// Describes the elected candidate with the smallest margin.
-fn closest(view: &ConstituencyView, language: Language) -> String {
-    let margins = view.margins.iter().flatten();
-    let elected = margins.filter(|margin| margin.elected);
-    let least = elected.filter_map(|margin| Some((margin.votes?, margin.position))).min();
-    let Some((votes, position)) = least else { return String::new() };
-    say!(
-        language,
-        "; the closest is position {position}: {votes} votes fewer, and the seat is lost or a lot decides",
-        position,
-        votes
-    )
-}
-
-/// Returns the shares to print, and a sentence that names their base. Where a majority is needed, these are the shares
-/// that decide: a candidate can have more than half of the valid votes and still miss the majority.
-fn shares_with_base(
-    row: &ConstituencyResult,
-    view: &ConstituencyView,
-    definition: &Definition,
-    language: Language,
-) -> (Shares, String) {
-    if definition.needs_majority() {
-        let ballots = row.took_part();
-        let base =
-            say!(language, "shares are of all ballots counted by hand, including invalid ones: {ballots}", ballots);
-        return (row.shares_of_voters(), base);
-    }
-    let votes = row.valid().into_iter().fold(0, u64::saturating_add);
-    let base = say!(language, "shares are of the valid votes counted by hand, including against all: {votes}", votes);
-    (view.shares.clone(), base)
-}
-
-/// Formats one share. Returns an empty string if there is none.
-fn percent(shares: &Shares, place: usize, language: Language) -> String {
-    let Shares::Shown { hundredths } = shares else { return String::new() };
-    hundredths.get(place).map_or_else(String::new, |share| language.share(*share))
-}
-
-fn basis(result: &BasisResult, language: Language) -> String {
-    let remote = if result.remote_opened { language.say("in") } else { language.say("not yet in") };
-    let units = language.say("units");
-    let cast = language.say("papers cast elsewhere");
-    format!("{units} {}, {cast} {remote}", coverage(result.coverage))
 }

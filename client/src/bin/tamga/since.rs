@@ -4,6 +4,7 @@ use crate::args::Results;
 use crate::failure::{Done, Failure, failed, no_constituency};
 use crate::output::{CheckpointView, Output, advance};
 use crate::report::refused;
+use crate::results::heading;
 use crate::words::{about_word, effect_word, issuer_word};
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -104,8 +105,7 @@ fn text(changes: &Changes, definition: &Definition, language: Language) -> Strin
     }
     for Changed { before, after } in &changes.constituencies {
         let Some(known) = definition.constituency(after.constituency) else { continue };
-        let title = language.of(&known.title.ky, &known.title.ru, &known.title.en);
-        let _ = writeln!(text, "\n{} {} {title}", language.say("Constituency"), after.constituency);
+        let _ = writeln!(text, "\n{}", heading(known, definition, language));
         for (word, before, after) in [
             (language.say("by hand"), &before.hand, &after.hand),
             (language.say("by machine"), &before.machine, &after.machine),

@@ -2,6 +2,7 @@
 //! ballot to look positions up on.
 
 use crate::evidence::Language;
+use crate::report::is_single_office;
 use crate::words::{is_figure, record_in_words};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
@@ -33,7 +34,8 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
             };
             let Scope::Unit(unit) = record.scope else { return None };
             let figures: Vec<String> = body.lines.iter().map(line).collect();
-            (definition.station(unit.station)?.constituency, body.counts, figures)
+            definition.station(unit.station)?;
+            (definition.shown_constituency(unit.station), body.counts, figures)
         }
         Kind::TotalOpening => {
             let body = TotalOpening::from_bytes(&record.body).ok()?;
@@ -56,6 +58,9 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
 /// Describes the subject's location, if the definition has it.
 pub(super) fn place(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {
     let constituency = |number: u32| {
+        if is_single_office(definition) {
+            return None;
+        }
         let title = &definition.constituency(number)?.title;
         let name = language.of(&title.ky, &title.ru, &title.en);
         Some(format!("{} № {number}, {name}", language.say("constituency")))

@@ -29,11 +29,14 @@ pub use pages::{About, pages};
 use site::Plain;
 pub use site::{Put, Site};
 
-use crate::report::{Stamp, WORKBOOK_FILE, result_tables, tables};
+use crate::evidence::Language;
+use crate::report::{Stamp, WORKBOOK_FILE, all_result_tables};
 use crate::source::{
     Base, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_beside, joined,
 };
-use crate::verify::{Audited, Memory, Opened, VerifyError, Weight, audit_remembering, check_extends, cited, results};
+use crate::verify::{
+    Audited, CertainView, Memory, Opened, VerifyError, Weight, audit_remembering, check_extends, cited, results,
+};
 use layered::Layered;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -45,7 +48,7 @@ use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
-use tamga_tables::write::workbook;
+use tamga_tables::write::{Form, workbook};
 
 /// The current stage of an update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -384,11 +387,14 @@ impl Mirror {
             sha256: head.roots.sha256.to_base64(),
             rehearsal: opened.trust.election().real == 0,
         };
-        let tables =
-            tables(&shown, state.definition(), &stamp).map_err(|error| MirrorError::Tables(error.to_string()))?;
-        let mut files: Vec<_> = tables.into_iter().map(|table| (format!("data/{}", table.name), table.csv)).collect();
+        let certain = CertainView::new(state);
+        let mut files = Vec::new();
+        for (name, table) in all_result_tables(&shown, &certain, state.definition(), &stamp, Language::En) {
+            let csv = table.write(Form::Plain).map_err(|error| MirrorError::Tables(error.to_string()))?;
+            files.push((format!("data/{name}"), csv));
+        }
         for (language, code, _) in LANGUAGES {
-            let tables = result_tables(&shown, state.definition(), &stamp, language);
+            let tables = all_result_tables(&shown, &certain, state.definition(), &stamp, language);
             let file = workbook(tables.iter().map(|(_, table)| table));
             let file = file.map_err(|error| MirrorError::Tables(error.to_string()))?;
             files.push((format!("{code}/{WORKBOOK_FILE}"), file));

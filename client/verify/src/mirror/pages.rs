@@ -5,8 +5,8 @@
 
 use crate::evidence::Language;
 use crate::report::audit::STYLE;
-use crate::report::{WORKBOOK_FILE, instant, majority_in_words};
-use crate::verify::ResultsView;
+use crate::report::{WORKBOOK_FILE, instant, majority_in_words, outcome_lines};
+use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Title};
@@ -38,9 +38,19 @@ const BISHKEK_MS: u64 = 6 * 3_600_000;
 /// Renders all pages, and returns each one's path relative to the mirror's root with its content.
 #[must_use]
 pub fn pages(about: &About<'_>, results: &ResultsView, definition: &Definition) -> Vec<(String, Vec<u8>)> {
+    pages_with(about, results, None, definition)
+}
+
+/// Like [`pages`]. Since rules version 4, the winners are those of the certain result.
+pub(super) fn pages_with(
+    about: &About<'_>,
+    results: &ResultsView,
+    certain: Option<&CertainView>,
+    definition: &Definition,
+) -> Vec<(String, Vec<u8>)> {
     let mut files = vec![("index.html".to_owned(), choice(about).into_string().into_bytes())];
     for (language, code, _) in LANGUAGES {
-        let page = Page { about, results, definition, language, code };
+        let page = Page { about, results, certain, definition, language, code };
         files.push((format!("{code}/index.html"), page.overview().into_string().into_bytes()));
         for row in &results.tally.constituencies {
             if let Some(known) = definition.constituency(row.constituency) {
@@ -79,6 +89,7 @@ fn document(code: &str, title: &str, main: &Markup) -> Markup {
 struct Page<'a> {
     about: &'a About<'a>,
     results: &'a ResultsView,
+    certain: Option<&'a CertainView>,
     definition: &'a Definition,
     language: Language,
     code: &'a str,
@@ -176,6 +187,10 @@ impl Page<'_> {
 
     /// Names the elected candidates, or explains why none can be named.
     fn seats(&self, known: &Constituency, row: &ConstituencyResult) -> String {
+        if let Some(result) = self.certain.and_then(|certain| certain.official(row.constituency)) {
+            let lines = outcome_lines(known, result, self.language);
+            return lines.iter().map(|line| line.trim_matches([' ', '-', '.', ':'])).collect::<Vec<_>>().join(". ");
+        }
         match &row.seats {
             _ if row.standing.second_round.is_some() => {
                 majority_in_words(known, row, self.language).unwrap_or_default()

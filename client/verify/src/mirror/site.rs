@@ -1,7 +1,8 @@
 //! The interface for generating a mirror's pages.
 
-use super::{About, MirrorError, pages};
-use crate::verify::{Opened, cited, results};
+use super::pages::pages_with;
+use super::{About, MirrorError};
+use crate::verify::{CertainView, Opened, cited, results};
 use tamga_ledger::state::State;
 use tamga_ledger::tree::TreeSize;
 
@@ -55,7 +56,7 @@ impl Site for Plain {
             organisations_of: opened.trust.policy_at(checkpoint.checkpoint().size).organisations().len(),
             sequenced_ms: state.time_ms(),
         };
-        let files = pages(&about, &shown, state.definition());
+        let files = pages_with(&about, &shown, Some(&CertainView::new(state)), state.definition());
         for (address, bytes) in &files {
             put(address, bytes)?;
         }

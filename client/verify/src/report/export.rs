@@ -1,12 +1,14 @@
 //! Exports results as tables, for both spreadsheets and programs. Each row cites the checkpoint that it is based on.
 //! The columns are documented in docs/EXPORTS.md.
 
+mod certain;
+
 use super::words::{about_word, effect_word, issuer_word, outcome, withheld_word};
 use crate::evidence::Language;
-use crate::verify::ResultsView;
+use crate::verify::{CertainView, ResultsView};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{BasisResult, Seats, SecondRound, Shares};
+use tamga_ledger::tally::{BasisResult, CertainResult, ConstituencyResult, Elected, Seats, SecondRound, Shares};
 use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
 
 /// The name of the workbook that has every table as a sheet.
@@ -54,19 +56,25 @@ pub fn result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    let make = Make { results, definition, stamp, language };
-    vec![
-        ("candidates.csv", make.candidates()),
-        ("constituencies.csv", make.constituencies()),
-        ("units.csv", make.units()),
-        ("differences.csv", make.differences()),
-        ("acts.csv", make.acts()),
-        ("turnout.csv", make.turnout()),
-    ]
+    Make { results, certain: None, definition, stamp, language }.tables()
+}
+
+/// Like [`result_tables`], followed by the tables of the certain result. Since rules version 4, the candidates' table
+/// also names each winner as soon as their own seat is certain.
+#[must_use]
+pub fn all_result_tables(
+    results: &ResultsView,
+    certain: &CertainView,
+    definition: &Definition,
+    stamp: &Stamp,
+    language: Language,
+) -> Vec<(&'static str, Sheet)> {
+    Make { results, certain: Some(certain), definition, stamp, language }.tables()
 }
 
 struct Make<'a> {
     results: &'a ResultsView,
+    certain: Option<&'a CertainView>,
     definition: &'a Definition,
     stamp: &'a Stamp,
     language: Language,
@@ -96,7 +104,51 @@ fn share_cell(shares: &Shares, place: usize) -> Cell {
     }
 }
 
+/// Returns a candidate's cells for "elected", "seated" and "second round", by a certain result.
+fn certain_standing(result: &CertainResult, row: &ConstituencyResult, position: u32) -> [Cell; 3] {
+    let is_named = |named: &[Elected]| named.iter().any(|one| one.position == position);
+    let is_elected = is_named(&result.elected);
+    let advances = is_named(&result.advancing);
+    let is_known = result.is_decided() || is_elected || advances;
+    let is_seated = if result.is_decided() { row.standing.seated.contains(&position) } else { is_elected };
+    [is_elected, is_seated, advances].map(|holds| unless_open(is_known, holds))
+}
+
+/// Returns the same cells by the tally of rules versions 1 to 3.
+fn tally_standing(row: &ConstituencyResult, position: u32) -> [Cell; 3] {
+    let elected = row.elected();
+    let round = row.standing.second_round.as_ref();
+    let advancing = round.and_then(SecondRound::positions);
+    // If a second round is needed or the vote is annulled, it is certain that no candidate is elected.
+    let is_decided =
+        (elected.is_some() || round.is_some() || row.seats == Seats::Annulled) && row.recounts().is_empty();
+    let round_is_known = is_decided && (advancing.is_some() || round.is_none());
+    [
+        unless_open(is_decided, elected.unwrap_or_default().contains(&position)),
+        unless_open(is_decided, row.standing.seated.contains(&position)),
+        unless_open(round_is_known, advancing.unwrap_or_default().contains(&position)),
+    ]
+}
+
 impl Make<'_> {
+    fn tables(&self) -> Vec<(&'static str, Sheet)> {
+        let mut tables = vec![
+            ("candidates.csv", self.candidates()),
+            ("constituencies.csv", self.constituencies()),
+            ("units.csv", self.units()),
+            ("differences.csv", self.differences()),
+            ("acts.csv", self.acts()),
+            ("turnout.csv", self.turnout()),
+        ];
+        tables.extend(self.certain.into_iter().flat_map(|certain| self.certain_tables(certain)));
+        tables
+    }
+
+    /// Returns a constituency's certain result if it is the official one.
+    fn official(&self, number: u32) -> Option<&CertainResult> {
+        self.certain?.official(number)
+    }
+
     /// Builds a table whose rows start with their provenance. The human-readable version moves those columns to the
     /// end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
@@ -137,6 +189,9 @@ impl Make<'_> {
 
     fn candidates(&self) -> Sheet {
         let language = self.language;
+        let is_official = self.results.tally.constituencies.iter().any(|row| self.official(row.constituency).is_some());
+        let share =
+            if is_official { language.say_as("votes", "Share") } else { language.say("Share of the valid votes") };
         let mut columns = vec![
             Column::from(language.say("Title of the constituency")).name().for_people(),
             Column::new("constituency", language.say("Constituency")),
@@ -146,7 +201,7 @@ impl Make<'_> {
             Column::new("hand", language.say("Votes counted by hand")),
             Column::new("hand_elsewhere", language.say("Of them cast elsewhere")),
             Column::new("machine", language.say("Votes counted by machine")),
-            Column::new("share_hundredths", language.say("Share of the valid votes")),
+            Column::new("share_hundredths", share),
             // Without coverage, readers would take partial counts for the result. Programs find it in the constituency
             // table.
             Column::from(language.say("Units counted by hand")).for_people(),
@@ -160,22 +215,19 @@ impl Make<'_> {
         let needs_majority = self.definition.needs_majority();
         if needs_majority {
             let title = language.say("Share of all ballots (decides the majority)");
-            columns.push(Column::new("deciding_share_hundredths", title));
+            let column = Column::new("deciding_share_hundredths", title);
+            // Since rules version 4 it repeats the share, so people do not need it.
+            columns.push(if is_official { column.for_programs() } else { column });
         }
         let mut rows = Vec::new();
         for (row, view) in self.results.tally.constituencies.iter().zip(&self.results.constituencies) {
             let Some(known) = self.definition.constituency(row.constituency) else { continue };
-            let (elected, round) = (row.elected(), row.standing.second_round.as_ref());
-            let going_on = round.and_then(SecondRound::positions);
-            // If a second round is needed or the vote is annulled, it is certain that no candidate is elected.
-            let is_decided =
-                (elected.is_some() || round.is_some() || row.seats == Seats::Annulled) && row.recounts().is_empty();
-            let round_is_known = is_decided && (going_on.is_some() || round.is_none());
-            let (elected, going_on) = (elected.unwrap_or_default(), going_on.unwrap_or_default());
+            let official = self.official(row.constituency);
             let votes = |basis: &BasisResult, place: usize| {
                 unless_open(basis.counts.iter().any(|count| *count > 0), basis.counts.get(place).copied())
             };
-            let deciding_shares = needs_majority.then(|| row.shares_of_voters());
+            let deciding_shares =
+                needs_majority.then(|| official.map_or_else(|| row.shares_of_voters(), |result| result.shares.clone()));
             for (place, candidate) in known.candidates.iter().enumerate() {
                 let position = candidate.position;
                 let mut cells = vec![
@@ -192,10 +244,11 @@ impl Make<'_> {
                     row.machine.coverage.n.into(),
                     row.hand.coverage.of.into(),
                     row.standing.struck.contains(&position).into(),
-                    unless_open(is_decided, elected.contains(&position)),
-                    unless_open(is_decided, row.standing.seated.contains(&position)),
-                    unless_open(round_is_known, going_on.contains(&position)),
                 ];
+                cells.extend(match official {
+                    Some(result) => certain_standing(result, row, position),
+                    None => tally_standing(row, position),
+                });
                 cells.extend(deciding_shares.as_ref().map(|shares| share_cell(shares, place)));
                 rows.push(cells);
             }
@@ -224,6 +277,8 @@ impl Make<'_> {
             let mut last = row.hand.counts.iter().rev().copied();
             let (invalid, against_all) = (last.next(), last.next());
             let (code, words) = outcome(row, language);
+            let official = self.official(row.constituency);
+            let words = official.map_or(words, |result| tamga_words::results::outcome(result.outcome.slug(), language));
             vec![
                 self.constituency(row.constituency),
                 row.constituency.into(),

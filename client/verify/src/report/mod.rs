@@ -9,6 +9,7 @@
 //! | `export` | results as tables with documented columns |
 //! | `majority` | explains why a seat that needs a majority was or was not awarded |
 //! | `nist` | results in the NIST SP 1500-100 format |
+//! | `outcome` | the certain winners, and the units that keep the other seats open |
 //! | `programs` | the program that each node claims to run |
 //! | `receipt` | a verified receipt as a page |
 //! | `sheet` | the layout that all pages share |
@@ -22,6 +23,7 @@ mod custody;
 mod export;
 mod majority;
 mod nist;
+mod outcome;
 mod programs;
 mod receipt;
 pub(crate) mod sheet;
@@ -31,10 +33,11 @@ mod words;
 pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
 pub use anomalies::{Anomalies, AnomalyKind, Finding, Group, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
-pub use export::{Stamp, Table, WORKBOOK_FILE, result_tables, tables};
+pub use export::{Stamp, Table, WORKBOOK_FILE, all_result_tables, result_tables, tables};
 pub use majority::majority_in_words;
 pub(crate) use nist::instant;
-pub use nist::{NIST_FILE, nist_report};
+pub use nist::{NIST_FILE, nist_report, nist_report_with};
+pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 pub use programs::{Program, programs};
 pub use receipt::receipt_page;
 pub use sheet::text_page;

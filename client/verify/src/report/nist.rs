@@ -7,12 +7,14 @@
 //! - Remote ballots are reported for the constituency with the type `other`.
 //! - A unit whose counts are withheld is marked `IsSuppressedForPrivacy`, and its count is a placeholder.
 
-use super::Stamp;
-use crate::verify::ResultsView;
+use super::{Stamp, summary_lines};
+use crate::verify::{CertainView, ResultsView};
 use serde_json::{Map, Value, json};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Election, Title};
-use tamga_ledger::tally::{ConstituencyResult, SecondRound, UnitResult, UnitWithheld};
+use tamga_ledger::tally::{
+    CertainResult, ConstituencyResult, Elected, SecondRound, TerritoryResult, UnitResult, UnitWithheld,
+};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::Language;
 
@@ -56,6 +58,10 @@ fn district(number: u32) -> String {
     format!("gp-constituency-{number}")
 }
 
+fn territory(number: u32) -> String {
+    format!("gp-territory-{number}")
+}
+
 fn station(number: u32) -> String {
     format!("gp-station-{number}")
 }
@@ -73,8 +79,36 @@ pub fn nist_report(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
+    build_report(results, None, definition, election, stamp, made_ms)
+}
+
+/// Like [`nist_report`]. Since rules version 4, it also names each winner whose own seat is certain, gives the causes
+/// of open seats in its notes, and reports the territories.
+#[must_use]
+pub fn nist_report_with(
+    results: &ResultsView,
+    certain: &CertainView,
+    definition: &Definition,
+    election: &Election,
+    stamp: &Stamp,
+    made_ms: u64,
+) -> Value {
+    let certain = Some(certain).filter(|certain| certain.constituencies.iter().all(|result| !result.advisory));
+    build_report(results, certain, definition, election, stamp, made_ms)
+}
+
+fn build_report(
+    results: &ResultsView,
+    certain: Option<&CertainView>,
+    definition: &Definition,
+    election: &Election,
+    stamp: &Stamp,
+    made_ms: u64,
+) -> Value {
     let (date, generated) = (voting_day(definition), instant(made_ms));
-    let complete = results.tally.constituencies.iter().all(is_complete);
+    let official = |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
+    let territories = certain.map_or(&[][..], |certain| &certain.territories);
+    let complete = results.tally.constituencies.iter().all(|row| is_complete(row, official(row)));
     let status = match (results.sealed, complete) {
         (true, _) => "certified",
         (false, true) => "unofficial-complete",
@@ -82,14 +116,22 @@ pub fn nist_report(
     };
     let issuer = election.organisations.first();
     let contests = definition.constituencies().iter().zip(&results.tally.constituencies);
-    let contests: Vec<Value> =
-        contests.map(|(one, row)| contest(one, row, results, definition.needs_majority())).collect();
+    let contests: Vec<Value> = contests
+        .map(|(one, row)| contest(one, row, official(row), territories, results, definition.needs_majority()))
+        .collect();
     let candidates: Vec<Value> = definition
         .constituencies()
         .iter()
         .zip(&results.tally.constituencies)
-        .flat_map(|(one, row)| candidates(one, row))
+        .flat_map(|(one, row)| candidates(one, row, official(row)))
         .collect();
+    let mut notes = vec![format!(
+        "Computed from checkpoint of {} entries, SHA-256 root {}, of election {}. Verify with: tamga audit",
+        stamp.size, stamp.sha256, stamp.election
+    )];
+    notes.extend(certain.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
+    let mut places = reporting_units(results, definition);
+    places.extend(territories.iter().filter_map(|result| territory_unit(result, definition)));
     typed(
         "ElectionReport",
         json!({
@@ -98,10 +140,7 @@ pub fn nist_report(
             "IsTest": stamp.rehearsal,
             "Issuer": issuer.map_or("", |issuer| &issuer.title.en),
             "IssuerAbbreviation": issuer.map_or("", |issuer| &issuer.name),
-            "Notes": format!(
-                "Computed from checkpoint of {} entries, SHA-256 root {}, of election {}. Verify with: tamga audit",
-                stamp.size, stamp.sha256, stamp.election
-            ),
+            "Notes": notes.join("\n"),
             "SequenceStart": 1,
             "SequenceEnd": 1,
             "Status": status,
@@ -110,7 +149,7 @@ pub fn nist_report(
                 external("checkpoint-size", &stamp.size.to_string()),
                 external("checkpoint-sha256", &stamp.sha256),
             ],
-            "GpUnit": reporting_units(results, definition),
+            "GpUnit": places,
             "Election": [typed("Election", json!({
                 "ElectionScopeId": nation(),
                 "StartDate": date,
@@ -126,9 +165,10 @@ pub fn nist_report(
     )
 }
 
-/// Returns whether all hand counts are in and no recount is pending.
-fn is_complete(row: &ConstituencyResult) -> bool {
-    row.hand.is_complete() && row.recounts().is_empty()
+/// Returns whether all hand counts are in and no recount is pending. An official certain result must be decided too.
+fn is_complete(row: &ConstituencyResult, official: Option<&CertainResult>) -> bool {
+    let has_hidden_counts = official.map_or(row.hand.remote_opened, CertainResult::is_decided);
+    row.hand.coverage.is_complete() && has_hidden_counts && row.recounts().is_empty()
 }
 
 /// Returns the UTC date on which the first ordinary station opens, or the first station of any kind if there are no
@@ -189,6 +229,27 @@ fn reporting_units(results: &ResultsView, definition: &Definition) -> Vec<Value>
     units
 }
 
+fn territory_unit(result: &TerritoryResult, definition: &Definition) -> Option<Value> {
+    let known = definition.territory(result.territory)?;
+    let districts = definition.districts_of(known.number).map(|district| territory(district.number));
+    let parts: Vec<String> = districts.chain(known.stations.iter().copied().map(station)).collect();
+    let mut fields = json!({
+        "@id": territory(known.number),
+        "Type": "other",
+        "OtherType": if known.is_region() { "region" } else { "district" },
+        "Name": title(&known.title),
+        "Number": known.number.to_string(),
+        "SubUnitsReported": result.protocols.n,
+        "TotalSubUnits": result.protocols.of,
+        "VotersRegistered": result.turnout.roll,
+        "VotersParticipated": result.turnout.voters,
+    });
+    if !parts.is_empty() {
+        fields["ComposingGpUnitIds"] = json!(parts);
+    }
+    Some(typed("ReportingUnit", fields))
+}
+
 /// Returns the ballot totals: the hand count for each constituency and the scanner's count for each unit.
 fn ballot_counts(results: &ResultsView) -> Vec<Value> {
     let of_constituency = |row: &ConstituencyResult| {
@@ -212,17 +273,25 @@ fn candidate_id(constituency: u32, position: u32) -> String {
     format!("candidate-{constituency}-{position}")
 }
 
-fn candidates(constituency: &Constituency, row: &ConstituencyResult) -> Vec<Value> {
-    let seated = &row.standing.seated;
-    let going_on = row.standing.second_round.as_ref().and_then(SecondRound::positions).unwrap_or_default();
+fn candidates(constituency: &Constituency, row: &ConstituencyResult, official: Option<&CertainResult>) -> Vec<Value> {
+    let positions = |named: &[Elected]| named.iter().map(|one| one.position).collect::<Vec<_>>();
+    let is_certain = official.is_some() || is_complete(row, None);
+    let seated = match official {
+        Some(result) if !result.is_decided() => positions(&result.elected),
+        _ => row.standing.seated.clone(),
+    };
+    let going_on = match official {
+        Some(result) => positions(&result.advancing),
+        None => row.standing.second_round.as_ref().and_then(SecondRound::positions).unwrap_or_default(),
+    };
     let one = |candidate: &tamga_ledger::kinds::Candidate| {
         let mut fields = json!({
             "@id": candidate_id(constituency.number, candidate.position),
             "BallotName": text(&[("ky", &candidate.name_ky), ("ru", &candidate.name_ru)]),
         });
         if seated.contains(&candidate.position) {
-            fields["PostElectionStatus"] = json!(if is_complete(row) { "winner" } else { "projected-winner" });
-        } else if going_on.contains(&candidate.position) && is_complete(row) {
+            fields["PostElectionStatus"] = json!(if is_certain { "winner" } else { "projected-winner" });
+        } else if going_on.contains(&candidate.position) && is_certain {
             fields["PostElectionStatus"] = json!("advanced-to-runoff");
         } else if row.standing.without_seat.contains(&candidate.position) {
             fields["PostElectionStatus"] = json!("withdrawn");
@@ -232,9 +301,18 @@ fn candidates(constituency: &Constituency, row: &ConstituencyResult) -> Vec<Valu
     constituency.candidates.iter().map(one).collect()
 }
 
-fn contest(constituency: &Constituency, row: &ConstituencyResult, results: &ResultsView, majority: bool) -> Value {
+fn contest(
+    constituency: &Constituency,
+    row: &ConstituencyResult,
+    official: Option<&CertainResult>,
+    territories: &[TerritoryResult],
+    results: &ResultsView,
+    majority: bool,
+) -> Value {
     let number = constituency.number;
     let units: Vec<&UnitResult> = results.units.iter().filter(|unit| unit.constituency == number).collect();
+    let counts_at =
+        |place| [vote_counts(number, place, row, &units), territory_counts(number, place, territories)].concat();
     let mut selections: Vec<Value> = Vec::new();
     for candidate in &constituency.candidates {
         let place = candidate.position as usize - 1;
@@ -242,7 +320,7 @@ fn contest(constituency: &Constituency, row: &ConstituencyResult, results: &Resu
             "@id": format!("selection-{number}-{}", candidate.position),
             "CandidateIds": [candidate_id(number, candidate.position)],
             "SequenceOrder": candidate.position,
-            "VoteCounts": vote_counts(number, place, row, &units),
+            "VoteCounts": counts_at(place),
         });
         selections.push(typed("CandidateSelection", fields));
     }
@@ -251,10 +329,10 @@ fn contest(constituency: &Constituency, row: &ConstituencyResult, results: &Resu
         "@id": format!("selection-{number}-against-all"),
         "Selection": in_each(|language| language.say("Against all")),
         "SequenceOrder": against + 1,
-        "VoteCounts": vote_counts(number, against, row, &units),
+        "VoteCounts": counts_at(against),
     });
     selections.push(typed("BallotMeasureSelection", fields));
-    let done = if is_complete(row) { "completed" } else { "in-process" };
+    let done = if is_complete(row, official) { "completed" } else { "in-process" };
     typed(
         "CandidateContest",
         json!({
@@ -271,6 +349,17 @@ fn contest(constituency: &Constituency, row: &ConstituencyResult, results: &Resu
             "ContestSelection": selections,
         }),
     )
+}
+
+/// Returns one position's shown hand counts for each territory.
+fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) -> Vec<Value> {
+    let count = |result: &TerritoryResult| {
+        let shown = result.constituencies.iter().find(|shown| shown.constituency == number)?;
+        let figure = shown.counts.get(place)?;
+        let fields = json!({ "Type": "election-day", "GpUnitId": territory(result.territory), "Count": figure });
+        Some(typed("VoteCounts", fields))
+    };
+    territories.iter().filter_map(count).collect()
 }
 
 /// Returns one position's hand and machine counts, for the constituency and each unit. Counts that the ledger does not

@@ -15,9 +15,11 @@
 //! | `definition` | reads the election definition without an audit |
 //! | `rolls` | reads the stations' cosigned rolls without an audit |
 //! | `results` | computes turnout and results from the audited state |
+//! | `certain` | [`CertainView`]: the winners whom uncounted ballots cannot affect; results by territory |
 
 mod audit;
 mod bundle;
+mod certain;
 mod cited;
 mod definition;
 mod entries;
@@ -33,6 +35,7 @@ mod weight;
 
 pub use audit::{Audited, Memory, Scratch, audit, audit_as_of, audit_keeping, audit_remembering};
 pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
+pub use certain::CertainView;
 pub use cited::cited;
 pub(crate) use cited::first_covering;
 pub use definition::definition;

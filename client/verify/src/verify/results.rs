@@ -7,8 +7,8 @@ use tamga_ledger::kinds::{Basis, Issuer, OfficialHour, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::tally::{
-    Coverage, Difference, Flip, Margin, Shares, Tally, UnitResult, differences, flips, margins, permille, share,
-    shares, tally, unit_results, units_missing,
+    Coverage, Difference, Flip, Margin, Shares, Tally, UnitResult, certain_results_under, differences, flips, margins,
+    permille, share, shares, tally, unit_results, units_missing,
 };
 
 /// Cumulative turnout at one official reporting time.
@@ -68,7 +68,8 @@ pub struct ResultsView {
 pub struct ConstituencyView {
     /// Its number.
     pub constituency: u32,
-    /// Shares of the valid votes: one per candidate, followed by "against all".
+    /// One share per candidate, followed by "against all". They are shares of the valid votes under rules versions 1
+    /// to 3, and of the base that the definition names since version 4.
     pub shares: Shares,
     /// How many units the shares are based on.
     pub coverage: Coverage,
@@ -165,16 +166,17 @@ fn act_view(act: &RecordedAct, in_force: &[u64]) -> ActView {
 
 fn constituencies(state: &State, tally: &Tally) -> Vec<ConstituencyView> {
     let legal = state.legal();
-    let view = |result: &tamga_ledger::tally::ConstituencyResult| ConstituencyView {
+    let certain = if state.rules() >= 4 { certain_results_under(state, &legal) } else { Vec::new() };
+    let view = |(place, result): (usize, &tamga_ledger::tally::ConstituencyResult)| ConstituencyView {
         constituency: result.constituency,
-        shares: shares(&result.valid()),
+        shares: certain.get(place).map_or_else(|| shares(&result.valid()), |certain| certain.shares.clone()),
         coverage: result.hand.coverage,
         margins: margins(state.definition(), result),
         flips: flips(state, result, &legal),
         missing_by_hand: units_missing(state, result.constituency, Basis::Hand, &legal),
         missing_by_machine: units_missing(state, result.constituency, Basis::Machine, &legal),
     };
-    tally.constituencies.iter().map(view).collect()
+    tally.constituencies.iter().enumerate().map(view).collect()
 }
 
 /// Computes turnout and results from an audited state.

@@ -45,6 +45,9 @@ pub(crate) struct Results {
     /// Only this constituency, with its stations and units.
     #[arg(long, value_name = "N")]
     pub(crate) constituency: Option<u32>,
+    /// Only this region or district: its turnout, its shown counts and its units.
+    #[arg(long, value_name = "N", conflicts_with = "since")]
+    pub(crate) territory: Option<u32>,
     /// List so many of the largest differences between machine and hand.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub(crate) differences: usize,

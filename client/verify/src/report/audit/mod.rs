@@ -9,5 +9,5 @@ mod page;
 mod words;
 
 pub use super::sheet::STYLE;
-pub use page::{Page, page, page_with, page_with_steps, program_word};
+pub use page::{Page, page, page_with, page_with_result, page_with_steps, program_word};
 pub use words::{check_name, class_name, not_proven, sentence, step_back_sentence};

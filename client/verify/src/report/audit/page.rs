@@ -2,11 +2,14 @@
 
 use super::words::{check_name, class_name, not_proven, sentence, step_back_sentence};
 use crate::evidence::Language;
-use crate::report::programs::Program;
+use crate::report::programs::{Program, programs};
 use crate::report::sheet::{again, details, facts, head, sheet};
+use crate::report::summary_lines;
+use crate::verify::CertainView;
 use maud::{Markup, html};
 use tamga_ledger::audit::Report;
 use tamga_ledger::kinds::Title;
+use tamga_ledger::state::State;
 use tamga_ledger::time::StepBack;
 
 /// An audit report, with the context that its page shows.
@@ -47,7 +50,17 @@ pub fn page_with(about: &Page<'_>, programs: &[Program]) -> String {
 /// Renders the page, including the nodes' programs and any steps back in the ledger's time.
 #[must_use]
 pub fn page_with_steps(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, steps_back, language))
+    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
+}
+
+/// Renders the page with everything that the audited state shows, including the result if the audit passed.
+#[must_use]
+pub fn page_with_result(about: &Page<'_>, state: &State, certain: &CertainView) -> String {
+    let programs = programs(state);
+    sheet(&about.title.ky, |language| {
+        let result = if about.report.ok { summary_lines(certain, state.definition(), language) } else { Vec::new() };
+        section(about, &programs, state.steps_back(), &result, language)
+    })
 }
 
 fn program_table(programs: &[Program], language: Language) -> Markup {
@@ -76,7 +89,13 @@ pub fn program_word(program: &Program, language: Language) -> String {
     }
 }
 
-fn section(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack], language: Language) -> Markup {
+fn section(
+    about: &Page<'_>,
+    programs: &[Program],
+    steps_back: &[StepBack],
+    result: &[String],
+    language: Language,
+) -> Markup {
     let report = about.report;
     html! {
         (head(language.say("Audit of the ledger"), about.title, about.rehearsal, language))
@@ -93,6 +112,10 @@ fn section(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack], lang
         h2 { (language.say("What was found")) }
         (findings(report, language))
         @for step in steps_back { p { (step_back_sentence(step, language)) } }
+        @if !result.is_empty() {
+            h2 { (language.say("Result")) }
+            p.text { (result.join("\n")) }
+        }
         h2 { (language.say("What was checked")) }
         @let names = ["№", language.say("Class"), language.say("Check"), language.say("Findings")];
         table.rows {

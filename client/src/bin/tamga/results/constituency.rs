@@ -1,0 +1,252 @@
+//! Prints one constituency: its counts, its winners, and what could still change them.
+
+use super::territories::turnout_line;
+use super::{coverage, list, missing};
+use crate::drafting::listed;
+use std::cmp::Reverse;
+use std::fmt::Write as _;
+use tamga_client::evidence::Language;
+use tamga_client::report::{advisory_note, is_single_office, majority_in_words, outcome_lines};
+use tamga_client::verify::ConstituencyView;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Constituency;
+use tamga_ledger::tally::{BasisResult, CertainResult, ConstituencyResult, Elected, Flip, Outcome, Seats, Shares};
+use tamga_words::{results as words, say};
+
+/// Returns a constituency's heading. An election for one office has no constituency to mention.
+pub(crate) fn heading(known: &Constituency, definition: &Definition, language: Language) -> String {
+    let title = language.of(&known.title.ky, &known.title.ru, &known.title.en);
+    match is_single_office(definition) {
+        true => title.to_owned(),
+        false => format!("{} {} {title}", language.say("Constituency"), known.number),
+    }
+}
+
+/// Returns the label of each ballot position: the candidates, "against all" and "invalid".
+pub(super) fn choices(known: &Constituency, language: Language) -> Vec<&str> {
+    let names = known.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
+    names.chain([language.say("against all"), language.say("invalid")]).collect()
+}
+
+/// Everything that is printed about one constituency.
+pub(super) struct Section<'a> {
+    pub(super) definition: &'a Definition,
+    pub(super) known: &'a Constituency,
+    pub(super) row: &'a ConstituencyResult,
+    pub(super) view: &'a ConstituencyView,
+    pub(super) certain: &'a CertainResult,
+    pub(super) language: Language,
+}
+
+impl Section<'_> {
+    pub(super) fn text(&self) -> String {
+        let Self { definition, known, row, view, certain, language } = *self;
+        let mut lines = vec![heading(known, definition, language)];
+        let lacking = missing(&view.missing_by_hand, "; ", language);
+        lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), basis(&row.hand, language)));
+        let machine = match certain.advisory {
+            true => basis(&row.machine, language),
+            // Version 4 opens no machine total of hidden cells, so there is nothing to wait for.
+            false => format!("{} {}", language.say("units"), coverage(row.machine.coverage)),
+        };
+        let lacking = missing(&view.missing_by_machine, "; ", language);
+        let preliminary = language.say("preliminary");
+        lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));
+        lines.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
+        format!("{}\n\n{}", lines.join("\n  "), standing(row, view, certain, language))
+    }
+
+    /// Formats the result under rules version 4.
+    fn certain_lines(&self) -> Vec<String> {
+        let Self { definition, known, certain, language, .. } = *self;
+        let mut lines = vec![turnout_line(&certain.turnout, language)];
+        if matches!(certain.shares, Shares::Shown { .. }) {
+            let base = words::base(certain.base.kind.slug(), language);
+            lines.push(format!("{} ({base}): {}", language.say("Base of the shares"), certain.base.value));
+        }
+        let rows = self.count_lines(&certain.shares, &certain.elected);
+        match definition.needs_majority() && certain.base.value > 0 {
+            true => lines.extend(self.rank_around_half(rows)),
+            false => lines.extend(rows),
+        }
+        lines.extend(outcome_lines(known, certain, language));
+        if certain.cancelled > 0 {
+            lines.push(format!("{}: {}", language.say("Cancelled votes"), certain.cancelled));
+        }
+        lines
+    }
+
+    /// Sorts the candidates' lines by votes, and draws the 50 % line below those who have more than half.
+    fn rank_around_half(&self, mut lines: Vec<String>) -> Vec<String> {
+        let others = lines.split_off(self.known.candidates.len().min(lines.len()));
+        let mut ranked: Vec<(u64, String)> = self.row.valid().into_iter().zip(lines).collect();
+        ranked.sort_by_key(|(votes, _)| Reverse(*votes));
+        let needed = self.certain.base.value / 2 + 1;
+        let above = ranked.partition_point(|(votes, _)| *votes >= needed);
+        let mut lines: Vec<String> = ranked.into_iter().map(|(_, line)| line).collect();
+        let label = say!(self.language, "50 %: a majority needs {needed} of the votes counted so far", needed);
+        lines.insert(above, format!("------ {label} ------"));
+        lines.extend(others);
+        lines
+    }
+
+    /// Formats the result under rules versions 1 to 3, followed by the advisory result.
+    fn tally_lines(&self) -> Vec<String> {
+        let Self { definition, known, row, view, certain, language } = *self;
+        let (shares, base) = shares_with_base(row, view, definition, language);
+        let mut lines = Vec::from_iter(matches!(shares, Shares::Shown { .. }).then_some(base));
+        let elected = match &row.seats {
+            Seats::Filled { elected } | Seats::NeedsLot { elected, .. } if row.recounts().is_empty() => &elected[..],
+            _ => &[],
+        };
+        lines.extend(self.count_lines(&shares, elected));
+        lines.push(seats(row, view, known.seats, language));
+        if definition.needs_majority() && row.recounts().is_empty() {
+            lines.extend(majority_in_words(known, row, language));
+        }
+        // Without uncounted ballots or an unproven total, the advisory result only repeats the tally.
+        if certain.outcome != Outcome::Voting && (certain.remote_unproven || !certain.bound.causes.is_empty()) {
+            lines.push(advisory_note(language).to_owned());
+            lines.extend(outcome_lines(known, certain, language).iter().map(|line| format!("  {line}")));
+        }
+        lines
+    }
+
+    /// Formats one line for each ballot position. An asterisk marks the elected candidates.
+    fn count_lines(&self, shares: &Shares, elected: &[Elected]) -> Vec<String> {
+        let Self { known, row, language, .. } = *self;
+        let by_hand = language.say("by hand");
+        let by_machine = language.say("by machine");
+        let line = |(place, name): (usize, &str)| {
+            let position = place as u32 + 1;
+            let is_struck = row.standing.struck.contains(&position);
+            let struck = if is_struck { language.say("  struck out: votes do not count") } else { "" };
+            let mark = if elected.iter().any(|one| one.position == position) { "*" } else { " " };
+            let hand = row.hand.counts.get(place).copied().unwrap_or(0);
+            let machine = row.machine.counts.get(place).copied().unwrap_or(0);
+            let share = percent(shares, place, language);
+            format!(
+                "{mark} {position:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}  {by_machine} {machine:>8}{struck}"
+            )
+        };
+        choices(known, language).into_iter().enumerate().map(line).collect()
+    }
+}
+
+fn seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language: Language) -> String {
+    let recounts = row.recounts();
+    match &row.seats {
+        _ if !recounts.is_empty() => {
+            let units = listed(&recounts);
+            say!(language, "seats: papers are being counted again in {units}, nobody can be named yet", units)
+        }
+        _ if row.standing.second_round.is_some() => {
+            language.say("the seat is not given: a second round is needed").to_owned()
+        }
+        Seats::Filled { elected } => {
+            let given = elected.len();
+            let said = say!(language, "{given} of {seats} seats given (*)", given, seats);
+            said + &closest(view, language)
+        }
+        Seats::Incomplete => language.say("seats: counts are missing, nobody can be named yet").to_owned(),
+        Seats::Annulled => language.say("ANNULLED: an act in force says that the vote here is void").to_owned(),
+        Seats::Uncertain { papers } => say!(
+            language,
+            "seats: withheld. {papers} papers of annulled units cannot be taken out of the nationwide total without \
+             opening them, and might decide",
+            papers
+        ),
+        Seats::NeedsLot { tied, .. } => {
+            let tied = list(tied.iter());
+            say!(language, "a tie between positions {tied} decides a seat: a lot is due", tied)
+        }
+    }
+}
+
+/// Describes who holds the seats now, and what could change that.
+fn standing(row: &ConstituencyResult, view: &ConstituencyView, certain: &CertainResult, language: Language) -> String {
+    let mut text = String::new();
+    if let Some(declared) = &row.standing.declared {
+        let fits = if declared.as_computed { language.say("as computed") } else { language.say("NOT as computed") };
+        let what = language.say("declared elected by the act at leaf");
+        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, list(declared.positions.iter()));
+    }
+    if row.elected().is_some_and(|elected| elected != row.standing.seated) {
+        let what = language.say("seats are held by");
+        let _ = writeln!(text, "  {what}: {}", list(row.standing.seated.iter()));
+    }
+    if !row.standing.vacant.is_empty() {
+        let what = language.say("given back, no successor yet");
+        let _ = writeln!(text, "  {what}: {}", list(row.standing.vacant.iter()));
+    }
+    if certain.advisory && row.hand.remote_uncertain > 0 {
+        let papers = row.hand.remote_uncertain;
+        let _ = writeln!(
+            text,
+            "  {}",
+            say!(language, "papers cast elsewhere still hold, or lack, {papers} of annulled units", papers)
+        );
+    }
+    if !view.flips.is_empty() {
+        let station = language.say("station");
+        let back = language.say("reinstated");
+        let named = |flip: &Flip| {
+            let place = flip
+                .unit
+                .map_or_else(|| format!("{station} {}", flip.station), |unit| format!("{}/{unit}", flip.station));
+            if flip.annulled_now { format!("{place} ({back})") } else { place }
+        };
+        let what = language.say("without one of these the outcome is another");
+        let _ = writeln!(text, "  {what}: {}", list(view.flips.iter().map(named)));
+    }
+    if !text.is_empty() {
+        text.push('\n');
+    }
+    text
+}
+
+/// Describes the elected candidate with the smallest margin.
+fn closest(view: &ConstituencyView, language: Language) -> String {
+    let margins = view.margins.iter().flatten();
+    let elected = margins.filter(|margin| margin.elected);
+    let least = elected.filter_map(|margin| Some((margin.votes?, margin.position))).min();
+    let Some((votes, position)) = least else { return String::new() };
+    say!(
+        language,
+        "; the closest is position {position}: {votes} votes fewer, and the seat is lost or a lot decides",
+        position,
+        votes
+    )
+}
+
+/// Returns the shares to print, and a sentence that names their base. Where a majority is needed, these are the shares
+/// that decide: a candidate can have more than half of the valid votes and still miss the majority.
+fn shares_with_base(
+    row: &ConstituencyResult,
+    view: &ConstituencyView,
+    definition: &Definition,
+    language: Language,
+) -> (Shares, String) {
+    if definition.needs_majority() {
+        let ballots = row.took_part();
+        let base =
+            say!(language, "shares are of all ballots counted by hand, including invalid ones: {ballots}", ballots);
+        return (row.shares_of_voters(), base);
+    }
+    let votes = row.valid().into_iter().fold(0, u64::saturating_add);
+    let base = say!(language, "shares are of the valid votes counted by hand, including against all: {votes}", votes);
+    (view.shares.clone(), base)
+}
+
+/// Formats one share. Returns an empty string if there is none.
+pub(super) fn percent(shares: &Shares, place: usize, language: Language) -> String {
+    let Shares::Shown { hundredths } = shares else { return String::new() };
+    hundredths.get(place).map_or_else(String::new, |share| language.share(*share))
+}
+
+fn basis(result: &BasisResult, language: Language) -> String {
+    let remote = if result.remote_opened { language.say("in") } else { language.say("not yet in") };
+    let units = language.say("units");
+    let cast = language.say("papers cast elsewhere");
+    format!("{units} {}, {cast} {remote}", coverage(result.coverage))
+}

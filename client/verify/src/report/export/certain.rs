@@ -1,0 +1,162 @@
+//! The tables of the certain result: outcomes, the units whose ballots are uncounted, and territories.
+
+use super::{Make, share_cell};
+use crate::report::outcome::candidate_names;
+use crate::verify::CertainView;
+use tamga_ledger::tally::{CertainResult, Elected, TerritoryResult};
+use tamga_tables::write::{Cell, Column, Table as Sheet};
+use tamga_words::{Language, results as words};
+
+/// Builds a cell with a JSON name for programs, and its wording for people.
+fn worded(slug: &str, word: fn(&str, Language) -> &str, language: Language) -> Cell {
+    Cell::Code(slug.to_owned(), word(slug, language).to_owned())
+}
+
+impl Make<'_> {
+    /// Builds the tables that apply. An advisory result is exported only if it has uncounted ballots to report.
+    pub(super) fn certain_tables(&self, certain: &CertainView) -> Vec<(&'static str, Sheet)> {
+        let mut tables = Vec::new();
+        if certain.constituencies.iter().any(|result| !result.advisory || !result.bound.causes.is_empty()) {
+            tables.push(("outcomes.csv", self.build_outcomes(&certain.constituencies)));
+            tables.push(("uncounted.csv", self.build_uncounted(&certain.constituencies)));
+        }
+        if !certain.territories.is_empty() {
+            tables.push(("territories.csv", self.build_territories(&certain.territories)));
+        }
+        tables
+    }
+
+    /// Builds a cell with ballot positions for programs, and the candidates' names for people.
+    fn named(&self, constituency: u32, positions: &[u32]) -> Cell {
+        let known = self.definition.constituency(constituency);
+        let Some(known) = known.filter(|_| !positions.is_empty()) else { return Cell::Empty };
+        let numbers: Vec<String> = positions.iter().map(u32::to_string).collect();
+        Cell::Code(numbers.join(" "), candidate_names(known, positions.iter().copied(), self.language))
+    }
+
+    fn build_outcomes(&self, results: &[CertainResult]) -> Sheet {
+        let language = self.language;
+        let columns = vec![
+            Column::from(language.say("Title of the constituency")).name().for_people(),
+            Column::new("constituency", language.say("Constituency")),
+            Column::new("advisory", language.say("Advisory only")),
+            Column::new("remote_unproven", language.say("Includes an unproven total")),
+            Column::new("outcome", language.say("Outcome")),
+            Column::new("elected", language.say_as("outcome", "Elected")),
+            Column::new("advancing", language.say("In the second round")),
+            Column::new("contenders", language.say("Still in contention")),
+            Column::new("missing", language.say("Ballots that may be missing")),
+            Column::new("excess", language.say("Ballots that may be wrongly counted")),
+            Column::new("cancelled", language.say("Cancelled votes")),
+            Column::new("base_kind", language.say("Kind of base")),
+            Column::new("base", language.say("Base of the shares")),
+            Column::new("voters", language.say("Voters who took part")),
+            Column::new("turnout_hundredths", language.say("Turnout")),
+        ];
+        let positions = |named: &[Elected]| named.iter().map(|one| one.position).collect::<Vec<_>>();
+        let rows = results.iter().map(|result| {
+            vec![
+                self.constituency(result.constituency),
+                result.constituency.into(),
+                result.advisory.into(),
+                result.remote_unproven.into(),
+                worded(result.outcome.slug(), words::outcome, language),
+                self.named(result.constituency, &positions(&result.elected)),
+                self.named(result.constituency, &positions(&result.advancing)),
+                self.named(result.constituency, &result.contenders),
+                result.bound.missing.into(),
+                result.bound.excess.into(),
+                result.cancelled.into(),
+                worded(result.base.kind.slug(), words::base, language),
+                result.base.value.into(),
+                result.turnout.voters.into(),
+                result.turnout.hundredths.map(Cell::Share).into(),
+            ]
+        });
+        self.sheet(language.say("Outcomes"), columns, rows)
+    }
+
+    fn build_uncounted(&self, results: &[CertainResult]) -> Sheet {
+        let language = self.language;
+        let columns = vec![
+            Column::from(language.say("Title of the station")).name().for_people(),
+            Column::new("constituency", language.say("Constituency")),
+            Column::new("station", language.say("Station")),
+            Column::new("unit", language.say("Unit")),
+            Column::new("reason", language.say("Reason")),
+            Column::new("effect", language.say("Effect")),
+            Column::new("ballots", language.say("Ballots")),
+            Column::new("remedy", language.say("Remedy")),
+        ];
+        let mut rows = Vec::new();
+        for result in results {
+            for cause in &result.bound.causes {
+                rows.extend(cause.units.iter().map(|one| {
+                    vec![
+                        self.station(one.unit.station),
+                        result.constituency.into(),
+                        one.unit.station.into(),
+                        one.unit.unit.into(),
+                        worded(cause.reason.slug(), words::reason, language),
+                        worded(cause.effect.slug(), words::effect, language),
+                        one.ballots.into(),
+                        worded(cause.remedy.slug(), words::remedy, language),
+                    ]
+                }));
+            }
+        }
+        self.sheet(language.say("Uncounted ballots"), columns, rows)
+    }
+
+    /// Builds one row per territory, constituency and ballot position. A territory whose stations show no counts gets
+    /// one row without a position.
+    fn build_territories(&self, results: &[TerritoryResult]) -> Sheet {
+        let language = self.language;
+        let columns = vec![
+            Column::from(language.say("Title of the territory")).name().for_people(),
+            Column::from(language.say("Choice on the ballot")).name().for_people(),
+            Column::new("territory", language.say("Territory")),
+            Column::new("parent", language.say("Region")),
+            Column::new("hand_units", language.say("Units counted by hand")),
+            Column::new("units", language.say("Units in all")),
+            Column::new("roll", language.say("Voters on the roll")),
+            Column::new("voters", language.say("Voters who took part")),
+            Column::new("turnout_hundredths", language.say("Turnout")),
+            Column::new("hidden_ballots", language.say("Hidden ballots")),
+            Column::new("constituency", language.say("Constituency")),
+            Column::new("position", language.say("Place on the ballot")),
+            Column::new("hand", language.say("Votes counted by hand")),
+            Column::new("share_hundredths", language.say_as("votes", "Share")),
+        ];
+        let mut rows = Vec::new();
+        for result in results {
+            let Some(known) = self.definition.territory(result.territory) else { continue };
+            let row = |choice: Cell, counts: [Cell; 4]| {
+                let figures = [
+                    language.of(&known.title.ky, &known.title.ru, &known.title.en).into(),
+                    choice,
+                    result.territory.into(),
+                    (known.parent != 0).then_some(known.parent).into(),
+                    result.protocols.n.into(),
+                    result.protocols.of.into(),
+                    result.turnout.roll.into(),
+                    result.turnout.voters.into(),
+                    result.turnout.hundredths.map(Cell::Share).into(),
+                    result.hidden_ballots.into(),
+                ];
+                figures.into_iter().chain(counts).collect::<Vec<Cell>>()
+            };
+            if result.constituencies.is_empty() {
+                rows.push(row(Cell::Empty, [Cell::Empty, Cell::Empty, Cell::Empty, Cell::Empty]));
+            }
+            for shown in &result.constituencies {
+                for (place, votes) in shown.counts.iter().enumerate() {
+                    let choice = self.choice(self.definition.constituency(shown.constituency), place);
+                    let share = share_cell(&shown.shares, place);
+                    rows.push(row(choice, [shown.constituency.into(), (place + 1).into(), (*votes).into(), share]));
+                }
+            }
+        }
+        self.sheet(language.say("Territories"), columns, rows)
+    }
+}

@@ -1,0 +1,126 @@
+//! Describes a certain result in sentences: who is elected, and which units keep the other seats open.
+
+use crate::evidence::Language;
+use crate::verify::CertainView;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Constituency;
+use tamga_ledger::tally::{Cause, CertainResult, Elected, Outcome};
+use tamga_words::{results as words, say};
+
+/// The most units that one sentence names. The exports and the JSON list all of them.
+const UNITS_NAMED_MAX: usize = 10;
+
+/// Returns whether the whole election fills one office, so that no text should mention constituencies or seats.
+#[must_use]
+pub fn is_single_office(definition: &Definition) -> bool {
+    matches!(definition.constituencies(), [only] if only.seats == 1)
+}
+
+/// Describes one constituency's outcome and the ballots that it leaves uncounted, one statement per line.
+#[must_use]
+pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
+    let mut lines = winner_lines(known, result, language);
+    if result.remote_unproven {
+        let warning = language.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers");
+        lines.push(warning.to_owned());
+    }
+    if result.is_decided() && !result.bound.causes.is_empty() {
+        lines.push(language.say("Uncounted ballots cannot change this outcome:").to_owned());
+    }
+    for cause in &result.bound.causes {
+        lines.push(format!("- {}", describe_cause(cause, language)));
+        if !result.is_decided() {
+            lines.push(format!("  {}", words::remedy(cause.remedy.slug(), language)));
+        }
+    }
+    lines
+}
+
+/// Summarises the whole election for an audit. Returns nothing before the voting is sealed.
+///
+/// With several constituencies, only the winners of each decided one are given, because its causes no longer matter.
+#[must_use]
+pub fn summary_lines(certain: &CertainView, definition: &Definition, language: Language) -> Vec<String> {
+    let results = &certain.constituencies;
+    if results.iter().all(|result| matches!(result.outcome, Outcome::Voting | Outcome::NoVote)) {
+        return Vec::new();
+    }
+    let mut lines = Vec::new();
+    if results.iter().any(|result| result.advisory) {
+        lines.push(advisory_note(language).to_owned());
+    }
+    for result in results {
+        let Some(known) = definition.constituency(result.constituency) else { continue };
+        if definition.constituencies().len() == 1 {
+            lines.extend(outcome_lines(known, result, language));
+            continue;
+        }
+        let label = format!("{} {}", language.say("Constituency"), result.constituency);
+        let is_brief = result.is_decided() && !result.remote_unproven;
+        let describe = if is_brief { winner_lines } else { outcome_lines };
+        let mut own = describe(known, result, language).into_iter();
+        lines.extend(own.next().map(|first| format!("{label}. {first}")));
+        lines.extend(own.map(|line| format!("  {line}")));
+    }
+    lines
+}
+
+/// Returns the heading of a certain result under rules versions 1 to 3.
+#[must_use]
+pub const fn advisory_note(language: Language) -> &'static str {
+    language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")
+}
+
+/// Names the winners and the remaining contenders. The first line states the outcome.
+pub(crate) fn winner_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
+    let names = |named: &[Elected]| candidate_names(known, named.iter().map(|one| one.position), language);
+    let outcome = words::outcome(result.outcome.slug(), language);
+    let named = if result.second_round { &result.advancing } else { &result.elected };
+    let mut lines = Vec::new();
+    match result.outcome {
+        Outcome::Elected | Outcome::SecondRound if named.is_empty() => {
+            return vec![language.say("Nobody is elected: no candidate who can win has any votes").to_owned()];
+        }
+        Outcome::Elected | Outcome::SecondRound => return vec![format!("{outcome}: {}", names(named))],
+        _ => lines.push(outcome.to_owned()),
+    }
+    if result.second_round {
+        lines.push(language.say("Nobody can reach a majority, so there will be a second round").to_owned());
+    }
+    if !named.is_empty() {
+        lines.push(match result.second_round {
+            true => say!(language, "Certain to be in the second round: {names}", names = names(named)),
+            false => say!(language, "Certain to be elected: {names}", names = names(named)),
+        });
+    }
+    if !result.contenders.is_empty() {
+        let names = candidate_names(known, result.contenders.iter().copied(), language);
+        lines.push(match result.outcome {
+            Outcome::Tied => say!(language, "In the lot: {names}", names),
+            _ => say!(language, "Still in contention: {names}", names),
+        });
+    }
+    lines
+}
+
+/// Joins the names of the candidates at these ballot positions.
+pub(super) fn candidate_names(
+    known: &Constituency,
+    positions: impl Iterator<Item = u32>,
+    language: Language,
+) -> String {
+    let candidates = positions.filter_map(|position| known.candidates.iter().find(|one| one.position == position));
+    let names: Vec<&str> = candidates.map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru)).collect();
+    names.join(", ")
+}
+
+fn describe_cause(cause: &Cause, language: Language) -> String {
+    let named: Vec<String> = cause.units.iter().take(UNITS_NAMED_MAX).map(|one| one.unit.to_string()).collect();
+    let mut units = named.join(", ");
+    if cause.unit_count > named.len() as u64 {
+        units += &format!(", … ({})", cause.unit_count);
+    }
+    let reason = words::reason(cause.reason.slug(), language);
+    let effect = words::effect(cause.effect.slug(), language);
+    format!("{reason}: {units} ({effect}: {})", cause.ballots)
+}

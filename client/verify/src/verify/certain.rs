@@ -1,0 +1,36 @@
+//! Computes the certain results and the results by territory from an audited state.
+
+use serde::Serialize;
+use tamga_ledger::state::State;
+use tamga_ledger::tally::{CertainResult, TerritoryResult, certain_results_under, territory_results};
+
+/// The winners whom uncounted ballots cannot affect, and the shown counts by territory.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct CertainView {
+    /// The certain result of each constituency, in ascending order of number.
+    pub constituencies: Vec<CertainResult>,
+    /// The result of each territory, in ascending order of number. Empty if the definition has none.
+    pub territories: Vec<TerritoryResult>,
+}
+
+impl CertainView {
+    /// Computes the view under the acts now in force.
+    #[must_use]
+    pub fn new(state: &State) -> Self {
+        let legal = state.legal();
+        Self { constituencies: certain_results_under(state, &legal), territories: territory_results(state, &legal) }
+    }
+
+    /// Looks up a constituency's certain result, whether or not it is advisory.
+    #[must_use]
+    pub fn constituency(&self, number: u32) -> Option<&CertainResult> {
+        self.constituencies.iter().find(|result| result.constituency == number)
+    }
+
+    /// Looks up a constituency's certain result if it is the official one, as it is since rules version 4.
+    #[must_use]
+    pub fn official(&self, number: u32) -> Option<&CertainResult> {
+        self.constituency(number).filter(|result| !result.advisory)
+    }
+}
