@@ -10,6 +10,7 @@ mod epochs;
 mod evidence;
 mod forms;
 mod governance;
+mod hidden;
 mod inquiry;
 mod legal;
 mod papers;

@@ -3,7 +3,9 @@
 use zeroize::Zeroizing;
 
 use super::prover::{Prover, split_into_records};
-use super::{CellOpening, Complaint, HiddenError, HolderSecret, HolderSet, ProvenCells, ProvenRecord, ensure};
+use super::{
+    CellOpening, Complaint, EncryptionKey, HiddenError, HolderSecret, HolderSet, ProvenCells, ProvenRecord, ensure,
+};
 use crate::commitment::{Blinding, BlindingPurpose, POSITIONS_MAX};
 use crate::ids::RecordId;
 use crate::record::UnitId;
@@ -20,10 +22,29 @@ pub fn prove_with_bad_share(
     victim: u8,
 ) -> Result<ProvenRecord, HiddenError> {
     holders.point(victim)?;
-    match split_into_records(cells)?.as_slice() {
-        [cells] => Prover::new(holders, unit, cells, seed, Some(victim)).finish(),
-        _ => Err(HiddenError::Malformed("cells")),
-    }
+    Prover::new(holders, unit, &fit_one_record(cells)?, seed, Some(victim)).finish()
+}
+
+/// Creates one record with another record's ephemeral key, whose secret the prover does not know. Everything else in it
+/// is correct, so only the link proof's statement about that key fails.
+///
+/// # Errors
+/// [`HiddenError::Malformed`] unless the cells fill exactly one record.
+pub fn prove_with_copied_key(
+    holders: &HolderSet,
+    unit: UnitId,
+    cells: &[CellOpening],
+    seed: &[u8; 32],
+    ephemeral_key: EncryptionKey,
+) -> Result<ProvenRecord, HiddenError> {
+    let mut prover = Prover::new(holders, unit, &fit_one_record(cells)?, seed, None);
+    prover.ephemeral_key = ephemeral_key;
+    prover.finish()
+}
+
+fn fit_one_record(cells: &[CellOpening]) -> Result<Vec<&CellOpening>, HiddenError> {
+    let [record] = <[_; 1]>::try_from(split_into_records(cells)?).map_err(|_| HiddenError::Malformed("cells"))?;
+    Ok(record)
 }
 
 /// Runs the prover on cells given as `(constituency, ballots, counts)`, without any of its checks. The shares are good.

@@ -66,9 +66,8 @@ impl fmt::Debug for ProvenRecord {
 /// Proves a protocol's hidden cells and encrypts their shares, in as many records as the limits require.
 ///
 /// Cells without ballots need no proof and are skipped. Every proof and share is checked before it is returned, so a
-/// fault in this machine does not lead to a complaint. `seed` must be random and secret: anyone who knows it can test
-/// guesses of the cells' openings. The same arguments give the same records, and reusing a seed with other arguments
-/// is safe.
+/// fault in this machine does not lead to a complaint. `seed` must be random and secret. The same arguments give the
+/// same records, and reusing a seed with other arguments is safe.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] if a cell has more than 65,535 ballots or a constituency appears twice.
@@ -153,7 +152,7 @@ pub(super) struct Prover<'a> {
     unit: UnitId,
     cells: Vec<CellWitness<'a>>,
     ephemeral_secret: Zeroizing<Scalar>,
-    ephemeral_key: EncryptionKey,
+    pub(super) ephemeral_key: EncryptionKey,
     /// The secret from which the proofs' nonces are derived.
     nonce_seed: Zeroizing<Scalar>,
     /// The holder that gets a bad share. Only tests set it.

@@ -13,6 +13,7 @@
 //! | `hashes` | `hashes.json`: each derive-key context |
 //! | `ed25519` | `ed25519.json`: the acceptance rule at its edges |
 //! | `hidden` | `commitments.json`: generators, blinding factors, commitments, openings |
+//! | `cells` | `cells.json`: cell proofs, shares, complaints and sums |
 //! | `trees` | `trees.json`: leaves, nodes, roots, proofs, and proofs that must fail |
 //! | `day/` | `ledger.json`: a whole small ledger, a record of every kind; `second.json`: one of five organisations, the other verdicts |
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
@@ -29,6 +30,7 @@
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "test code")]
 
 mod bytes;
+mod cells;
 mod checker;
 mod day;
 mod ed25519;
