@@ -148,7 +148,12 @@ fn decide_stage(
     require(seal.tally.0.is_some() == tally_due, "tally")?;
     let mut on_several = Vec::new();
     match stage {
-        Stage::Roll => on_several = check_rolls(state)?,
+        Stage::Roll => {
+            on_several = check_rolls(state)?;
+            if state.has_rules_4() {
+                state.check_holders_ready()?;
+            }
+        }
         Stage::Voting if state.has_rules_2() => check_voting_sealable(state, seal, never_opened, time_ms)?,
         Stage::Voting => check_voting_over(state, seal)?,
         Stage::Results => check_results(state, seal, time_ms)?,

@@ -36,6 +36,7 @@ impl Content {
 /// Returns whether a rejected record of this kind can become a stub.
 const fn can_be_stub(kind: Kind) -> bool {
     matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable)
+        || matches!(kind, Kind::ShareComplaint | Kind::Release)
 }
 
 impl State {
@@ -95,7 +96,7 @@ impl State {
         let discloses = |line: &LineValue| line.value != 0 && self.may_disclose(&line.code);
         match content.figures() {
             Some((lines, counts)) => !counts.is_empty() || lines.iter().any(discloses),
-            None => content.can_show_counts(),
+            None => matches!(content, Content::TotalOpening(_)) || content.discloses_shares(),
         }
     }
 

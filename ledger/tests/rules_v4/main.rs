@@ -6,9 +6,12 @@ use tamga_test_election as kit;
 
 mod admissions;
 mod capacity;
+mod cell_proofs;
 mod clock;
 mod embargo;
+mod holders;
 mod protocols;
+mod releases;
 mod scanners;
 mod signatures;
 mod stubs;

@@ -13,6 +13,7 @@ pub mod bodies;
 pub mod copy;
 pub mod counted;
 pub mod founding;
+pub mod remote;
 #[cfg(feature = "shelved")]
 pub mod shelved;
 pub mod version_2;

@@ -43,8 +43,9 @@ pub fn judge_again(world: &World, seed: u64) {
             Payload::Stub(_) => state.replay_unread(Some(&entry), &leaf.entry),
             Payload::Full(signed) => {
                 let submission = Submission { signed: signed.clone(), confidential: leaf.confidential.clone() };
+                // The shares of a rejected CellProof are not stored.
                 let authentic =
-                    authenticate_submission(submission, &state.election_id(), &state, Confidential::Required);
+                    authenticate_submission(submission, &state.election_id(), &state, Confidential::MayBeWithheld);
                 assert_eq!(state.replay(&entry, &leaf.entry, authentic.unwrap()).as_ref(), Some(leaf), "seed {seed}");
             }
         }

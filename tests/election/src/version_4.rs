@@ -25,6 +25,7 @@ fn member_kinds() -> Vec<Kind> {
         Kind::Protocol,
         Kind::Countersign,
         Kind::Case,
+        Kind::CellProof,
         Kind::ProtocolNotice,
         Kind::UnitSetup,
     ]
@@ -146,9 +147,10 @@ impl World {
         world
     }
 
-    /// Returns a world whose roll is sealed, with unit 1 of these stations open.
+    /// Returns a world whose holders are appointed and whose roll is sealed, with unit 1 of these stations open.
     pub fn open_4(plan: &Plan4, stations: &[u32]) -> Self {
         let mut world = Self::enrolled_4(plan);
+        world.appoint_holders();
         assert_eq!(world.seal(Stage::Roll), Verdict::Accepted(vec![]));
         for station in stations {
             assert_eq!(world.report(unit(*station), Phase::Open, Counters::default()), Verdict::Accepted(vec![]));
