@@ -5,6 +5,7 @@
 //! | [`author`] | commissions, devices, scanners | typed builders for every kind of record; only it encodes records |
 //! | [`registry`] | the population register | voter tags, roll import and attestations |
 //! | [`counting`] | scanners, the commission | committed cells, and the totals that may be opened |
+//! | [`holder`] | the holders | checks a holder's shares of hidden cells, and releases their sums |
 //! | [`election`] | commissions | reads and validates hand-written election definitions |
 //! | [`protocols`] | auditors of other elections | checks tables of protocols against a form's relations |
 //! | [`site`] | publishers of a mirror | renders a node's pages as static files |
@@ -29,6 +30,7 @@ pub mod author;
 pub mod counting;
 pub mod document;
 pub mod election;
+pub mod holder;
 pub mod protocols;
 pub mod registry;
 pub mod site;

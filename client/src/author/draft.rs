@@ -44,15 +44,20 @@ impl Draft {
     /// # Errors
     /// Returns [`AuthorError::Malformed`] unless `bytes` is exactly one valid record without a confidential body.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, AuthorError> {
+        Self::from_parts(bytes, Vec::new())
+    }
+
+    /// Decodes a draft, and attaches its confidential body. That body is empty if the record has none.
+    pub(crate) fn from_parts(bytes: &[u8], confidential: Vec<u8>) -> Result<Self, AuthorError> {
         let malformed = |error: &dyn std::fmt::Display| AuthorError::Malformed(error.to_string());
         let record: Record = codec::decode(bytes, RECORD_BYTES_MAX).map_err(|error| malformed(&error))?;
         // Add dummy signatures, so that the rest of the record is checked exactly as a node would check it.
         let signatures = vec![Signature([0; 64]); record.signers.len()];
         let record = SignedRecord { record: bytes.to_vec(), signatures }.parse().map_err(|error| malformed(&error))?;
-        if record.confidential.0.is_some() {
+        if record.confidential.0 != (!confidential.is_empty()).then(|| confidential_digest(&confidential)) {
             return Err(AuthorError::Malformed("it has a confidential body, which is not in a draft".to_owned()));
         }
-        Self::new(record)
+        Ok(Self { confidential, ..Self::new(record)? })
     }
 
     pub(super) fn check(record: &Record) -> Result<(), AuthorError> {
@@ -110,6 +115,11 @@ impl Draft {
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
+    }
+
+    /// Returns the confidential body, which is empty if the record has none.
+    pub(crate) fn confidential(&self) -> &[u8] {
+        &self.confidential
     }
 
     /// The id the record will have.

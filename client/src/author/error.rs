@@ -88,6 +88,12 @@ pub enum AuthorError {
     /// The hardware device that holds the key failed to sign.
     #[error(transparent)]
     Signer(#[from] tamga_ledger::sign::SignerError),
+    /// The hidden cells cannot be proven.
+    #[error(transparent)]
+    Proof(#[from] tamga_ledger::hidden::HiddenError),
+    /// The drafts cannot be signed together.
+    #[error("a set of drafts needs at least one record, and the same election and signers in all of them")]
+    MixedSet,
     /// The protocol violates hard control relations.
     #[error("not to be signed: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     RelationsBroken(Vec<BrokenRelation>),

@@ -34,6 +34,30 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     }
 }
 
+/// Adds the kinds of rules version 4 that belong with those that a request asks for.
+///
+/// A request is made offline, without knowing the election's rules. Its proof of possession does not cover the kinds,
+/// so whoever drafts the registration adds them.
+#[must_use]
+pub fn with_version_4_kinds(mut grant: KeyGrant) -> KeyGrant {
+    let companions: &[(Kind, Kind)] = match HolderClass::from_number(grant.class) {
+        Some(HolderClass::Member) => &[
+            (Kind::Protocol, Kind::CellProof),
+            (Kind::Protocol, Kind::ProtocolNotice),
+            (Kind::StationPhase, Kind::UnitSetup),
+        ],
+        Some(HolderClass::Territorial) => &[(Kind::Key, Kind::UnitSetup)],
+        _ => &[],
+    };
+    for (asked, added) in companions {
+        if grant.kinds.contains(&(*asked as u16)) && !grant.kinds.contains(&(*added as u16)) {
+            grant.kinds.push(*added as u16);
+        }
+    }
+    grant.kinds.sort_unstable();
+    grant
+}
+
 /// Returns whether a key of this class may have this scope. The ledger refuses a registration with any other scope.
 #[must_use]
 pub const fn place_fits(class: HolderClass, scope: Scope) -> bool {
@@ -154,5 +178,22 @@ impl Scribe {
             .chunks(GRANTS_MAX)
             .map(|grants| self.write(Scope::Election, &[commission], &registration(grants)))
             .collect()
+    }
+
+    /// Like [`register_keys`](Self::register_keys), for rules version 4. `signers` are the commission or a territorial
+    /// key, then a second organisation. Each grant is extended by [`with_version_4_kinds`].
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`Scribe::draft`].
+    pub fn register_keys_jointly(
+        &self,
+        signers: &[&SigningKey],
+        grants: &[KeyGrant],
+    ) -> Result<Vec<Submission>, AuthorError> {
+        let register = |grants: &[KeyGrant]| {
+            let grants = grants.iter().cloned().map(with_version_4_kinds).collect();
+            self.write(Scope::Election, signers, &KeyRegistration { grants })
+        };
+        grants.chunks(GRANTS_MAX).map(register).collect()
     }
 }

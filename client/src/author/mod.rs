@@ -3,6 +3,7 @@
 //! | module | records |
 //! |---|---|
 //! | `draft` | [`Draft`]: a record that its signers can sign separately |
+//! | `set` | [`DraftSet`]: several records that are signed and submitted together |
 //! | `genesis` | Election |
 //! | [`ceremony`] | how several organisations build the genesis record and sign it separately |
 //! | `definition` | DefinitionPart |
@@ -10,6 +11,8 @@
 //! | `station` | StationPhase, Identification, IdentificationVoid |
 //! | `count` | BallotBatch, TotalOpening |
 //! | `protocol` | Protocol, whose control relations are checked before signing |
+//! | `proofs` | Holders, CellProof |
+//! | `embargo` | when a record with counts may be sent |
 //! | `governance` | Governance |
 //! | `legal` | LegalAct, Case |
 //! | `seal` | Seal, and the checks for its missing prerequisites |
@@ -23,28 +26,33 @@ pub mod ceremony;
 mod count;
 mod definition;
 mod draft;
+mod embargo;
 mod error;
 mod genesis;
 mod governance;
 mod keys;
 mod legal;
+mod proofs;
 mod protocol;
 mod roll;
 mod seal;
+mod set;
 mod station;
 mod time;
 
 pub use definition::{DefinitionPlan, PART_CONTENT_BYTES_MAX};
 pub use draft::{Draft, Share};
+pub use embargo::embargo_end_ms;
 pub use error::AuthorError;
 pub use genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, standby_cosigner_name};
 pub use governance::{node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release};
-pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits};
+pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits, with_version_4_kinds};
 pub use protocol::{BrokenRelation, check_protocol, lines_of, swapped_lines};
 pub use roll::RollChange;
 pub use seal::{
     Lack, admitted_root, archive_seal, lacking, results_seal, roll_seal, voting_seal, voting_seal_of_units,
 };
+pub use set::{DraftSet, SET_BYTES_MAX, SignedSet};
 pub use station::{IdentificationFacts, Mode, balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
 /// Descriptions of records for signers, in Kyrgyz, Russian and English. Re-exported from `tamga-verify`.
 pub use tamga_verify::words::{

@@ -31,7 +31,7 @@ pub fn voting_seal_of_units(head: &TreeHead, admitted_root: Digest, units: Vec<U
     VotingSeal { seal: voting_seal(head, admitted_root), units }
 }
 
-/// Builds the seal that makes the results final. `tally` is [`tamga_ledger::tally::Tally::digest`].
+/// Builds the seal that makes the results final. `tally` is [`tamga_ledger::tally::results_digest`].
 #[must_use]
 pub fn results_seal(head: &TreeHead, tally: Digest) -> Seal {
     Seal { tally: Maybe(Some(tally)), ..seal(Stage::Results, head) }
@@ -160,7 +160,11 @@ pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
         Stage::Roll => lacking_rolls(state),
         Stage::Voting => lacking_units(state, now_ms),
         Stage::Results => lacking_counts(state, now_ms),
-        Stage::Archive => lacking_decisions(state),
+        Stage::Archive => {
+            let constituencies = unreleased_totals(state, now_ms);
+            let totals = (!constituencies.is_empty()).then_some(Lack::Totals { constituencies });
+            totals.into_iter().chain(lacking_decisions(state)).collect()
+        }
     }
 }
 
@@ -221,7 +225,10 @@ fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
     let due = state.definition().units().filter(|unit| !legal.is_annulled(*unit) && state.is_due(*unit, Basis::Hand));
     let protocols: Vec<UnitId> = due.filter(|unit| !counted(unit)).collect();
     let closed = tally.constituencies.iter().filter(|one| !one.hand.remote_opened);
-    let totals: Vec<u32> = closed.map(|one| one.constituency).collect();
+    let totals: Vec<u32> = match state.rules() >= 4 {
+        true => unreleased_totals(state, now_ms),
+        false => closed.map(|one| one.constituency).collect(),
+    };
     let mut found = Vec::new();
     if !protocols.is_empty() {
         found.push(Lack::Protocols { units: protocols });
@@ -234,6 +241,16 @@ fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
     }
     found.extend(lacking_decisions(state));
     found
+}
+
+/// Returns the constituencies in which the holders can still open a total. There are none before rules version 4.
+fn unreleased_totals(state: &State, now_ms: u64) -> Vec<u32> {
+    let legal = state.legal_at(now_ms);
+    let is_unreleased = |constituency: &u32| {
+        state.total_releases(*constituency).last().is_some_and(|release| release.opened.is_none())
+            || state.next_release_set(*constituency, &legal).is_ok()
+    };
+    state.definition().constituencies().iter().map(|known| known.number).filter(is_unreleased).collect()
 }
 
 fn lacking_decisions(state: &State) -> Vec<Lack> {

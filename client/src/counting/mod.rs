@@ -4,12 +4,15 @@
 //! |---|---|---|
 //! | `batch` | a scanner | [`BatchBuilder`]: builds batches, and the openings that its unit may reveal later |
 //! | `cells` | members, at the hand count | commits the cells of a protocol |
+//! | `hidden` | members, under rules version 4 | commits cells so that they can be proven; [`ShareRecipients`] |
 //! | `file` | a scanner's operator | parses the counts for each time window, reporting errors by line |
 //! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file for the commission |
 //! | `holders` | the three holders | their keys, and the drill that tests them in advance |
 //! | `hpke` | | public-key encryption |
 //! | `sealed` | a unit, after closing | [`SealedPart`]: its part, encrypted so that any two holders can decrypt it |
 //! | `aggregate` | the commission | [`Aggregator`]: the nationwide sum of the cells that are not shown individually |
+//!
+//! Parts, their holders and the aggregator belong to rules versions 1 to 3. Version 4 has [`crate::holder`] instead.
 //!
 //! Every blinding factor derives from the unit's seed, which is kept under physical seal with the ballots. This module
 //! never writes the seed anywhere: a part contains only sums of blinding factors.
@@ -18,6 +21,7 @@ mod aggregate;
 mod batch;
 mod cells;
 mod file;
+mod hidden;
 mod holders;
 mod hpke;
 mod part;
@@ -27,6 +31,7 @@ pub use aggregate::Aggregator;
 pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::{commit_cells, protocol_number};
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
+pub use hidden::{ShareRecipients, hide_cells};
 pub(crate) use holders::seal as seal_to;
 pub use holders::{Answer, ConfirmedHolders, HOLDERS, HolderCard, HolderError, Holders, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};

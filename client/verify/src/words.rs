@@ -1,5 +1,7 @@
 //! Describes records in Kyrgyz, Russian or English, so that signers can read what they are signing.
 
+mod version_4;
+
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
@@ -27,6 +29,9 @@ pub fn place_in_words(scope: Scope, language: Language) -> String {
 /// Fails if the body cannot be decoded as the record's kind.
 pub fn record_in_words(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
     let place = place_in_words(record.scope, language);
+    if let Some(said) = version_4::describe(record, language)? {
+        return Ok(Some(format!("{place}: {said}")));
+    }
     let body = record.body.as_slice();
     let said = match Kind::from_number(record.kind) {
         Some(Kind::Key) => keys(&KeyRegistration::from_bytes(body)?, language),
@@ -359,7 +364,11 @@ fn keys(body: &KeyRegistration, language: Language) -> String {
     let mut text = language.say("keys are registered").to_owned();
     for grant in &body.grants {
         let class = class_word(HolderClass::from_number(grant.class), language);
-        text += &format!("\n  {class}, {}: {}", place_in_words(grant.scope, language), grant.key);
+        let place = match grant.territory() {
+            Some(territory) => tamga_words::say!(language, "territory {territory}", territory),
+            None => place_in_words(grant.scope, language),
+        };
+        text += &format!("\n  {class}, {place}: {}", grant.key);
     }
     text
 }

@@ -39,6 +39,12 @@ pub enum KeyFileError {
         /// The purpose of the key that it should hold.
         purpose: Purpose,
     },
+    /// Not the file of a holder's share key.
+    #[error("{path} is not a holder's share key")]
+    NotAShareKey {
+        /// The file's path.
+        path: PathBuf,
+    },
     /// The key was created for a different purpose.
     #[error("{path} holds a {found} key where a {} key belongs; one key never has two purposes", .expected.name())]
     OtherPurpose {

@@ -5,6 +5,7 @@
 //! | `purpose` | what a key is used for; a key never has two purposes |
 //! | `card` | a public key, with proof that its holder has the secret key |
 //! | `file` | key files: encrypted, backed by a device, or unencrypted for tests and rehearsals |
+//! | `share_key` | the file of a holder's share key, which only decrypts |
 //! | `pbes2` | passphrase-encrypted PKCS #8, compatible with OpenSSL |
 //! | `passphrase` | passphrase sources, which never include a command-line argument |
 //! | `mode` | detects files that other users of the machine could read |
@@ -31,6 +32,7 @@ mod pin;
 #[cfg(feature = "pkcs11")]
 mod pkcs11;
 mod purpose;
+mod share_key;
 mod text;
 mod uri;
 
@@ -44,5 +46,6 @@ pub use pin::store_device_pin;
 #[cfg(feature = "pkcs11")]
 pub use pkcs11::{DeviceKey, existing_device_key, make_device_key};
 pub use purpose::Purpose;
+pub use share_key::{SHARE_KEY_FILE, destroy_share_key, read_share_key, write_share_key};
 pub use text::decode_text;
 pub use uri::{TokenUri, UriError};

@@ -1,0 +1,112 @@
+//! The circumstances in which a holder asks its operator before it agrees to a release.
+//!
+//! The rules allow all of them. But a total can be released only twice, and the commission can influence which cells it
+//! covers, so a person has to judge whether the time and the set are right.
+
+use serde::Serialize;
+use tamga_ledger::kinds::{ActEffect, Basis};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::remote::{ReleaseSet, ReleasedCell};
+use tamga_ledger::state::{Legal, State, in_force};
+
+/// Annulments need confirmation if they remove more than one in this many hidden ballots.
+const ANNULLED_FRACTION: u64 = 10;
+
+/// A circumstance that the operator must confirm.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "concern", rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Concern {
+    /// Some units may still add or change hidden cells, which a release now would leave out.
+    Outstanding {
+        /// Units whose hand protocol is missing or blocked.
+        protocols: Vec<UnitId>,
+        /// Units that await a recount.
+        recounts: Vec<UnitId>,
+        /// Units with an unproven cell.
+        proofs: Vec<UnitId>,
+    },
+    /// Annulments remove more than a tenth of a constituency's hidden ballots.
+    Annulments {
+        /// The constituency.
+        constituency: u32,
+        /// The hidden ballots of the annulled units.
+        annulled_ballots: u64,
+        /// The hidden ballots of all units.
+        hidden_ballots: u64,
+        /// The annulled units that have hidden ballots.
+        units: Vec<UnitId>,
+        /// The leaves of the acts that annul them.
+        acts: Vec<u64>,
+    },
+    /// The total was released before. Anyone will be able to subtract the two.
+    SecondRelease {
+        /// The constituency.
+        constituency: u32,
+        /// The units that only the second release has.
+        added: Vec<UnitId>,
+        /// The units that only the first release has.
+        removed: Vec<UnitId>,
+        /// The units whose counts differ between the two.
+        corrected: Vec<UnitId>,
+        /// The leaves of the acts that annul the removed units.
+        acts: Vec<u64>,
+    },
+}
+
+/// Returns the units that still owe a protocol, a recount or a proof, or `None` if there are none.
+pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
+    let select = |is_outstanding: &dyn Fn(UnitId) -> bool| -> Vec<UnitId> {
+        state.definition().units().filter(|unit| !legal.is_annulled(*unit) && is_outstanding(*unit)).collect()
+    };
+    let protocols = select(&|unit| match state.unit(unit).and_then(|known| known.protocol(Basis::Hand)) {
+        Some(protocol) => protocol.blocked,
+        None => state.is_due(unit, Basis::Hand),
+    });
+    let recounts = select(&|unit| state.awaits_recount(unit, legal));
+    let proofs = select(&|unit| !state.unproven_cells(unit).is_empty());
+    let is_empty = protocols.is_empty() && recounts.is_empty() && proofs.is_empty();
+    (!is_empty).then_some(Concern::Outstanding { protocols, recounts, proofs })
+}
+
+/// Returns the concern about annulments in a constituency, if they remove too many of its hidden ballots.
+pub(super) fn annulments(state: &State, legal: &Legal, constituency: u32, now_ms: u64) -> Option<Concern> {
+    let cells = || state.units().keys().filter_map(|unit| state.hidden_cell_in_force(*unit, constituency));
+    let annulled = || cells().filter(|cell| legal.is_annulled(cell.unit));
+    let hidden_ballots: u64 = cells().map(|cell| u64::from(cell.ballots)).sum();
+    let annulled_ballots: u64 = annulled().map(|cell| u64::from(cell.ballots)).sum();
+    (annulled_ballots * ANNULLED_FRACTION > hidden_ballots).then(|| {
+        let units: Vec<UnitId> = annulled().map(|cell| cell.unit).collect();
+        let acts = annulling_acts(state, &units, now_ms);
+        Concern::Annulments { constituency, annulled_ballots, hidden_ballots, units, acts }
+    })
+}
+
+/// Describes how `next` differs from the `first` release of its constituency.
+pub(super) fn second_release(state: &State, first: &ReleaseSet, next: &ReleaseSet, now_ms: u64) -> Concern {
+    let only_in = |set: &ReleaseSet, other: &ReleaseSet| -> Vec<UnitId> {
+        set.cells.iter().map(|cell| cell.unit).filter(|unit| other.cell(*unit).is_none()).collect()
+    };
+    let is_corrected = |new: &&ReleasedCell| first.cell(new.unit).is_some_and(|old| old.commitment != new.commitment);
+    let removed = only_in(first, next);
+    Concern::SecondRelease {
+        constituency: next.constituency,
+        added: only_in(next, first),
+        corrected: next.cells.iter().filter(is_corrected).map(|cell| cell.unit).collect(),
+        acts: annulling_acts(state, &removed, now_ms),
+        removed,
+    }
+}
+
+fn annulling_acts(state: &State, units: &[UnitId], now_ms: u64) -> Vec<u64> {
+    let covers = |scope: Scope, unit: &UnitId| match scope {
+        Scope::Election => true,
+        Scope::Constituency(number) => {
+            state.definition().station(unit.station).is_some_and(|station| station.constituency == number)
+        }
+        Scope::Station(number) => unit.station == number,
+        Scope::Unit(named) => *unit == named,
+    };
+    let annulments = in_force(state.acts(), now_ms).into_iter().filter(|act| act.act.effect == ActEffect::Annul);
+    annulments.filter(|act| units.iter().any(|unit| covers(act.scope, unit))).map(|act| act.leaf).collect()
+}

@@ -1,0 +1,292 @@
+//! Decides a holder's next step for every constituency: propose a set, approve it, or publish a sum.
+//!
+//! Every step follows from the audited state and the journal, so an interrupted holder can simply start again.
+
+use super::concerns::{self, Concern};
+use super::{Holder, ShareHolderError};
+use crate::author::Scribe;
+use serde::Serialize;
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::kinds::{Release, ReleaseItem, ReleaseStep};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::remote::ReleaseSet;
+use tamga_ledger::state::{Legal, State};
+use tamga_ledger::submission::Submission;
+
+/// The space for items in one Release record, which leaves room for its header.
+const ITEMS_BYTES_MAX: usize = 48 << 10;
+/// An upper bound on an item's size without its sum.
+const ITEM_OVERHEAD_BYTES: usize = 48;
+
+/// The records that a holder should submit now, and the progress of every total.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Round {
+    /// The signed records. Submit them, wait for a checkpoint that covers them, audit, and ask for the next round.
+    pub records: Vec<Submission>,
+    /// One status for each constituency, in order.
+    pub totals: Vec<TotalStatus>,
+    /// The units that still owe a protocol, a recount or a proof.
+    pub outstanding: Option<Concern>,
+}
+
+impl Round {
+    /// Whether waiting will not help: the holder has nothing to submit and waits for no other holder.
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        let is_moving = |total: &TotalStatus| {
+            matches!(total.stage, TotalStage::Submitting | TotalStage::AwaitingApprovals | TotalStage::AwaitingSums)
+        };
+        !self.totals.iter().any(is_moving)
+    }
+
+    /// Whether every total that can be opened is open.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.totals.iter().all(|total| match total.stage {
+            TotalStage::Opened => true,
+            TotalStage::NothingHidden | TotalStage::TooSmall => self.outstanding.is_none(),
+            _ => false,
+        })
+    }
+}
+
+/// The progress of one constituency's total.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct TotalStatus {
+    /// The constituency.
+    pub constituency: u32,
+    /// How far the total has got.
+    #[serde(flatten)]
+    pub stage: TotalStage,
+    /// The number of ballots in the latest opened total, or 0.
+    pub opened_ballots: u64,
+}
+
+/// How far a total has got, from one holder's point of view.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "stage", rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum TotalStage {
+    /// Voting is not sealed, or the embargo has not ended.
+    Premature,
+    /// No unit has hidden ballots for this constituency.
+    NothingHidden,
+    /// Too few hidden ballots are proven for their total to be safe.
+    TooSmall,
+    /// The operator has not confirmed a [`Concern`].
+    Unconfirmed,
+    /// This holder has no valid share from these units. The other holders may still open the total.
+    SharesMissing {
+        /// The units.
+        units: Vec<UnitId>,
+    },
+    /// The set would break the limits on releases, given the sets in this holder's journal.
+    JournalConflict,
+    /// This round has a record for the total.
+    Submitting,
+    /// This holder has approved the set, and too few others have.
+    AwaitingApprovals,
+    /// This holder has published its sum, and too few others have.
+    AwaitingSums,
+    /// The total is open, and nothing more can be released.
+    Opened,
+}
+
+/// A step that the holder will take if the operator confirms all its concerns.
+struct Step {
+    step: ReleaseStep,
+    set: ReleaseSet,
+    concerns: Vec<Concern>,
+}
+
+/// The inputs that all constituencies share in one round.
+struct Situation<'a> {
+    state: &'a State,
+    legal: Legal,
+    now_ms: u64,
+    number: u8,
+    outstanding: Option<Concern>,
+}
+
+impl Holder {
+    /// Plans one round for all constituencies.
+    ///
+    /// `state` must be audited up to a published checkpoint, and `now_ms` must come from this holder's own clock.
+    /// `confirm` is called at most once, with the concerns that it has not answered before.
+    ///
+    /// # Errors
+    /// [`ShareHolderError`] if the journal cannot be written or a record cannot be signed. No sum is returned then.
+    pub fn next_round(
+        &mut self,
+        scribe: &Scribe,
+        state: &State,
+        now_ms: u64,
+        confirm: &mut dyn FnMut(&[Concern]) -> bool,
+    ) -> Result<Round, ShareHolderError> {
+        let constituencies = || state.definition().constituencies().iter().map(|known| known.number);
+        // An open total is public whoever summed it, so later sums must keep their distance from it too.
+        let releases = constituencies().flat_map(|constituency| state.total_releases(constituency));
+        self.journal.add(releases.filter(|release| release.opened.is_some()).map(|release| &release.set))?;
+
+        let legal = state.legal_at(now_ms);
+        let outstanding = concerns::outstanding(state, &legal);
+        let situation = Situation { state, legal, now_ms, number: self.number(state)?, outstanding };
+        let plans: Vec<_> = constituencies().map(|constituency| self.plan(&situation, constituency)).collect();
+        self.ask(plans.iter().flatten().flat_map(|step| &step.concerns), confirm);
+
+        let mut steps = Vec::new();
+        let mut totals = Vec::new();
+        for (constituency, plan) in constituencies().zip(plans) {
+            let stage = match plan {
+                Ok(step) if step.concerns.iter().all(|concern| self.answer(concern) == Some(true)) => {
+                    steps.push(step);
+                    TotalStage::Submitting
+                }
+                Ok(_) if awaits_sums(&situation, constituency) => TotalStage::AwaitingSums,
+                Ok(_) => TotalStage::Unconfirmed,
+                Err(stage) => stage,
+            };
+            let opened_ballots = state.opened_total(constituency).map_or(0, |(set, _)| set.ballots());
+            totals.push(TotalStatus { constituency, stage, opened_ballots });
+        }
+        self.journal.add(steps.iter().filter(|step| step.step == ReleaseStep::Sum).map(|step| &step.set))?;
+        Ok(Round { records: self.sign_steps(scribe, state, &steps)?, totals, outstanding: situation.outstanding })
+    }
+
+    /// Returns the next step for one constituency, or the reason why there is none.
+    fn plan(&self, situation: &Situation<'_>, constituency: u32) -> Result<Step, TotalStage> {
+        let Situation { state, number, .. } = *situation;
+        state.may_release(situation.now_ms).map_err(|_| TotalStage::Premature)?;
+        let latest = state.total_releases(constituency).last();
+        if let Some(release) = latest.filter(|release| release.opened.is_none() && !release.has_sum_of(number)) {
+            let is_approved = release.approvals.contains(&number);
+            return self.check_step(situation, ReleaseStep::Sum, release.set.clone(), is_approved);
+        }
+        let set = state.next_release_set(constituency, &situation.legal).map_err(|_| match latest {
+            Some(release) if release.opened.is_some() => TotalStage::Opened,
+            Some(_) => TotalStage::AwaitingSums,
+            None if has_hidden_ballots(situation, constituency) => TotalStage::TooSmall,
+            None => TotalStage::NothingHidden,
+        })?;
+        // Only a set that this holder has derived from its own audit is ever approved.
+        match state.proposals(constituency).iter().find(|proposal| proposal.set == set) {
+            Some(proposal) if proposal.approvals.contains(&number) => Err(TotalStage::AwaitingApprovals),
+            Some(_) => self.check_step(situation, ReleaseStep::Approve, set, false),
+            None => self.check_step(situation, ReleaseStep::Propose, set, false),
+        }
+    }
+
+    /// Checks that this holder can and may sum `set`, and lists the concerns unless it has already approved the set.
+    fn check_step(
+        &self,
+        situation: &Situation<'_>,
+        step: ReleaseStep,
+        set: ReleaseSet,
+        is_approved: bool,
+    ) -> Result<Step, TotalStage> {
+        let Situation { state, now_ms, .. } = *situation;
+        state.check_against_journal(self.journal.sets(), &set).map_err(|_| TotalStage::JournalConflict)?;
+        let units = self.units_without_share(state, &set);
+        if !units.is_empty() {
+            return Err(TotalStage::SharesMissing { units });
+        }
+        let mut concerns = Vec::new();
+        if !is_approved {
+            let in_ledger = state.total_releases(set.constituency).iter().map(|release| &release.set);
+            let mut earlier = self.journal.sets().iter().chain(in_ledger);
+            let first = earlier.find(|other| other.constituency == set.constituency && **other != set);
+            concerns.extend(situation.outstanding.clone());
+            concerns.extend(concerns::annulments(state, &situation.legal, set.constituency, now_ms));
+            concerns.extend(first.map(|first| concerns::second_release(state, first, &set, now_ms)));
+        }
+        Ok(Step { step, set, concerns })
+    }
+
+    fn answer(&self, concern: &Concern) -> Option<bool> {
+        self.answers.iter().find(|(asked, _)| asked == concern).map(|(_, answer)| *answer)
+    }
+
+    /// Asks the operator about the concerns that have no answer yet.
+    fn ask<'c>(&mut self, concerns: impl Iterator<Item = &'c Concern>, confirm: &mut dyn FnMut(&[Concern]) -> bool) {
+        let mut new: Vec<Concern> = Vec::new();
+        for concern in concerns {
+            if self.answer(concern).is_none() && !new.contains(concern) {
+                new.push(concern.clone());
+            }
+        }
+        if !new.is_empty() {
+            let answer = confirm(&new);
+            self.answers.extend(new.into_iter().map(|concern| (concern, answer)));
+        }
+    }
+
+    /// Signs one record for each kind of step, or several if the items do not fit into one.
+    fn sign_steps(&self, scribe: &Scribe, state: &State, steps: &[Step]) -> Result<Vec<Submission>, ShareHolderError> {
+        let mut records = Vec::new();
+        for kind in [ReleaseStep::Sum, ReleaseStep::Approve, ReleaseStep::Propose] {
+            let items = steps.iter().filter(|step| step.step == kind).map(|step| self.item(state, step));
+            for items in split_to_fit(items.collect::<Result<_, _>>()?) {
+                records.push(self.sign(scribe, state, Scope::Election, &Release { step: kind as u8, items })?);
+            }
+        }
+        Ok(records)
+    }
+
+    fn item(&self, state: &State, Step { step, set, .. }: &Step) -> Result<ReleaseItem, ShareHolderError> {
+        Ok(ReleaseItem {
+            constituency: set.constituency,
+            set: Maybe((*step != ReleaseStep::Propose).then(|| set.digest(&state.election_id()))),
+            sum: if *step == ReleaseStep::Sum { self.sum(state, set)?.0 } else { Vec::new() },
+        })
+    }
+}
+
+/// Returns whether this holder has summed the latest release, and it is not open yet.
+fn awaits_sums(situation: &Situation<'_>, constituency: u32) -> bool {
+    let latest = situation.state.total_releases(constituency).last();
+    latest.is_some_and(|release| release.opened.is_none() && release.has_sum_of(situation.number))
+}
+
+fn has_hidden_ballots(situation: &Situation<'_>, constituency: u32) -> bool {
+    let mut counted = situation.state.units().keys().filter(|unit| !situation.legal.is_annulled(**unit));
+    counted.any(|unit| situation.state.hidden_cell_in_force(*unit, constituency).is_some())
+}
+
+/// Splits items into groups that each fit into a record, keeping their order.
+fn split_to_fit(items: Vec<ReleaseItem>) -> Vec<Vec<ReleaseItem>> {
+    let mut groups: Vec<Vec<ReleaseItem>> = Vec::new();
+    let mut used_bytes = 0;
+    for item in items {
+        let bytes = item.sum.len() + ITEM_OVERHEAD_BYTES;
+        used_bytes += bytes;
+        match groups.last_mut().filter(|_| used_bytes <= ITEMS_BYTES_MAX) {
+            Some(group) => group.push(item),
+            None => {
+                groups.push(vec![item]);
+                used_bytes = bytes;
+            }
+        }
+    }
+    groups
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_ledger::ids::Digest;
+    use tamga_ledger::kinds::Body as _;
+    use tamga_ledger::record::RECORD_BYTES_MAX;
+
+    #[test]
+    fn the_sums_of_the_largest_election_are_split_into_records_that_fit() {
+        let item =
+            |constituency| ReleaseItem { constituency, set: Maybe(Some(Digest([1; 32]))), sum: vec![0; 65 * 32] };
+        let groups = split_to_fit((1..=512).map(item).collect());
+        assert!(groups.iter().flatten().map(|item| item.constituency).eq(1..=512));
+        for items in groups {
+            assert!(Release { step: ReleaseStep::Sum as u8, items }.to_bytes().len() + 1_000 < RECORD_BYTES_MAX);
+        }
+    }
+}
