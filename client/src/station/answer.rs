@@ -1,6 +1,6 @@
 //! The answer that the desk shows for a voter: a large headline saying what to do, with the reason below it.
 
-use super::hour;
+use super::{Desk, hour};
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
@@ -131,6 +131,23 @@ impl Answer {
             Self::Refused(_) | Self::NotTaken(_) => language.say("No ballot: not admitted").to_owned(),
             Self::Disk(_) => language.say("This device cannot write: stop").to_owned(),
         }
+    }
+
+    /// Returns the headline and the explanation in the words that fit this desk's election. With only one constituency,
+    /// its number is left out.
+    pub(super) fn text_at(&self, desk: &Desk, language: Language) -> [String; 2] {
+        let has_one_ballot = desk.has_rules_4() && desk.definition().constituencies().len() == 1;
+        let headline = match self.is_ballot() && has_one_ballot {
+            true => language.say("Ballot").to_owned(),
+            false => self.headline(language),
+        };
+        let reason = match self {
+            Self::Ballot { remote: true, .. } if desk.serves_everybody() || has_one_ballot => {
+                language.say("Admitted. On the list of another station.").to_owned()
+            }
+            _ => self.reason(language),
+        };
+        [headline, reason]
     }
 
     /// Returns the explanation shown below the headline.

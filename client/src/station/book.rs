@@ -116,7 +116,8 @@ pub struct Report {
     /// The id of the report's record.
     #[n(0)]
     pub record: RecordId,
-    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot.
+    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 are unit
+    /// setups: see [`Report::setup`].
     #[n(1)]
     pub phase: u8,
     /// When it was signed, in milliseconds since the Unix epoch.
@@ -322,6 +323,9 @@ impl Day {
         if let Some(count) = self.count.as_mut().filter(|count| count.record() == Some(*record)) {
             (count.leaf, count.refusal) = (Some(leaf), refusal);
             return;
+        }
+        for count in self.count.iter_mut().chain(&mut self.corrected) {
+            count.settle_attachment(record, judged);
         }
         let Some(visit) = self.visits.values_mut().find(|visit| visit.records.contains(record)) else { return };
         let had_ballot = matches!(visit.progress(), Progress::Due | Progress::Given);

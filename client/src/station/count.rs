@@ -7,28 +7,33 @@
 //! Each step is saved in the station journal before it is shown, so a power cut loses at most the page being typed. A
 //! signed protocol is held here until the embargo has ended, because the ledger permanently refuses counts that arrive
 //! earlier.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `signing` | drafts, signs and sends the protocol |
+//! | `attachments` | the records that accompany it under rules version 4: its notice and its proofs |
+//! | `proofs` | drafts and sends those records |
+//! | `secrets` | the seed and, up to rules version 3, the part |
 
+mod attachments;
+mod proofs;
 mod secrets;
+mod signing;
+
+pub use attachments::ProofStatus;
 
 use super::book::{Day, Progress};
 use super::desk::Desk;
-use super::error::{DeskError, Reported};
+use super::error::DeskError;
 use super::meaning::{Meaning, meaning};
 use super::sheet::{Field, Figures, Sheet};
-use crate::author::{Draft, Share, check_protocol};
-use crate::counting::Part;
+use crate::author::{Draft, Share};
+use attachments::Attachment;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
-use std::io;
-use std::sync::PoisonError;
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::{Body as _, Form, FormLine, Protocol};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
-
-/// An extra delay after the embargo, because the nodes' clocks may differ from this machine's.
-const AFTER_EMBARGO_MS: u64 = 60_000;
 
 /// One person's figures.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -76,6 +81,9 @@ pub struct Count {
     /// The seal numbers on the packed ballots, as last entered. They are kept when a draft is discarded.
     #[n(9)]
     pub seals: Option<Vec<String>>,
+    /// The protocol's notice and proofs, oldest first. Includes the accepted proofs of the protocols that it corrects.
+    #[n(10)]
+    attachments: Option<Vec<Attachment>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -170,6 +178,7 @@ impl Count {
     fn unsigned(&mut self) {
         self.draft.clear();
         self.shares.clear();
+        self.attachments = self.accepted_proofs();
         (self.leaf, self.refusal) = (None, 0);
     }
 }
@@ -209,7 +218,7 @@ impl Desk {
         let typed = day.count.as_ref();
         let code = typed.filter(|count| !count.typed.is_empty()).map(|count| count.form.as_str()).or(form);
         let form = *forms.iter().find(|form| code == Some(form.code.as_str())).or_else(|| forms.first())?;
-        let home = self.station().constituency;
+        let home = self.definition().shown_constituency(self.unit().station);
         let admitted = day.visits.values().filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given));
         let handed_out = admitted.map(|visit| visit.constituency);
         let fields = typed.into_iter().flat_map(|count| &count.typed).flat_map(|typed| typed.figures.keys());
@@ -266,7 +275,9 @@ impl Desk {
     pub fn type_again(&self) -> Result<(), DeskError> {
         let again = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
-                *count = Count { corrects: count.corrects, explanation: count.explanation, ..Count::default() };
+                let attachments = count.accepted_proofs();
+                *count =
+                    Count { corrects: count.corrects, explanation: count.explanation, attachments, ..Count::default() };
             }
         };
         Ok(self.book().change(again)?)
@@ -294,7 +305,8 @@ impl Desk {
         self.keep_part()?;
         let correct = |day: &mut Day| {
             if let Some(count) = day.count.take_if(|count| count.is_recorded()) {
-                day.count = Some(Count { corrects: count.record(), explanation, ..Count::default() });
+                let attachments = count.accepted_proofs();
+                day.count = Some(Count { corrects: count.record(), explanation, attachments, ..Count::default() });
                 day.corrected = Some(count);
             }
         };
@@ -317,114 +329,6 @@ impl Desk {
         book.change(|day| day.count = day.corrected.take())?;
         self.refuse_protocol(None);
         Ok(())
-    }
-
-    /// Drafts the record for these members to sign. The first signer is its author. The openings of the hidden counts
-    /// are written to disk before the draft is stored.
-    ///
-    /// # Errors
-    /// [`DeskError::Author`] if a hard relation is violated.
-    pub fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
-        let (day, sheet) = (self.day(), self.sheet(None, &[]));
-        let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
-        if count.typed.len() < 2 || !count.open().is_empty() {
-            return Ok(());
-        }
-        // A stale page was resubmitted. A new draft would overwrite the openings of the protocol that is being sent.
-        if count.is_signed() && count.refusal == 0 {
-            return Ok(());
-        }
-        let unit = self.unit();
-        let definition = self.definition();
-        let holders = self.holders()?;
-        let seed = self.unit_seed(holders.is_some())?;
-        let papers_min = self.device().client().trust().election().cell_papers_min;
-        let made = sheet.protocol(&count.figures(), (unit, &seed, definition), papers_min);
-        let (mut protocol, openings) = made.map_err(io::Error::other)?;
-        (protocol.seals, protocol.explanation) = (seals.clone(), count.explanation);
-        check_protocol(sheet.form, &protocol)?;
-        let part = Part::of_protocol(*self.scribe().election(), unit, openings);
-        self.write_part(&part, holders.as_ref(), count.corrects.is_some())?;
-        self.resume_author(signers, false)?;
-        let draft = self.scribe().draft(Scope::Unit(unit), signers, &protocol)?;
-        let draft = match count.corrects {
-            Some(earlier) => draft.superseding(earlier)?,
-            None => draft,
-        };
-        self.refuse_protocol(None);
-        Ok(self.book().change(|day| {
-            if let Some(count) = &mut day.count {
-                count.unsigned();
-                count.draft = draft.bytes().to_vec();
-                count.seals = Some(seals);
-            }
-        })?)
-    }
-
-    /// Returns the reason, in English, why the nodes rejected the last signed protocol. It must then be signed again.
-    #[must_use]
-    pub fn protocol_refusal(&self) -> Option<String> {
-        self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn refuse_protocol(&self, reason: Option<String>) {
-        *self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner) = reason;
-    }
-
-    /// Adds one member's signature to the record that was `shown`. Does nothing if the draft has changed since.
-    ///
-    /// After the last signature the protocol is sent, provided that the embargo has ended. Returns `None` if it was not
-    /// sent.
-    ///
-    /// # Errors
-    /// [`DeskError::Author`] if the signer is not one of the record's signers.
-    pub async fn sign_protocol(&self, shown: &RecordId, signer: &dyn Signer) -> Result<Option<Reported>, DeskError> {
-        let draft = self.day().count.and_then(|count| count.to_sign());
-        let Some(draft) = draft.filter(|draft| draft.id() == *shown) else { return Ok(None) };
-        let Share { key, signature } = draft.share_with(signer)?;
-        self.book().change(|day| {
-            let count = day.count.as_mut().filter(|count| count.record() == Some(draft.id()));
-            if let Some(count) = count.filter(|count| count.shares.iter().all(|share| share.key != key)) {
-                count.shares.push(Signed { key, signature });
-            }
-        })?;
-        self.send_protocol().await
-    }
-
-    /// Returns the earliest time at which a signed protocol may be sent, in milliseconds since the Unix epoch.
-    #[must_use]
-    pub fn protocol_due_ms(&self) -> u64 {
-        self.device().client().trust().election().embargo_ms.saturating_add(AFTER_EMBARGO_MS)
-    }
-
-    /// Whether there is a signed protocol that has not been passed to the device yet.
-    pub(super) fn protocol_waits(&self) -> bool {
-        let count = self.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
-        count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
-    }
-
-    /// Sends the signed protocol once it is due.
-    pub(super) async fn send_protocol(&self) -> Result<Option<Reported>, DeskError> {
-        if !self.protocol_waits() || self.nodes_ms() < self.protocol_due_ms() {
-            return Ok(None);
-        }
-        let Some(submission) = self.day().count.and_then(|count| count.submission()) else { return Ok(None) };
-        let reported = self.hand_in(&submission).await?;
-        if let Reported::NotTaken(reason) = &reported {
-            self.book().change(|day| day.count.iter_mut().for_each(Count::unsigned))?;
-            self.refuse_protocol(Some(reason.clone()));
-        }
-        Ok(Some(reported))
-    }
-
-    /// Once a correction is in the ledger, replaces the earlier protocol's part with the correction's.
-    pub(super) fn keep_part(&self) -> io::Result<()> {
-        // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
-        let book = self.book();
-        if !book.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
-            return Ok(());
-        }
-        self.promote_next_part()
     }
 }
 

@@ -1,25 +1,22 @@
-//! The desk at which voters are identified. It handles one voter at a time, and saves each step before the next.
+//! One unit's desk: its state, its files and its clock.
 //!
-//! ```text
-//! online:   registry attests ─► journal: asked ─► device: stored, sent, judged ─► journal: ballot due ─► answer
-//! offline:  voter list has the voter ─► journal: asked ─► device: stored ─► journal: ballot due ─► answer
-//!           later: device delivers in order ─► journal: verdict applied, or a conflict for the commission
-//! ```
-//!
-//! A power cut between any two steps neither costs a voter their ballot nor gives them a second one. An unanswered
-//! identification is retried, and an admitted voter is shown as still being due a ballot.
+//! | module | purpose |
+//! |---|---|
+//! | `identify` | identifies voters, online and offline |
+//! | `reports` | signs the members' reports, and delivers stored records |
 
-use super::answer::Answer;
-use super::attestor::{Asking, Attested, Attestor};
-use super::book::{Book, Day, Progress, Report, Visit};
+mod identify;
+mod reports;
+
+use super::attestor::Attestor;
+use super::book::{Book, Day, Progress};
 use super::count::Count;
-use super::error::{DeskError, Reported};
-use super::handing::{Announced, Subject, ToSign};
-use super::numbers::Lane;
+use super::error::DeskError;
+use super::handing::Announced;
+use super::ledger_facts::LedgerFacts;
 use super::pack::StationPack;
-use crate::author::{IdentificationFacts, Mode, Scribe};
+use crate::author::Scribe;
 use crate::counting::OpeningKey;
-use crate::registry::{PersonalNumber, RegistryError};
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::io;
@@ -27,24 +24,20 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tamga_device::{DeliveryError, Device, DeviceClient, DeviceError, DeviceOptions, Outcome, Stage, Waiting};
+use tamga_device::{Device, DeviceClient, DeviceOptions, Waiting};
 use tamga_ledger::codec;
-use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::{KeyId, PublicKey, RecordId, RollLeaf, Tag};
-use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, IdentificationSecret, Phase, Station, StationPhase};
+use tamga_ledger::definition::{Definition, Visitors};
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, IdentificationSecret, Station};
 use tamga_ledger::promise::Judged;
 use tamga_ledger::receipt::VerifiedReceipt;
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::sign::{self, Signer};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
-use tokio::time::{sleep, timeout};
 
-/// How long the registry may take while a voter waits.
-const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
 /// The timeouts of a station's device. A voter is waiting, so after the deadline the connection counts as down.
 pub const PATIENCE: DeviceOptions = DeviceOptions {
     deadline: Duration::from_secs(10),
@@ -58,12 +51,8 @@ pub const PATIENCE: DeviceOptions = DeviceOptions {
 pub const RECEIPT_WITHIN: Duration = Duration::from_secs(30);
 /// The interval between attempts to deliver stored records.
 pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
-/// How often the ledger is checked for this unit's reports that were submitted from elsewhere.
-const READ_EVERY: Duration = Duration::from_secs(60);
 /// How far this machine's clock may differ from the nodes' before staff are warned.
 const CLOCKS_DIFFER_MS: u64 = 5 * 60_000;
-/// The maximum number of attempts to sign a report when its sequence number turns out to be used.
-const NUMBERS_TRIED: u32 = 3;
 
 /// The settings and dependencies for opening a desk.
 pub struct DeskPlan {
@@ -123,6 +112,8 @@ pub struct Desk {
     pub(super) read_to: AtomicU64,
     /// Whether the ledger has been read since the program started.
     pub(super) has_read: AtomicBool,
+    /// What this machine has read about the whole election: its holders and its legal acts.
+    pub(super) facts: Mutex<LedgerFacts>,
 }
 
 impl std::fmt::Debug for Desk {
@@ -167,6 +158,7 @@ impl Desk {
             protocol_refusal: Mutex::default(),
             read_to: AtomicU64::new(0),
             has_read: AtomicBool::new(false),
+            facts: Mutex::default(),
         })
     }
 
@@ -186,6 +178,16 @@ impl Desk {
     #[must_use]
     pub const fn definition(&self) -> &Definition {
         &self.definition
+    }
+
+    /// Whether the election has rules version 4 or later.
+    pub(super) fn has_rules_4(&self) -> bool {
+        self.device.client().trust().election().rules_version >= 4
+    }
+
+    /// Whether every station serves every voter, so that a visitor may belong to this station's own constituency.
+    pub(super) fn serves_everybody(&self) -> bool {
+        self.definition.choices().visitors == Visitors::Everybody
     }
 
     /// Returns when voting ends here, including any extension by a legal act, in milliseconds since the Unix epoch.
@@ -302,386 +304,8 @@ impl Desk {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Identifies a voter and says which ballot, if any, they are due. The previous voter is assumed to have received
-    /// their ballot, unless [`keep_ballot`](Self::keep_ballot) was called in between.
-    pub async fn identify(&self, number: &PersonalNumber, method: u8) -> Answer {
-        self.identify_subject(number, method).await.0
-    }
-
-    /// Like [`identify`](Self::identify), and also returns which voter the answer is about, if it is about one.
-    pub(super) async fn identify_subject(&self, number: &PersonalNumber, method: u8) -> (Answer, Option<Subject>) {
-        let mut in_hand = self.in_hand.lock().await;
-        match self.answer_next(&mut in_hand, number, method).await {
-            Ok((answer, voter)) => (answer, voter.map(|voter| Subject { voter, holds_ballot: in_hand.is_some() })),
-            Err(error) => (Answer::Disk(error.to_string()), None),
-        }
-    }
-
-    async fn answer_next(
-        &self,
-        in_hand: &mut Option<Announced>,
-        number: &PersonalNumber,
-        method: u8,
-    ) -> Result<(Answer, Option<RollLeaf>), DeskError> {
-        let at_ms = self.now_ms();
-        self.hand_out_late(*in_hand)?;
-        let (answer, voter) = self.answer(number, method).await?;
-        let Some(voter) = voter else { return Ok((answer, None)) };
-        if in_hand.is_none_or(|last| last.voter != voter) {
-            // A different voter is at the desk, so the previous one has their ballot.
-            self.mark(*in_hand, Progress::Due, Progress::Given)?;
-            *in_hand = answer.is_ballot().then_some(Announced { voter, at_ms });
-        }
-        Ok((answer, Some(voter)))
-    }
-
-    async fn answer(&self, number: &PersonalNumber, method: u8) -> Result<(Answer, Option<RollLeaf>), DeskError> {
-        let day = self.day();
-        if !day.is_open() {
-            return Ok((if day.is_closed() { Answer::Closed } else { Answer::NotOpen }, None));
-        }
-        if day.is_offline() {
-            // Verdicts may have arrived since the connection failed.
-            self.settle_judged()?;
-            return self.answer_alone(number, method, &self.day());
-        }
-        let Some(attestor) = &self.attestor else { return Ok((Answer::NoLine, None)) };
-        let asking = Asking { unit: self.unit, device: self.device_id(), method };
-        let attested = match timeout(REGISTRY_WITHIN, attestor.attest(number, asking)).await {
-            Ok(Ok(attested)) => attested,
-            Ok(Err(error @ (RegistryError::Refused | RegistryError::Revoked))) => {
-                return Ok((Answer::NotTaken(error.to_string()), None));
-            }
-            Ok(Err(_)) | Err(_) => return Ok((Answer::NoLine, None)),
-        };
-        let Some(attested) = attested else { return Ok((Answer::NotListed, None)) };
-        let voter = attested.voter.tag.roll_leaf();
-        let answer = match self.known(&voter).await? {
-            Some(answer) => answer,
-            None => {
-                let listed = self.pack.as_ref().and_then(|pack| pack.listed(number));
-                self.admit(attested.clone(), (&voter, listed), method).await?
-            }
-        };
-        if answer == Answer::Elsewhere && self.was_on_failed_machine(attested, method).await? {
-            let visit = self.day().visits.remove(&voter);
-            return Ok((visit.as_ref().and_then(answer_of).unwrap_or(answer), Some(voter)));
-        }
-        Ok((answer, Some(voter)))
-    }
-
-    /// Returns the answer for a voter whom this station has seen before, or `None` if a new identification is needed.
-    async fn known(&self, voter: &RollLeaf) -> Result<Option<Answer>, DeskError> {
-        let Some(visit) = self.day().visits.remove(voter) else { return Ok(None) };
-        // The connection or the power failed before the verdict arrived. Resending the record yields the same verdict.
-        if let (Progress::Asked, Some(record)) = (visit.progress(), visit.records.last())
-            && let Some(submission) = self.device.submission(record)?
-        {
-            return match self.ask(&submission).await? {
-                // An attestation is only valid for a few minutes.
-                Answer::Refused(Refusal::AttestationExpired) => Ok(None),
-                answer => Ok(Some(answer)),
-            };
-        }
-        Ok(answer_of(&visit))
-    }
-
-    async fn admit(
-        &self,
-        attested: Attested,
-        (voter, listed): (&RollLeaf, Option<[u8; 16]>),
-        method: u8,
-    ) -> Result<Answer, DeskError> {
-        let Attested { voter: entry, attestation } = attested;
-        let home = self.definition.station(entry.home_station);
-        let constituency = home.map_or(0, |home| home.constituency);
-        let remote = entry.home_station != self.unit.station;
-        if remote && constituency == self.station.constituency {
-            let title = home.map(|home| home.title.clone()).unwrap_or_default();
-            return Ok(Answer::OtherStation { station: entry.home_station, title });
-        }
-        let facts = self.facts(entry.tag, entry.home_station, method)?;
-        let facts = IdentificationFacts {
-            mode: if remote { Mode::Remote } else { Mode::Local },
-            attestation: Some(attestation),
-            ..facts
-        };
-        let submission = self.scribe.identification(&self.key, &facts)?;
-        self.begin((*voter, listed), submission.signed.id(), (constituency, remote), false)?;
-        self.ask(&submission).await
-    }
-
-    /// Identifies a voter offline. Only the station's own voters, on the offline voter list, can be admitted.
-    fn answer_alone(
-        &self,
-        number: &PersonalNumber,
-        method: u8,
-        day: &Day,
-    ) -> Result<(Answer, Option<RollLeaf>), DeskError> {
-        let Some(pack) = &self.pack else { return Ok((Answer::NoPack, None)) };
-        let Some(tag) = pack.find(number) else { return Ok((Answer::OnlyOwn, None)) };
-        let voter = tag.roll_leaf();
-        if let Some(answer) = day.visits.get(&voter).and_then(answer_of) {
-            return Ok((answer, Some(voter)));
-        }
-        let constituency = self.station.constituency;
-        // If the connection or the power failed after a record was stored but before the journal had its outcome, reuse
-        // that record. A second one would count the voter twice.
-        let asked = day.visits.get(&voter).filter(|visit| visit.progress() == Progress::Asked);
-        let kept = match asked.and_then(|visit| visit.records.last()) {
-            Some(record) => self.device.submission(record)?,
-            None => None,
-        };
-        let unanswered = kept.as_ref().filter(|kept| permission(kept).is_some()).map(|kept| kept.signed.id());
-        if kept.is_none() {
-            if day.identified_offline >= self.offline_max {
-                return Ok((Answer::OfflineLimit(self.offline_max), None));
-            }
-            let submission = self.fact(tag, method)?;
-            self.begin((voter, pack.listed(number)), submission.signed.id(), (constituency, false), true)?;
-            self.device.keep(&submission)?;
-        }
-        self.book().change(|day| {
-            if let Some(visit) = day.visits.get_mut(&voter) {
-                visit.progress = Progress::Due as u8;
-            }
-            if let Some(record) = unanswered {
-                day.unanswered.get_or_insert_default().push(record);
-            }
-        })?;
-        Ok((Answer::Ballot { constituency, remote: false }, Some(voter)))
-    }
-
-    /// Builds the record stating that one of the station's own voters was identified offline.
-    pub(super) fn fact(&self, tag: Tag, method: u8) -> Result<Submission, DeskError> {
-        Ok(self.scribe.identification(&self.key, &self.facts(tag, self.unit.station, method)?)?)
-    }
-
-    /// Returns the identification fields for a local voter, without an attestation.
-    fn facts(&self, tag: Tag, home_station: u32, method: u8) -> Result<IdentificationFacts, DeskError> {
-        // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
-        let device_counter = self.device.used_numbers(&self.device_id())?.identifications + 1;
-        let (unit, mode) = (self.unit, Mode::Local);
-        Ok(IdentificationFacts { unit, tag, home_station, method, mode, device_counter, attestation: None })
-    }
-
-    fn begin(
-        &self,
-        (voter, listed): (RollLeaf, Option<[u8; 16]>),
-        record: RecordId,
-        (constituency, remote): (u32, bool),
-        offline: bool,
-    ) -> Result<(), DeskError> {
-        let at_ms = self.clock.now_ms();
-        let progress = Progress::Asked as u8;
-        let visit = Visit { at_ms, constituency, remote, records: Vec::new(), leaves: Vec::new(), progress, listed };
-        Ok(self.book().change(|day| {
-            let visit = day.visits.entry(voter).or_insert(visit);
-            visit.records.push(record);
-            visit.progress = progress;
-            day.identified_offline += u32::from(offline);
-        })?)
-    }
-
-    /// Stores and sends an identification, and converts the verdict into an answer.
-    async fn ask(&self, submission: &Submission) -> Result<Answer, DeskError> {
-        let record = submission.signed.id();
-        let answered = match self.device.submit_for_verdict(submission).await {
-            Ok(answered) => answered,
-            Err(DeliveryError::Nodes(DeviceError::Deadline { .. })) => return Ok(Answer::NoAnswer),
-            Err(error) => return Err(error.into()),
-        };
-        match answered.outcome {
-            Outcome::Promised { promise, .. } => {
-                let Some(judged) = promise.judged else { return Ok(Answer::NoAnswer) };
-                self.settle(&record, &judged)?;
-                let visit = self.day().visits.into_values().find(|visit| visit.records.contains(&record));
-                Ok(match (judged.verdict, visit) {
-                    (Verdict::Accepted(_), Some(visit)) => {
-                        Answer::Ballot { constituency: visit.constituency, remote: visit.remote }
-                    }
-                    (Verdict::Refused(Refusal::AlreadyAdmitted), _) => Answer::Elsewhere,
-                    (Verdict::Refused(refusal), _) => Answer::Refused(refusal),
-                    (Verdict::Accepted(_), None) => Answer::NoAnswer,
-                })
-            }
-            Outcome::Refused { refusal, .. } => {
-                // The record is not in the ledger, so discard it and tell the voter.
-                self.device.withdraw(&record)?;
-                Ok(Answer::NotTaken(refusal.text))
-            }
-        }
-    }
-
     fn settle(&self, record: &RecordId, judged: &Judged) -> io::Result<()> {
         self.book().change(|day| day.settle(record, judged))
-    }
-
-    /// Signs a report with the members' keys and sends it. The first member is its author.
-    ///
-    /// # Errors
-    /// [`DeskError`] if the report cannot be drafted, signed or saved.
-    pub async fn report(&self, members: &[&dyn Signer], phase: &StationPhase) -> Result<Reported, DeskError> {
-        if [Phase::OfflineEnd as u8, Phase::Close as u8].contains(&phase.phase) && self.day().is_offline() {
-            // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
-            // answer, they do come after it.
-            let _ = self.hear_unanswered().await;
-        }
-        self.sign(members, ToSign::Phase(phase)).await
-    }
-
-    /// Signs and sends a members' report, retrying with a new sequence number if the first is already used.
-    pub(super) async fn sign(&self, members: &[&dyn Signer], what: ToSign<'_>) -> Result<Reported, DeskError> {
-        let mut tried = 1;
-        loop {
-            let (record, reported) = self.sign_once(members, what).await?;
-            let taken = matches!(reported, Reported::Refused(Refusal::SequenceUsed | Refusal::SequenceTooOld));
-            if taken || matches!(reported, Reported::NotTaken(_)) {
-                self.book().change(|day| day.reports.retain(|report| report.record != record))?;
-            }
-            if !taken || tried == NUMBERS_TRIED {
-                return Ok(reported);
-            }
-            // The author has since signed on the command line or on another machine. If the ledger cannot be read, try
-            // the next number anyway.
-            let _ = self.catch_up().await;
-            tried += 1;
-        }
-    }
-
-    async fn sign_once(&self, members: &[&dyn Signer], what: ToSign<'_>) -> Result<(RecordId, Reported), DeskError> {
-        let keys: Vec<PublicKey> = members.iter().map(|member| member.public_key()).collect();
-        let takes_over = match what {
-            ToSign::Phase(phase) => phase.phase == Phase::Replace as u8 && phase.list_total > 0,
-            ToSign::Left(_) => false,
-        };
-        self.resume_author(&keys, takes_over)?;
-        let scope = Scope::Unit(self.unit);
-        let (draft, phase, about) = match what {
-            ToSign::Phase(phase) => (self.scribe.draft(scope, &keys, phase)?, phase.phase, None),
-            ToSign::Left(left) => (self.scribe.draft(scope, &keys, left)?, 0, Some(left.target)),
-        };
-        let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
-        let submission = draft.merge(&shares)?;
-        let (record, at_ms) = (submission.signed.id(), self.clock.now_ms());
-        self.device.keep(&submission)?;
-        let report = Report { record, phase, at_ms, leaf: None, refusal: 0, elsewhere: None, about, named: None };
-        self.book().change(|day| match what {
-            ToSign::Phase(phase) => day.report(report, phase),
-            ToSign::Left(_) => day.reports.push(report),
-        })?;
-        if self.day().is_offline() {
-            // The members have declared this machine offline, so do not wait for the nodes.
-            return Ok((record, Reported::Kept));
-        }
-        Ok((record, self.hand_in(&submission).await?))
-    }
-
-    /// Advances the author's sequence number to one that is not used elsewhere. Members also sign on other machines and
-    /// on the command line.
-    pub(super) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
-        if let Some(author) = signers.first().map(PublicKey::id) {
-            let day = self.day();
-            let (takes_over, numbers) = (takes_over || day.before.is_some(), day.numbers.unwrap_or_default());
-            let published = numbers.get(&author).copied().unwrap_or(0);
-            let used = self.device.used_numbers(&author)?.sequence.max(self.scribe.last_used(&author)).max(published);
-            let (unit, device, opens_ms) = (self.unit.unit, self.device_id(), self.station.opens_ms);
-            let lane = Lane { unit, takes_over, device, opens_ms };
-            self.scribe.resume(author, lane.next(used, self.clock.now_ms()).saturating_sub(1));
-        }
-        Ok(())
-    }
-
-    /// Stores and sends a record that members have signed, and applies the verdict to the journal.
-    pub(super) async fn hand_in(&self, submission: &Submission) -> Result<Reported, DeskError> {
-        let record = submission.signed.id();
-        let answered = match self.device.submit_for_verdict(submission).await {
-            Ok(answered) => answered,
-            Err(DeliveryError::Nodes(_)) => return Ok(Reported::Kept),
-            Err(error) => return Err(error.into()),
-        };
-        self.settle_judged()?;
-        match answered.outcome {
-            Outcome::Promised { promise, .. } => {
-                let Some(judged) = promise.judged else { return Ok(Reported::Kept) };
-                // The members have only just signed the record, so its ledger time is the current time.
-                self.ahead_ms.store(self.now_ms().saturating_sub(judged.time_ms), Ordering::Relaxed);
-                self.settle(&record, &judged)?;
-                Ok(match judged.verdict {
-                    Verdict::Accepted(flags) => Reported::Recorded(flags.iter().map(|flag| flag.code).collect()),
-                    Verdict::Refused(refusal) => Reported::Refused(refusal),
-                })
-            }
-            Outcome::Refused { refusal, .. } => {
-                self.device.withdraw(&record)?;
-                if refusal.code == Refusal::Embargo.slug() {
-                    // This machine's clock is fast, and by the nodes' the embargo has not ended. Keep the record for
-                    // later.
-                    self.ahead_ms.store(self.now_ms().saturating_sub(refusal.time_ms), Ordering::Relaxed);
-                    return Ok(Reported::Kept);
-                }
-                Ok(Reported::NotTaken(refusal.text))
-            }
-        }
-    }
-
-    /// Applies to the journal the verdicts of records that still await receipts, such as those stored while offline.
-    fn settle_judged(&self) -> io::Result<()> {
-        let stages = self.device.stages();
-        self.book().change(|day| {
-            for Waiting { record, stage } in &stages {
-                if let Stage::Judged(judged) = stage {
-                    day.settle(record, judged);
-                }
-            }
-        })
-    }
-
-    /// Makes one attempt to deliver the stored records, and applies their verdicts to the journal.
-    ///
-    /// # Errors
-    /// [`DeskError::Device`] if the nodes cannot be reached.
-    pub async fn deliver(&self) -> Result<(), DeskError> {
-        if let Ok(in_hand) = self.in_hand.try_lock() {
-            // The day's last voter has no successor to confirm their ballot. A disk error shows up at the next
-            // identification.
-            let _ = self.hand_out_late(*in_hand);
-        }
-        self.send_protocol().await?;
-        self.keep_part()?;
-        // Do this before the device discards refused records.
-        self.hear_unanswered().await?;
-        let mut failed = None;
-        let told = |delivered: &tamga_device::Delivered| {
-            self.hear(&delivered.receipt.receipt);
-            let record = delivered.receipt.receipt.record_id();
-            if let Err(error) = self.book().change(|day| day.settle_for_good(&record, &delivered.judged)) {
-                failed.get_or_insert(error);
-            }
-        };
-        self.device.deliver(RECEIPT_WITHIN, told).await?;
-        failed.map_or(Ok(()), |error| Err(error.into()))
-    }
-
-    /// Delivers records until the program ends, and periodically reads the reports that were submitted from elsewhere.
-    pub async fn keep_delivering(&self) {
-        let mut read: Option<Instant> = None;
-        loop {
-            // Errors are ignored: while offline, the page shows what is waiting.
-            let delivered = self.deliver().await.is_ok();
-            let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
-            if delivered && due && self.catch_up().await.is_ok() {
-                read = Some(Instant::now());
-            }
-            sleep(DELIVER_EVERY).await;
-        }
-    }
-
-    /// Returns the number of records that no node has accepted yet. This includes a signed protocol that is waiting for
-    /// the embargo to end or was rejected.
-    #[must_use]
-    pub fn not_sent(&self) -> usize {
-        self.device.not_sent() + usize::from(self.protocol_waits() || self.protocol_refusal().is_some())
     }
 }
 
@@ -689,16 +313,4 @@ impl Desk {
 pub(super) fn permission(identification: &Submission) -> Option<IdentificationSecret> {
     let secret = codec::decode::<IdentificationSecret>(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
     Some(secret).filter(|secret| !secret.attestation.is_empty())
-}
-
-/// Returns the answer that follows from an earlier visit, or `None` if the ledger must be asked again.
-fn answer_of(visit: &Visit) -> Option<Answer> {
-    let Visit { at_ms, constituency, .. } = *visit;
-    match visit.progress() {
-        Progress::Due => Some(Answer::StillDue { at_ms, constituency }),
-        Progress::Given => Some(Answer::HadBallot { at_ms }),
-        Progress::Refused if visit.was_elsewhere() => Some(Answer::Elsewhere),
-        Progress::Refused if visit.was_on_failed_machine() => Some(Answer::SeePaperList { constituency }),
-        Progress::Asked | Progress::Refused => None,
-    }
 }

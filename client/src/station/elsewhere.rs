@@ -52,6 +52,7 @@ struct Unit {
     unit: UnitId,
     identified_local: u32,
     identified_remote: u32,
+    batches_complete: Option<bool>,
 }
 
 impl Desk {
@@ -62,6 +63,9 @@ impl Desk {
     /// [`DeskError::Device`] if the station is offline.
     pub async fn catch_up(&self) -> Result<(), DeskError> {
         let station = self.unit().station;
+        if self.has_rules_4() {
+            self.read_facts().await?;
+        }
         loop {
             let from = self.read_to.load(Ordering::Relaxed);
             let address = format!("/api/v1/stations/{station}/records?from={from}");
@@ -91,6 +95,16 @@ impl Desk {
         }
         self.has_read.store(true, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Returns whether a node says that the scanner's last batch is missing. Returns `false` if no node answers.
+    pub(super) async fn lacks_last_batch(&self) -> bool {
+        if self.day().is_offline() {
+            return false;
+        }
+        let address = format!("/api/v1/stations/{}", self.unit().station);
+        let Ok(StationView { units, .. }) = self.read(&address).await else { return false };
+        units.iter().any(|one| one.unit == self.unit() && one.batches_complete == Some(false))
     }
 
     /// Corrects the number of voters admitted in this unit so far, as own and other constituencies. Members use this on
@@ -136,7 +150,7 @@ impl Desk {
         self.has_read.load(Ordering::Relaxed)
     }
 
-    async fn read<T: for<'a> Deserialize<'a>>(&self, address: &str) -> Result<T, DeskError> {
+    pub(super) async fn read<T: for<'a> Deserialize<'a>>(&self, address: &str) -> Result<T, DeskError> {
         let client = self.device().client();
         let body = client.document(address).await.map_err(tamga_device::DeliveryError::from)?;
         let unreadable = |_| tamga_device::DeliveryError::from(DeviceError::Closed);
@@ -160,6 +174,12 @@ impl Day {
             && let Ok(LegalAct { effect: ActEffect::Extend { until_ms }, .. }) = LegalAct::from_bytes(&parsed.body)
         {
             self.extended_ms = self.extended_ms.max(Some(until_ms));
+        }
+        if entry.verdict.is_accepted() {
+            self.learn_setup(record, &parsed, entry.time_ms, leaf, unit.station);
+            for count in self.count.iter_mut().chain(&mut self.corrected) {
+                count.learn_complaint(&parsed);
+            }
         }
         let here = parsed.scope == Scope::Unit(unit) && entry.verdict.is_accepted();
         if !here || self.reports.iter().any(|report| report.record == record) {

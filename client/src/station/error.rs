@@ -22,6 +22,9 @@ pub enum DeskError {
     /// The record could not be built.
     #[error(transparent)]
     Author(#[from] AuthorError),
+    /// Hidden counts cannot be proven, because the holders are not known yet.
+    #[error("this machine has not read the holders from the ledger yet: restore the connection and try again")]
+    HoldersUnknown,
 }
 
 /// The outcome of submitting a report.

@@ -8,7 +8,8 @@ use super::book::Progress;
 use super::desk::Desk;
 use super::error::{DeskError, Reported};
 use tamga_ledger::ids::{RecordId, RollLeaf};
-use tamga_ledger::kinds::{IdentificationVoid, StationPhase, VoidedBallot};
+use tamga_ledger::kinds::{IdentificationVoid, Setup, StationPhase, VoidedBallot};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
 
@@ -19,6 +20,8 @@ pub(super) enum ToSign<'a> {
     Phase(&'a StationPhase),
     /// An admitted voter has left without a ballot.
     Left(&'a IdentificationVoid),
+    /// This unit's scanner has failed, or one of the station's mobile boxes was not used.
+    Setup(UnitId, Setup),
 }
 
 /// The voter whose ballot was announced last. It counts as handed out when the next voter arrives, and can be withdrawn

@@ -21,6 +21,8 @@
 //! | `handing` | tracks who has received a ballot, and who left without one |
 //! | `unanswered` | identifications that were in flight when the connection failed |
 //! | `elsewhere` | reads the unit's records that were not signed on this machine |
+//! | `ledger_facts` | reads the holders and the legal acts (rules version 4) |
+//! | `setup` | units without a scanner, failed scanners and unused mobile boxes (rules version 4) |
 //! | `numbers` | lets a station's machines choose sequence numbers without coordinating |
 //! | `meaning` | recognises the form lines that the station can fill in itself |
 //! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
@@ -39,12 +41,14 @@ mod desk;
 mod elsewhere;
 mod error;
 mod handing;
+mod ledger_facts;
 mod ledger_keys;
 pub mod line;
 mod meaning;
 mod numbers;
 mod pack;
 pub mod pages;
+mod setup;
 mod sheet;
 mod signed_pack;
 mod unanswered;
@@ -55,7 +59,7 @@ pub use answer::Answer;
 pub use attestor::{Asking, Attested, Attesting, Attestor, LocalRegistry};
 pub use book::{Conflict, Day, Elsewhere, Progress, Report, Visit};
 pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
-pub use count::{Count, Typed};
+pub use count::{Count, ProofStatus, Typed};
 pub use desk::{DELIVER_EVERY, Desk, DeskPlan, Listed, PATIENCE, RECEIPT_WITHIN};
 pub use error::{DeskError, Reported};
 pub use ledger_keys::{RevokedKeys, is_registry_key};

@@ -1,15 +1,13 @@
 //! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
 
 use super::meaning::meaning;
-use crate::counting::{CountingError, CountsByConstituency, Opening, UnitSeed, commit_cells, protocol_number};
+use crate::counting::CountsByConstituency;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
-use tamga_ledger::definition::Definition;
 use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::judge::Disclosure;
-use tamga_ledger::kinds::{Constituency, Form, FormLine, LineValue, Protocol, ProtocolBasis, Relation, Term};
-use tamga_ledger::record::UnitId;
+use tamga_ledger::kinds::{Cell, Constituency, Form, FormLine, LineValue, Protocol, ProtocolBasis, Relation, Term};
 use tamga_words::{Language, say};
 
 /// A field of the paper: a line of the form, or a position on the ballot of a constituency.
@@ -32,10 +30,18 @@ pub type Figures = BTreeMap<Field, u32>;
 pub struct Sheet<'a> {
     /// The form, with its lines and relations.
     pub form: &'a Form,
-    /// The station's own constituency, if it has one.
+    /// The constituency whose counts the station shows, if there is one.
     pub own: Option<&'a Constituency>,
     /// The other constituencies whose ballots were in the boxes.
     pub others: Vec<&'a Constituency>,
+}
+
+/// A unit's votes, divided by whether its protocol may show them.
+pub(super) struct DividedVotes {
+    /// The constituency whose counts are shown, and those counts.
+    pub(super) shown: Option<(u32, Vec<u64>)>,
+    /// The counts of the hidden cells that have ballots.
+    pub(super) hidden: CountsByConstituency,
 }
 
 /// A relation that does not hold.
@@ -103,38 +109,34 @@ impl<'a> Sheet<'a> {
         self.form.relations.iter().filter_map(broken).collect()
     }
 
-    /// Builds the record's body and the openings of its hidden counts.
+    /// Divides the votes into those that the protocol shows and those that it hides.
     ///
     /// Other constituencies' counts are always hidden. The unit's own are hidden if there are so few ballots that they
-    /// would reveal votes, and lines that would reveal the same are then set to 0.
-    ///
-    /// # Errors
-    /// [`CountingError`] if the hidden counts cannot be committed.
-    pub(super) fn protocol(
-        &self,
-        figures: &Figures,
-        (unit, seed, definition): (UnitId, &UnitSeed, &Definition),
-        papers_min: u32,
-    ) -> Result<(Protocol, Vec<Opening>), CountingError> {
+    /// would reveal votes.
+    pub(super) fn divide_votes(&self, figures: &Figures, ballots_min: u32) -> DividedVotes {
         let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
         let counts = |one: &Constituency| fields_of(one.number, one.positions()).map(figure).collect::<Vec<u64>>();
         let mut hidden: CountsByConstituency = self.others.iter().map(|one| (one.number, counts(one))).collect();
         let mut shown = self.own.map(|own| (own.number, counts(own)));
-        if let Some((own, few)) = shown.take_if(|(_, counts)| counts.iter().sum::<u64>() < u64::from(papers_min)) {
+        if let Some((own, few)) = shown.take_if(|(_, counts)| counts.iter().sum::<u64>() < u64::from(ballots_min)) {
             hidden.insert(own, few);
         }
         hidden.retain(|_, counts| counts.iter().any(|count| *count > 0));
-        let basis = ProtocolBasis::Hand;
-        let number = protocol_number(unit, basis, &hidden);
-        let (cells, openings) = commit_cells(seed, number, definition, &hidden, shown.as_ref().map(|(own, _)| *own))?;
+        DividedVotes { shown, hidden }
+    }
+
+    /// Builds the record's body. If it shows no counts, the lines that would reveal them are set to 0.
+    pub(super) fn protocol(&self, figures: &Figures, votes: DividedVotes, cells: Vec<Cell>) -> Protocol {
+        let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
+        let shown = votes.shown;
         let line = |(line, field): (&FormLine, Field)| {
             let value = if shown.is_none() && line.discloses == 1 { 0 } else { figure(field) };
             LineValue { code: line.code.clone(), value }
         };
-        let protocol = Protocol {
+        Protocol {
             form: self.form.code.clone(),
             form_version: self.form.version,
-            basis: basis as u8,
+            basis: ProtocolBasis::Hand as u8,
             lines: self.form.lines.iter().zip(fields_of(0, self.form.lines.len())).map(line).collect(),
             counts: shown.map(|(_, counts)| counts).unwrap_or_default(),
             cells,
@@ -144,8 +146,7 @@ impl<'a> Sheet<'a> {
             explanation: 0,
             scan: Maybe(None),
             closing_salt: Maybe(None),
-        };
-        Ok((protocol, openings))
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 //! | the seed | `unit.seed` | `unit.seed.encrypted`, for the device's key |
 //! | the part | `unit.hand` | `unit.hand.sealed`, for two of the three holders |
 //!
+//! Under rules version 4 there is no part, and the seed is always encrypted.
+//!
 //! A correction's part has the suffix `.next` until the ledger accepts the correction, because members may give it up.
 
 use crate::counting::{ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, seal_to};

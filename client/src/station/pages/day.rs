@@ -2,7 +2,8 @@
 
 use super::Site;
 use super::frame::{code_of, language, page};
-use super::reports::{Fields, became, correcting, due, figure, name, sign};
+use super::reports::{Fields, became, correcting, due, figure, name, sign, visitors_label};
+use super::setup;
 use crate::author::time_in_words;
 use crate::station::{Conflict, Day, Report, Reported, hour};
 use axum::extract::{Path, State};
@@ -24,6 +25,7 @@ pub(super) fn routes() -> Router<Arc<Site>> {
         .route("/{language}/day", get(show).post(report))
         .route("/{language}/day/admitted", post(admitted))
         .route("/{language}/day/ballot", post(has_ballot))
+        .route("/{language}/day/setup", post(report_setup))
 }
 
 async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
@@ -81,7 +83,7 @@ fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool
                 (language.say("There is no line yet: whether this unit was opened with commands or on another machine is not known."))
             }
         }
-        (balance(&day, language))
+        (balance(site, &day, language))
         @if day.before.is_some() && !day.is_closed() { (correcting(site, &day, language)) }
         @for conflict in &day.conflicts { p.conflict { (in_words(conflict, language)) } }
         @for reason in refusals(site.desk().waiting()).into_iter().chain(site.desk().protocol_refusal()) {
@@ -95,6 +97,7 @@ fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool
         }
         @if !day.reports.is_empty() { (reports(&day, language)) }
         @if !day.is_closed() || site.desk().can_reopen() { (due(site, &day, language, typed)) }
+        @if day.is_closed() { (setup::form_after_closing(site, language)) }
     }
 }
 
@@ -125,13 +128,13 @@ fn elsewhere(day: &Day, language: Language) -> Option<String> {
 }
 
 /// Renders the running balance, which the ballot boxes and the printer should match.
-fn balance(day: &Day, language: Language) -> Markup {
+fn balance(site: &Site, day: &Day, language: Language) -> Markup {
     let ([own, other], due, left) = (day.admitted(), day.due(), day.without_ballot().iter().sum::<u32>());
     let handed_out = (own + other).saturating_sub(left).saturating_sub(u32::try_from(due.len()).unwrap_or(u32::MAX));
     html! {
         table {
             tr { td { (language.say("Voters of this station admitted")) } td.n { (own) } }
-            tr { td { (language.say("Voters of other constituencies admitted")) } td.n { (other) } }
+            tr { td { (visitors_label(site, language)) } td.n { (other) } }
             tr { td { (language.say("Ballots handed out")) } td.n { (handed_out) } }
             tr { td { (language.say("Ballots still due")) } td.n { (due.len()) } }
             @if left > 0 { tr { td { (language.say("Voters who left without a ballot")) } td.n { (left) } } }
@@ -181,9 +184,10 @@ fn reports(day: &Day, language: Language) -> Markup {
                 tr {
                     td { (hour(report.at_ms)) }
                     td {
-                        @match Phase::from_number(report.phase) {
-                            Some(phase) => (name(phase, language)),
-                            None => (language.say("A voter left without a ballot")),
+                        @match (Phase::from_number(report.phase), report.setup()) {
+                            (Some(phase), _) => (name(phase, language)),
+                            (None, Some((unit, fact))) => (setup::title(unit, fact, language)),
+                            (None, None) => (language.say("A voter left without a ballot")),
                         }
                     }
                     td {
@@ -216,7 +220,12 @@ async fn admitted(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(
     written(&site, language, counted.and_then(corrected))
 }
 
-/// Responds to an unsigned correction: redirects on success, or shows the page with the error.
+async fn report_setup(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    written(&site, language, setup::sign_form(&site, &fields, language).await)
+}
+
+/// Responds to a form that is not a phase report: redirects on success, or shows the page with the error.
 fn written(site: &Site, language: Language, said: Result<(), String>) -> Response {
     match said {
         Ok(()) => Redirect::to(&format!("/{}/day", code_of(language))).into_response(),

@@ -61,7 +61,7 @@ async fn identify(State(site): State<Arc<Site>>, Json(mut asked): Json<Identify>
     let LoggedAnswer { id, answer, .. } =
         site.identify(&asked.personal_number, asked.method as u8, Asker::Device).await;
     asked.personal_number.zeroize();
-    let text = |language: Language| [answer.headline(language), answer.reason(language)];
+    let text = |language: Language| answer.text_at(site.desk(), language);
     let text = Texts { ky: text(Language::Ky), ru: text(Language::Ru), en: text(Language::En) };
     let (name, ballot, constituency) = (answer.name(), answer.is_ballot(), answer.constituency());
     Json(Identified { id, answer: name, ballot, constituency, text }).into_response()

@@ -81,7 +81,7 @@ async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(fie
         }
         div id="previous" {
             @match &logged {
-                Some(logged) => (render_answer(logged, is_current, language)),
+                Some(logged) => (render_answer(&site, logged, is_current, language)),
                 None if id.is_empty() => {}
                 None => (out_of_date(language)),
             }
@@ -91,8 +91,9 @@ async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(fie
     page(&site, language, &query(&id), &main)
 }
 
-fn render_answer(logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
+fn render_answer(site: &Site, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
     let answer = &logged.answer;
+    let [headline, reason] = answer.text_at(site.desk(), language);
     html! {
         @match logged.state {
             BallotState::Superseded => (out_of_date(language)),
@@ -104,14 +105,14 @@ fn render_answer(logged: &LoggedAnswer, is_current: bool, language: Language) ->
             }
             BallotState::HandedOut if answer.is_ballot() => {
                 (label(logged, language))
-                p role="status" { (say!(language, "{ballot}: handed out.", ballot = answer.headline(language))) }
+                p role="status" { (say!(language, "{ballot}: handed out.", ballot = headline)) }
             }
             BallotState::Unconfirmed | BallotState::HandedOut => {
                 section.answer.good[answer.is_ballot() && is_current].neutral[!is_current]
                     role="status" data-answer=(answer.name()) {
                     (label(logged, language))
-                    h1 { (answer.headline(language)) }
-                    p { (answer.reason(language)) }
+                    h1 { (headline) }
+                    p { (reason) }
                 }
                 @if !is_current {
                     p.waits { (language.say("This is an earlier answer. Another number has been entered since.")) }

@@ -9,6 +9,8 @@
 //! | `day` | the current state of the unit's day |
 //! | `reports` | the reports that members can sign next, from opening to closing |
 //! | `protocol` | the hand count: entered twice, signed and printed |
+//! | `proofs` | the proofs of the protocol's hidden counts |
+//! | `setup` | a failed scanner and unused mobile boxes |
 //! | `paper` | printable lists and forms, in case the machines fail |
 //! | `members` | signing with the members' own key files and passphrases |
 //! | `device` | the local API for identification devices |
@@ -23,8 +25,10 @@ mod guard;
 mod identify;
 mod members;
 mod paper;
+mod proofs;
 mod protocol;
 mod reports;
+mod setup;
 
 pub use members::Member;
 

@@ -67,7 +67,7 @@ async fn voters(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Resp
             (heading(&site, language, language.say("The voters' list, with who was admitted")))
             table {
                 tr { td { (language.say("Voters of this station admitted")) } td.n { (own) } }
-                tr { td { (language.say("Voters of other constituencies admitted")) } td.n { (other) } }
+                tr { td { (super::reports::visitors_label(&site, language)) } td.n { (other) } }
             }
             @if listed.is_empty() {
                 p.notice.bad {

@@ -3,7 +3,7 @@
 
 use super::Site;
 use super::frame::{code_of, language, page};
-use super::members;
+use super::{members, proofs};
 use crate::author::time_in_words;
 use crate::station::{Count, DeskError, Field, Figures, Reported, Sheet, Typed};
 use axum::extract::{Path, Query, State};
@@ -397,6 +397,7 @@ fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) ->
             @if count.leaf.is_none() {
                 p { (language.say("If a figure is wrong, correct it here once the protocol is in the ledger.")) }
             }
+            (proofs::section(site, language, count))
         }
         @if count.is_recorded() {
             (correcting(language))
@@ -477,6 +478,7 @@ async fn act(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(field
         "settle" => settled(&site, &fields, language),
         "draft" => drafted(&site, &fields, language),
         "sign" => signed(&site, &fields, language).await,
+        "prove" => proofs::sign_form(&site, &fields, language).await.map(|()| None),
         "signers" => site.desk().choose_signers().map(|()| None).map_err(|error| fault(&error, language)),
         "keep" => site.desk().keep_protocol().map(|()| None).map_err(|error| fault(&error, language)),
         "again" => site.desk().type_again().map(|()| None).map_err(|error| fault(&error, language)),

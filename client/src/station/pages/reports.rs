@@ -2,7 +2,7 @@
 
 use super::Site;
 use super::frame::code_of;
-use super::members;
+use super::{members, setup};
 use crate::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
 use crate::station::{Day, Reported, hour};
 use maud::{Markup, html};
@@ -45,8 +45,11 @@ impl Figure {
         }
     }
 
-    const fn text(self, language: Language) -> &'static str {
+    fn text(self, site: &Site, language: Language) -> &'static str {
+        let by_station = site.desk().serves_everybody();
         match self {
+            Self::PrintedOwn if by_station => language.say("Ballots printed for this station's voters"),
+            Self::PrintedOther if by_station => language.say("Ballots printed for voters of other stations"),
             Self::PrintedOwn => language.say("Ballots printed, own constituency"),
             Self::PrintedOther => language.say("Ballots printed, other constituencies"),
             Self::Spoiled => language.say("Ballots spoiled and replaced"),
@@ -70,6 +73,14 @@ pub(super) const fn name(phase: Phase, language: Language) -> &'static str {
         Phase::BoxOut => language.say("The mobile box leaves"),
         Phase::BoxIn => language.say("The mobile box is back"),
         Phase::Replace => language.say("Replacement"),
+    }
+}
+
+/// Returns the label for the number of admitted voters who are on another station's roll.
+pub(super) fn visitors_label(site: &Site, language: Language) -> &'static str {
+    match site.desk().serves_everybody() {
+        true => language.say("Voters of other stations admitted"),
+        false => language.say("Voters of other constituencies admitted"),
     }
 }
 
@@ -99,10 +110,12 @@ impl ReportForm<'_> {
     }
 
     fn figures(&self) -> Markup {
+        let has_scanner = self.site.desk().has_scanner();
+        let figures = Figure::ALL.into_iter().filter(|figure| has_scanner || !matches!(figure, Figure::Scanned));
         html! {
             div.figures {
-                @for figure in Figure::ALL {
-                    div { (self.field(figure.field(), figure.text(self.language), None, true)) }
+                @for figure in figures {
+                    div { (self.field(figure.field(), figure.text(self.site, self.language), None, true)) }
                 }
             }
         }
@@ -198,7 +211,10 @@ pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) ->
 }
 
 fn opening(sheet: &ReportForm<'_>) -> Markup {
-    let (language, listed) = (sheet.language, sheet.site.desk().listed().map(|listed| listed.to_string()));
+    let language = sheet.language;
+    let desk = sheet.site.desk();
+    // Stations abroad and stations for remote voting have no roll.
+    let listed = desk.listed().or((desk.station().constituency == 0).then_some(0)).map(|listed| listed.to_string());
     sheet.form(
         language.say("Open the unit"),
         &html! {
@@ -251,7 +267,7 @@ fn admitted(sheet: &ReportForm<'_>, day: &Day, said: Option<[u32; 2]>) -> Markup
             }
         }
         (sheet.field("own", language.say("Voters of this station admitted"), own, true))
-        (sheet.field("other", language.say("Voters of other constituencies admitted"), other, true))
+        (sheet.field("other", visitors_label(sheet.site, language), other, true))
     }
 }
 
@@ -302,6 +318,7 @@ fn closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
             @if day.is_box_out() { p.waits { (language.say("The mobile box is not back yet.")) } }
             (leaving(sheet, day))
             (sheet.figures())
+            (setup::questions(sheet.site, language, sheet.typed))
             (different(sheet))
             @if early(sheet.site) {
                 (anyway(sheet, "early", language.say("The hour has not come. Close all the same.")))
@@ -352,6 +369,9 @@ pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Re
     if let Some(numbers) = named_otherwise(kind, &body, &day).filter(|_| !fields.contains_key("different")) {
         return Err(say!(language, "Named before: {numbers}. Nothing was signed. Look at the numbers again.", numbers));
     }
+    if kind == Phase::Close && can_follow(kind, &day) {
+        setup::check_last_batch(site, fields, language).await?;
+    }
     let keys = members::unlock(site, fields, language)?;
     let body = if kind == Phase::Open { StationPhase { roles: roles(&keys), ..body } } else { body };
     // If the nodes are slow, people press the button again while the first report is still in flight.
@@ -364,6 +384,9 @@ pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Re
         return Err(language.say("Not possible without a line").to_owned());
     }
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    if kind == Phase::Close {
+        setup::sign_answers(site, fields, &signers, language).await?;
+    }
     for (identification, ballot) in left {
         // If the ledger refuses this record, the list of reports shows it.
         let signed = site.desk().left_without_ballot(&signers, &identification, ballot).await;
@@ -506,7 +529,7 @@ fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language
             printed_own: figure(Figure::PrintedOwn.field())?,
             printed_other: figure(Figure::PrintedOther.field())?,
             spoiled: figure(Figure::Spoiled.field())?,
-            scanned: figure(Figure::Scanned.field())?,
+            scanned: if site.desk().has_scanner() { figure(Figure::Scanned.field())? } else { 0 },
         })
     };
     let pack = site.desk().listed().and_then(|listed| u32::try_from(listed).ok());
