@@ -9,7 +9,9 @@ use crate::failure::{Done, Failure, failed, said};
 use crate::governance::digest_of;
 use crate::output::{Output, open_source};
 use crate::people::key_of;
+use crate::proofs::published_record;
 use crate::record::{Family, Proposal, merge, propose, sign, written};
+use crate::second_signature::{require_rules_4, require_second_signer};
 use crate::submit::submit;
 use crate::words::issuer_word;
 use std::path::{Path, PathBuf};
@@ -69,6 +71,10 @@ fn effect_of(effect: &Effect, scope: Scope, opened: &Opened<'_>) -> Result<ActEf
             ActEffect::Elect { positions }
         }
         Effect::Succeed { vacated, successor } => ActEffect::Succeed { vacated: *vacated, successor: *successor },
+        Effect::RaiseCapacity { for_constituency, ballots } => {
+            require_rules_4(opened)?;
+            ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
+        }
     })
 }
 
@@ -84,8 +90,12 @@ pub(crate) fn draft(
     let commission: Vec<String> = commission(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = signers(&opened, by)?;
-    let alone = *by == commission;
-    if !alone && !opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str)) {
+    let needs_two = matches!(effect, Effect::RaiseCapacity { .. });
+    if needs_two {
+        require_second_signer(&opened, &signers)?;
+    }
+    let is_commission = *by == commission || (needs_two && commission.iter().all(|name| by.contains(name)));
+    if !is_commission && !opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str)) {
         return Err(said!(
             "an act is recorded by the commission alone, or by organisations that satisfy the trust policy's quorum: \
              name more with --by"
@@ -200,7 +210,14 @@ pub(crate) fn draft_case(family: Family, arguments: &CaseDraft, disk: &Arc<dyn D
         act: Maybe(arguments.act),
         document: digest_of(disk, &arguments.document)?,
     };
-    let draft = scribe(&opened).case(author, scope_of(&arguments.about), &case).map_err(failed)?;
+    let scope = match (scope_of(&arguments.about), arguments.opened_by) {
+        // Every step has the place of the case. If that is not published yet, the node reports a wrong place.
+        (Scope::Election, Some(filed)) => {
+            published_record(&opened, &filed).ok().flatten().map_or(Scope::Election, |record| record.scope)
+        }
+        (scope, _) => scope,
+    };
+    let draft = scribe(&opened).case(author, scope, &case).map_err(failed)?;
     if !arguments.duplicates.allow_duplicate {
         ensure_new(&opened, draft.record(), output)?;
     }

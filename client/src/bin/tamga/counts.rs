@@ -10,6 +10,8 @@ use crate::failure::{Done, Failure, failed, no_constituency, said, said_in, toge
 use crate::governance::{read, write};
 use crate::output::Output;
 use crate::report::audited;
+use crate::second_signature::has_rules_4;
+use crate::share_holder::require_parts;
 use serde::Serialize;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -233,11 +235,14 @@ fn no_cell(path: &Path, number: u32) -> Failure {
 }
 
 /// Audits the ledger and returns its state. Fails if the embargo has not ended.
-fn counted(opened: &Opened<'_>, output: &Output) -> Result<State, Failure> {
+fn counted(opened: &Opened<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
     let (_, state) = audited(NAME, opened, Language::En, output)?;
     // If an act has extended voting, the embargo lasts until the extension ends.
     let embargo_ms = state.election().map_or(u64::MAX, |election| election.embargo_ms);
-    let embargo_ms = state.legal().extended_until_ms.into_values().fold(embargo_ms, u64::max);
+    let embargo_ms = match has_rules_4(opened) {
+        true => state.embargo_end_ms(scope, SystemClock.now_ms()),
+        false => state.legal().extended_until_ms.into_values().fold(embargo_ms, u64::max),
+    };
     if SystemClock.now_ms() < embargo_ms { Err(embargoed(embargo_ms)) } else { Ok(state) }
 }
 
@@ -270,12 +275,12 @@ pub(crate) fn own_opening(
     if (part.unit, part.basis) != (unit, Basis::Machine) {
         return Err(other());
     }
-    let state = counted(opened, output)?;
+    let state = counted(opened, scope, output)?;
     if !part.is_whole(&state) {
         return Err(other());
     }
     let (papers, commitment) = state.own_cell_to_open(unit).map_err(|refusal| refused(refusal, None))?;
-    let home = state.definition().station(unit.station).map_or(0, |station| station.constituency);
+    let home = state.definition().shown_constituency(unit.station);
     let opening = part.opening(home).ok_or_else(|| no_cell(path, home))?;
     check(opening, papers, &commitment, path)?;
     Ok(opening.body())
@@ -290,6 +295,7 @@ pub(crate) fn total(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<TotalOpening, Failure> {
+    require_parts(opened)?;
     let Scope::Constituency(number) = scope else {
         return Err(said!("a total has a --constituency"));
     };
@@ -297,7 +303,7 @@ pub(crate) fn total(
         BasisSide::Machine => Basis::Machine,
         BasisSide::Hand => Basis::Hand,
     };
-    let state = counted(opened, output)?;
+    let state = counted(opened, scope, output)?;
     let legal = state.legal();
     let known = state.definition().constituency(number);
     known.ok_or_else(|| no_constituency(number))?;

@@ -4,32 +4,42 @@
 use crate::act::scope_of;
 use crate::args::{
     BasisName, CountersArguments, CustodyArguments, Day, DayCommon, DayRecord, Figures, FindingName, ProtocolArguments,
+    SetupName,
 };
 use crate::counts::{BatchFiles, batch, keep, new_seed, own_opening, seed, total};
-use crate::drafting::{asking_key, commission, scribe, signers, signing_keys};
+use crate::drafting::{asking_key, commission, scribe, signers, signing_keys, tells_too_early};
 use crate::extension::warn_of_early_close;
 use crate::failure::{Done, Failure, failed, said, said_in};
 use crate::governance::digest_of;
 use crate::output::{Output, open_source, scratch};
 use crate::people::{id_of, key_of};
+use crate::proofs::{draft_again, draft_for_protocol};
 use crate::protocols::explain_broken;
 use crate::record::{Family, Proposal, merge, propose, sign};
+use crate::record_sets::{Followers, propose_set};
 use crate::seal::seal;
+use crate::second_signature::{has_rules_4, require_rules_4, require_second_signer};
+use crate::share_holder::require_parts;
 use crate::submit::submit;
+use crate::territory::draft_table;
 use std::sync::Arc;
 use tamga_client::author::{
-    balance_phase, box_phase, check_protocol, close_phase, lines_of, open_phase, phase, replace_phase,
+    Draft, balance_phase, box_phase, check_protocol, close_phase, lines_of, open_phase, phase, replace_phase,
 };
-use tamga_client::counting::{CountsByConstituency, Part, commit_cells, protocol_number};
+use tamga_client::counting::{
+    CountsByConstituency, Opening, Part, UnitSeed, commit_cells, hide_cells, protocol_number,
+};
 use tamga_client::verify::{Opened, definition};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, Maybe, PublicKey};
 use tamga_ledger::kinds::{
     CHECKS, CHECKS_ALL, ClosureReason, Counters, Countersign, Custody, Finding, Form, IdentificationVoid, LineValue,
-    MEMBER_ROLES, MemberRole, Phase, Protocol, ProtocolBasis, StationPhase, SummaryTable, UnitClosure, VoidedBallot,
+    MEMBER_ROLES, MemberRole, Phase, Protocol, ProtocolBasis, Setup, StationPhase, SummaryTable, UnitClosure,
+    UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_words::say;
 
 pub(crate) fn run(arguments: &Day, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -60,6 +70,8 @@ pub(crate) fn draft(
     let own_keys = signing_keys(&arguments.numbering, disk)?;
     let key = key.as_ref().or(own_keys.first());
     let (scope, scribe, mut soft) = (scope_of(&arguments.about), scribe(&opened), Vec::new());
+    let mut openings = Vec::new();
+    let mut proofs = Vec::new();
     let draft = match what {
         DayRecord::Seal { stage, yes } => Ok(seal((*stage).into(), &keys, key, *yes, &opened, output)?),
         DayRecord::Void { target, printed } => {
@@ -84,7 +96,11 @@ pub(crate) fn draft(
         }
         DayRecord::Protocol(protocol) => {
             let known = known_definition(&opened)?;
-            let body = protocol_of(protocol, scope, &opened, &known, disk)?;
+            if protocol.basis == BasisName::Transcribed {
+                require_second_signer(&opened, &keys)?;
+            }
+            let (body, hidden) = protocol_of(protocol, scope, &opened, &known, disk)?;
+            openings = hidden;
             let form = form_of(&known, &body.form, body.form_version)?;
             match check_protocol(form, &body) {
                 Ok(broken) => soft = broken,
@@ -95,6 +111,17 @@ pub(crate) fn draft(
                 Err(error) => return Err(said_in(|language| explain_broken(&error, form, &body, language))),
             }
             scribe.draft(scope, &keys, &body)
+        }
+        DayRecord::Proof(proof) => {
+            proofs = draft_again(proof, (scope, &keys), &opened, disk, output)?;
+            Ok(proofs.remove(0))
+        }
+        DayRecord::Setup { setup } => {
+            require_rules_4(&opened)?;
+            scribe.draft(scope, &keys, &UnitSetup { setup: Setup::from(*setup) as u8 })
+        }
+        DayRecord::TerritoryTable { territory, form } => {
+            Ok(draft_table((*territory, form.as_deref()), (scope, &keys), &opened, output)?)
         }
         DayRecord::Countersign { finding, target, lines, counts, photo } => {
             // The ledger would record an unknown line as it is, even during the embargo, and count it as a discrepancy.
@@ -144,8 +171,20 @@ pub(crate) fn draft(
     let called = arguments.by.iter().zip(&keys).filter(|(name, _)| name.parse::<PublicKey>().is_err());
     let called: Vec<(KeyId, String)> = called.map(|(name, key)| (key.id(), name.clone())).collect();
     let yes = arguments.numbering.yes || matches!(what, DayRecord::Seal { yes: true, .. });
+    proofs.extend(draft_for_protocol(&draft, openings, &keys, &opened, output)?);
+    let followers = Followers { proofs, notice_by: needs_notice(what, &draft, &opened)?.then_some(&keys[..]) };
+    let is_alone = followers.proofs.is_empty() && followers.notice_by.is_none() && !matches!(what, DayRecord::Proof(_));
     let proposal = Proposal { draft, soft: &soft, called: &called, sequence, key, signers: &own_keys, yes };
-    propose(family, &opened, proposal, &arguments.out, disk, output)
+    if is_alone {
+        return propose(family, &opened, proposal, &arguments.out, disk, output);
+    }
+    propose_set(family, &opened, (proposal, followers), &arguments.out, disk, output)
+}
+
+/// Whether this is a protocol that its members should announce, because it has to wait for the end of the embargo.
+fn needs_notice(what: &DayRecord, draft: &Draft, opened: &Opened<'_>) -> Result<bool, Failure> {
+    let is_by_members = matches!(what, DayRecord::Protocol(protocol) if protocol.basis != BasisName::Transcribed);
+    Ok(has_rules_4(opened) && is_by_members && tells_too_early(opened, draft.record())?)
 }
 
 /// Returns the signers' keys. `--by` is optional for records that the commission can sign alone.
@@ -155,7 +194,8 @@ fn keys_of(
     opened: &Opened<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<PublicKey>, Failure> {
-    let alone = matches!(what, DayRecord::Seal { .. } | DayRecord::CloseUnit { .. } | DayRecord::Total { .. });
+    let alone = matches!(what, DayRecord::Seal { .. } | DayRecord::CloseUnit { .. } | DayRecord::Total { .. })
+        || matches!(what, DayRecord::Setup { setup: SetupName::Scanner | SetupName::NoScanner });
     if alone && arguments.by.is_empty() {
         return signers(opened, &commission(opened));
     }
@@ -238,18 +278,19 @@ fn lines_in_order(figures: &Figures, form: &Form) -> Result<Vec<LineValue>, Fail
     Ok(lines_of(form, |code| given(code).unwrap_or(0)))
 }
 
+/// Builds a protocol's body. Under rules version 4, it also returns the openings of the cells that need a proof.
 pub(crate) fn protocol_of(
     arguments: &ProtocolArguments,
     scope: Scope,
     opened: &Opened<'_>,
     known: &Definition,
     disk: &Arc<dyn Disk>,
-) -> Result<Protocol, Failure> {
+) -> Result<(Protocol, Vec<Opening>), Failure> {
     let figures = &arguments.figures;
     let Scope::Unit(unit) = scope else {
         return Err(said!("a protocol is a unit's: give --station and --unit"));
     };
-    let own = known.station(unit.station).map(|station| station.constituency).filter(|number| *number > 0);
+    let own = Some(known.shown_constituency(unit.station)).filter(|number| *number > 0);
     let own_counts = counts_to_show(&figures.counts, own, opened)?;
     let basis = match arguments.basis {
         BasisName::Machine => ProtocolBasis::Machine,
@@ -257,16 +298,20 @@ pub(crate) fn protocol_of(
         BasisName::Recount => ProtocolBasis::Recount,
         BasisName::Transcribed => ProtocolBasis::Transcribed,
     };
-    let cells = if basis == ProtocolBasis::Machine {
-        Vec::new()
-    } else {
-        let (shown, mut counts) = (own.filter(|_| !own_counts.is_empty()), CountsByConstituency::new());
-        for (number, votes) in &arguments.remote {
-            // A repeat is probably a mistyped constituency number, which would corrupt two constituencies' votes.
-            if shown == Some(*number) || counts.insert(*number, votes.clone()).is_some() {
-                return Err(said!("votes for constituency {number} are given twice, and would count once", number));
-            }
+    let shown = own.filter(|_| !own_counts.is_empty());
+    let (cells, openings) = if basis == ProtocolBasis::Machine {
+        (Vec::new(), Vec::new())
+    } else if has_rules_4(opened) {
+        if arguments.part.is_some() {
+            require_parts(opened)?;
         }
+        // Without a seed, nothing on this machine can open the cells afterwards. A new proof then needs a correction.
+        let seed = arguments.seed.as_deref().map(|path| seed(path, disk)).transpose()?;
+        let seed = seed.unwrap_or_else(|| UnitSeed::new(random_bytes(&OsEntropy)));
+        let counts = hidden_counts(&arguments.remote, shown)?;
+        hide_cells(&seed, opened.trust.election_id(), unit, known, &counts, shown).map_err(failed)?
+    } else {
+        let counts = hidden_counts(&arguments.remote, shown)?;
         let path = arguments.seed.as_deref().ok_or_else(|| said!("a hand count commits its cells: give --seed"))?;
         let number = protocol_number(unit, basis, &counts);
         let made = commit_cells(&seed(path, disk)?, number, known, &counts, shown);
@@ -274,10 +319,10 @@ pub(crate) fn protocol_of(
         if let Some(path) = &arguments.part {
             keep(&Part::of_protocol(*opened.trust.election_id(), unit, openings), path, disk)?;
         }
-        cells
+        (cells, Vec::new())
     };
     let form = form_asked(known, figures)?;
-    Ok(Protocol {
+    let body = Protocol {
         form: form.code.clone(),
         form_version: form.version,
         basis: basis as u8,
@@ -290,7 +335,20 @@ pub(crate) fn protocol_of(
         explanation: arguments.explanation,
         scan: Maybe(figures.scan.as_deref().map(|path| digest_of(disk, path)).transpose()?),
         closing_salt: Maybe(None),
-    })
+    };
+    Ok((body, openings))
+}
+
+/// Collects the counts given with `--remote`. None of them may be for the constituency whose counts are `shown`.
+pub(crate) fn hidden_counts(remote: &[(u32, Vec<u64>)], shown: Option<u32>) -> Result<CountsByConstituency, Failure> {
+    let mut counts = CountsByConstituency::new();
+    for (number, votes) in remote {
+        // A repeat is probably a mistyped constituency number, which would corrupt two constituencies' votes.
+        if shown == Some(*number) || counts.insert(*number, votes.clone()).is_some() {
+            return Err(said!("votes for constituency {number} are given twice, and would count once", number));
+        }
+    }
+    Ok(counts)
 }
 
 /// Returns the counts for the unit's own constituency as the protocol may show them.
@@ -385,6 +443,9 @@ fn phase_of(what: &DayRecord) -> Option<StationPhase> {
         | DayRecord::Opening { .. }
         | DayRecord::Total { .. }
         | DayRecord::Protocol(_)
+        | DayRecord::Proof(_)
+        | DayRecord::Setup { .. }
+        | DayRecord::TerritoryTable { .. }
         | DayRecord::Countersign { .. }
         | DayRecord::Table { .. }
         | DayRecord::Seal { .. }

@@ -7,9 +7,11 @@
 
 use crate::args::Numbering;
 use crate::day::known_definition;
+use crate::embargo::is_embargoed;
 use crate::failure::{Done, Failure, failed, no_organisation, said_in};
 use crate::governance::record_key;
 use crate::output::{Output, advance};
+use crate::second_signature::has_rules_4;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -19,8 +21,10 @@ use tamga_client::source::{DraftAnswer, DraftQuestion, Objection};
 use tamga_client::verify::{Opened, last_sequence};
 use tamga_keys::Key;
 use tamga_ledger::commitment;
-use tamga_ledger::ids::{KeyId, Nonce, PublicKey, RecordId};
-use tamga_ledger::kinds::{BallotBatch, Body as _, Countersign, IdentificationVoid, Kind, Protocol, SummaryTable};
+use tamga_ledger::ids::{KeyId, Maybe, Nonce, PublicKey, RecordId};
+use tamga_ledger::kinds::{
+    BallotBatch, Body as _, Countersign, IdentificationVoid, Kind, Protocol, SummaryTable, TerritorialTable,
+};
 use tamga_ledger::record::Record;
 use tamga_ledger::reservation;
 use tamga_ledger::sign::Signer;
@@ -115,27 +119,41 @@ pub(crate) fn ready_all(
     (sequence, key): (Option<u64>, Option<&Key>),
     output: &Output,
 ) -> Result<Vec<(Draft, Outlook)>, Failure> {
-    let (language, signer) = (output.language(), key.map(Key::signer));
-    let Some((first, author)) = drafts.first().and_then(|draft| Some((draft.record(), draft.record().author_key()?)))
-    else {
-        return Ok(Vec::new());
-    };
-    let next = match sequence {
-        Some(next) => next,
-        None => match ask(opened, first, u32::try_from(drafts.len()).unwrap_or(u32::MAX), signer, language)? {
-            Some(answer) => answer.sequence,
-            None => after_published(opened, &author, output)?,
-        },
-    };
+    let language = output.language();
+    let Some(first) = drafts.first() else { return Ok(Vec::new()) };
+    let next = first_sequence(opened, first.record(), drafts.len(), (sequence, key), output)?;
     let ready = |(draft, sequence): (Draft, u64)| {
         let draft = draft.numbered(sequence).map_err(failed)?;
-        let answer = look(opened, &draft, 0, language);
+        let answer = if is_proof(draft.record()) { None } else { look(opened, &draft, 0, language) };
         if let Some(refusal) = answer.as_ref().and_then(|answer| answer.refusal.as_ref()) {
             not_for_good(refusal)?;
         }
         Ok((draft, Outlook { sequence, expected: answer.as_ref().map(expected) }))
     };
     drafts.into_iter().zip(next..).map(ready).collect()
+}
+
+/// Returns the first of `count` consecutive sequence numbers for the author of `first`. `sequence` overrides it.
+pub(crate) fn first_sequence(
+    opened: &Opened<'_>,
+    first: &Record,
+    count: usize,
+    (sequence, key): (Option<u64>, Option<&Key>),
+    output: &Output,
+) -> Result<u64, Failure> {
+    if let Some(sequence) = sequence {
+        return Ok(sequence);
+    }
+    let count = u32::try_from(count).unwrap_or(u32::MAX);
+    match (ask(opened, first, count, key.map(Key::signer), output.language())?, first.author_key()) {
+        (Some(answer), _) => Ok(answer.sequence),
+        (None, Some(author)) => after_published(opened, &author, output),
+        (None, None) => Ok(first.sequence),
+    }
+}
+
+const fn is_proof(record: &Record) -> bool {
+    record.kind == Kind::CellProof as u16
 }
 
 /// Creates a record builder for a list of records that one key signs and submits together, starting at an unused
@@ -209,23 +227,27 @@ pub(crate) fn answer_of(
     language: Language,
 ) -> Result<Option<DraftAnswer>, Failure> {
     let early = tells_too_early(opened, record)?;
-    let record = if early { Cow::Owned(without_words(record)) } else { shown(record)? };
+    // A node cannot judge a proof before it has the protocol, so only ask for a number.
+    let is_proof = is_proof(record);
+    let record = if early || is_proof { Cow::Owned(without_words(record)) } else { shown(record)? };
     let signed = signer.map(|signer| reservation::sign(&record, numbers, SystemClock.now_ms(), signer));
     let signed = signed.transpose().map_err(failed)?;
     let question = DraftQuestion { record: &record, numbers, reservation: signed.as_deref(), language };
     let answer = opened.files.source().draft(&question)?;
-    Ok(answer.map(|answer| if early { refused_until_the_embargo_ends(answer) } else { answer }))
+    Ok(answer.map(|answer| match (early, is_proof) {
+        (true, _) => refused_until_the_embargo_ends(answer),
+        (_, true) => DraftAnswer { refusal: None, flags: Vec::new(), ..answer },
+        _ => answer,
+    }))
 }
 
 /// Whether a record shows how ballots were filled in and the embargo is still running. Such a record must not be sent
 /// to a node: the ledger would refuse it, and the node's operator could read the counts.
 pub(crate) fn tells_too_early(opened: &Opened<'_>, record: &Record) -> Result<bool, Failure> {
-    // Use the ledger's time too, in case the local clock is slow. The earliest cosignature will not be ahead of time.
-    let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
-    if SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000)) >= opened.trust.election().embargo_ms {
-        return Ok(false);
+    if has_rules_4(opened) {
+        return Ok(discloses_counts(opened, record)? && is_embargoed(opened, record.scope)?);
     }
-    discloses_counts(opened, record)
+    Ok(is_embargoed(opened, record.scope)? && discloses_counts(opened, record)?)
 }
 
 /// Whether a record shows how ballots were filled in.
@@ -234,6 +256,9 @@ pub(crate) fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<b
     let figures = match Kind::from_number(record.kind) {
         Some(Kind::Protocol) => Protocol::from_bytes(body).map(|body| (body.lines, body.counts)),
         Some(Kind::Countersign) => Countersign::from_bytes(body).map(|body| (body.lines, body.counts)),
+        Some(Kind::SummaryTable) if record.kind_version == TerritorialTable::VERSION => {
+            TerritorialTable::from_bytes(body).map(|body| (body.table.lines, body.table.counts))
+        }
         Some(Kind::SummaryTable) => SummaryTable::from_bytes(body).map(|body| (body.lines, body.counts)),
         kind => return Ok(kind == Some(Kind::TotalOpening)),
     };
@@ -250,7 +275,14 @@ pub(crate) fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<b
 fn without_words(record: &Record) -> Record {
     let nothing = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
     let (kind, kind_version) = (Kind::IdentificationVoid as u16, IdentificationVoid::VERSION);
-    Record { kind, kind_version, nonce: Nonce([0; 16]), body: nothing.to_bytes(), ..record.clone() }
+    Record {
+        kind,
+        kind_version,
+        nonce: Nonce([0; 16]),
+        body: nothing.to_bytes(),
+        confidential: Maybe(None),
+        ..record.clone()
+    }
 }
 
 /// Keeps the number reserved for a placeholder, and substitutes the embargo refusal that the real record would get.

@@ -19,8 +19,8 @@ use tamga_ledger::tree::TILE_WIDTH;
 use tamga_words::say;
 
 /// A record that the ledger has accepted.
-struct AcceptedRecord {
-    leaf: u64,
+pub(crate) struct AcceptedRecord {
+    pub(crate) leaf: u64,
     time_ms: u64,
     id: RecordId,
     record: Record,
@@ -28,7 +28,11 @@ struct AcceptedRecord {
 
 /// Reads the published records of one kind that were accepted. They are not verified: like a node's opinion of a draft,
 /// they only guard against mistakes. A node lists where they are; a copy or a mirror is read in full.
-fn accepted_records(opened: &Opened<'_>, kind: Kind, output: &Output) -> Result<Vec<AcceptedRecord>, Failure> {
+pub(crate) fn accepted_records(
+    opened: &Opened<'_>,
+    kind: Kind,
+    output: &Output,
+) -> Result<Vec<AcceptedRecord>, Failure> {
     let size = opened.size().get();
     let mut bundles = BTreeSet::new();
     let mut listed = 0;

@@ -128,6 +128,15 @@ pub(crate) fn no_constituency(number: u32) -> Failure {
     said!("there is no constituency {number}", number)
 }
 
+/// Returns a failure's message, or an empty string if it has already been printed.
+pub(crate) fn sentence_of(failure: &Failure, language: Language) -> String {
+    match failure {
+        Failure::Shown(_) => String::new(),
+        Failure::Error(error) => sentence(error, language),
+        Failure::Use(what) => what.of(language).to_owned(),
+    }
+}
+
 /// Translates an error. Text from third-party programs is left unchanged.
 pub(crate) fn sentence(error: &VerifyError, language: Language) -> String {
     proof_words::of(error, language).unwrap_or_else(|| match language {

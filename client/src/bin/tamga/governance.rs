@@ -229,6 +229,7 @@ fn change(what: &Change, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<De
             found.extend(digests);
             release(version, found)
         }
+        Change::ConfirmClock { leaf } => Decision::ClockCorrection { leaf: *leaf },
         Change::Policy { file } => {
             let text = read_text(&**disk, file, RECORD_BYTES_MAX as u64)?;
             let number = trust.registry().epochs().len() as u32 + 1;

@@ -1,5 +1,5 @@
-//! `tamga holders`: every unit's counts are encrypted for three key holders, any two of whom can decrypt them. A drill
-//! before election day confirms that their keys work (docs/HOLDERS.md).
+//! `tamga holders` up to rules version 3: every unit's counts are encrypted for three key holders, any two of whom can
+//! decrypt them. A drill confirms that their keys work (docs/HOLDERS.md). [`share_holder`] has version 4.
 
 use crate::args::{HolderKey, HoldersCommand, Place};
 use crate::counts::embargoed;
@@ -7,6 +7,7 @@ use crate::failure::{Done, Failure, failed, said, said_in, unfit, unread, unwrit
 use crate::governance::{read, record_key, write, write_json};
 use crate::output::{Output, open_source};
 use crate::report::audited;
+use crate::share_holder::{self, require_parts};
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
@@ -33,6 +34,7 @@ const CONTRIBUTIONS_BYTES_MAX: u64 = 64 << 20;
 pub(crate) fn run(command: &HoldersCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let language = output.language();
     match command {
+        HoldersCommand::Shares(command) => return share_holder::run(command, disk, output),
         HoldersCommand::Card { name, key, out } => {
             let card = HolderCard::make(name, &*signing_key(key, disk)?).map_err(failed)?;
             write_json(disk, out, &card)?;
@@ -160,6 +162,7 @@ fn install(path: &Path, place: &Place, folder: &Path, disk: &Arc<dyn Disk>, outp
     let holders = list(path, disk)?;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    require_parts(&opened)?;
     let (_, state) = audited(NAME, &opened, output.language(), output)?;
     let holders = holders.confirm(&state).map_err(|error| unfit(path, error))?;
     disk.create_dir_all(folder).map_err(|error| unwritten(folder, error))?;
@@ -219,6 +222,7 @@ fn seal((path, list_path, out): (&Path, &Path, &Path), place: &Place, disk: &Arc
     let part = Part::from_json(&part).map_err(|error| unfit(path, error))?;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    require_parts(&opened)?;
     let (_, state) = audited(NAME, &opened, output.language(), output)?;
     let holders = holders.confirm(&state).map_err(|error| unfit(list_path, error))?;
     let cells = part.check(&state).map_err(|error| unfit(path, error))?;

@@ -3,19 +3,22 @@
 
 use crate::act::scope_of;
 use crate::args::{About, ClassName, KeyCommand, KeyDraft, KeyNew, KeyRequest};
-use crate::drafting::{commission, look, scribe, sentence, signers};
+use crate::drafting::{look, scribe, sentence};
 use crate::failure::{Done, Failure, failed, said, said_in};
 use crate::governance::{FILE_BYTES_MAX, read, record_key, write};
 use crate::output::{Output, open_source};
 use crate::people::REQUEST;
 use crate::record::{Family, written};
+use crate::second_signature::{has_rules_4, named_or_commission, require_second_signer};
 use crate::words::holder_word;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{Grant, GrantFault, Scribe, TypedTime, check_grant, place_fits, place_in_words};
+use tamga_client::author::{
+    Grant, GrantFault, Scribe, TypedTime, check_grant, place_fits, place_in_words, with_version_4_kinds,
+};
 use tamga_client::evidence::Language;
 use tamga_client::source::{DraftAnswer, Objection};
 use tamga_client::verify::{Opened, definition};
@@ -23,7 +26,7 @@ use tamga_keys::{Purpose, write_key};
 use tamga_ledger::codec::INTEGER_MAX;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
-use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration};
+use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration, territory_scope};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
@@ -83,9 +86,9 @@ impl Made {
 }
 
 fn new_key(arguments: &KeyNew, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let KeyNew { out: folders, clear, passphrase, class, genesis, about, from, until } = arguments;
+    let KeyNew { out: folders, clear, passphrase, class, genesis, about, territory, from, until } = arguments;
     let wish = match (class, genesis) {
-        (Some(class), Some(genesis)) => Some((Wish::of(*class, about, (*from, *until))?, genesis)),
+        (Some(class), Some(genesis)) => Some((Wish::of(*class, (about, *territory), (*from, *until))?, genesis)),
         _ => None,
     };
     let protection = if *clear { None } else { Some(passphrase.source().get_new().map_err(failed)?) };
@@ -111,8 +114,8 @@ fn new_key(arguments: &KeyNew, disk: &Arc<dyn Disk>, output: &Output) -> Done {
 }
 
 fn request(arguments: &KeyRequest, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let KeyRequest { key, passphrase, pinned, class, about, from, until, out } = arguments;
-    let wish = Wish::of(*class, about, (*from, *until))?;
+    let KeyRequest { key, passphrase, pinned, class, about, territory, from, until, out } = arguments;
+    let wish = Wish::of(*class, (about, *territory), (*from, *until))?;
     let own = record_key(disk, key, passphrase)?;
     let public = wish.ask(&pinned.genesis, own.signer(), out, disk)?;
     Made::show(&[Made::of(public, out)], output);
@@ -130,11 +133,13 @@ struct Wish {
 impl Wish {
     fn of(
         name: ClassName,
-        about: &About,
+        (about, territory): (&About, Option<u32>),
         (from, until): (Option<TypedTime>, Option<TypedTime>),
     ) -> Result<Self, Failure> {
-        let (class, scope, now_ms) = (HolderClass::from(name), scope_of(about), SystemClock.now_ms());
-        if !place_fits(class, scope) {
+        let class = HolderClass::from(name);
+        let scope = territory.map_or_else(|| scope_of(about), territory_scope);
+        let now_ms = SystemClock.now_ms();
+        if !place_fits(class, scope) || territory.is_some() != (class == HolderClass::Territorial) {
             return Err(place_due(name));
         }
         let from_ms = from.map_or(0, |time| time.on_day_of(now_ms));
@@ -172,6 +177,7 @@ fn place_due(class: ClassName) -> Failure {
             ClassName::Observer => {
                 ("--station N", language.say("an observer has a key for the country, a station or a unit"))
             }
+            ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
             ClassName::Custodian => ("--station N", language.say("a custodian has a key for the country or a station")),
         };
         match options {
@@ -188,11 +194,17 @@ struct Asked<'a> {
 }
 
 pub(crate) fn draft(family: Family, arguments: &KeyDraft, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let KeyDraft { place, requests, numbering, out } = arguments;
+    let KeyDraft { place, requests, by, numbering, out } = arguments;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?;
-    let keys = signers(&opened, &commission(&opened))?;
-    let asked = requests.iter().map(|path| read_request(path, disk)).collect::<Result<Vec<_>, _>>()?;
+    let keys = named_or_commission(&opened, by, disk)?;
+    let mut asked = requests.iter().map(|path| read_request(path, disk)).collect::<Result<Vec<_>, _>>()?;
+    if asked.iter().any(|one| one.grant.needs_second_signature()) {
+        require_second_signer(&opened, &keys)?;
+    }
+    if has_rules_4(&opened) {
+        asked.iter_mut().for_each(|one| one.grant = with_version_4_kinds(one.grant.clone()));
+    }
     let scribe = scribe(&opened);
     let faults = faults(&asked, &opened, (&scribe, &keys), output)?;
     if !faults.is_empty() {
@@ -234,7 +246,13 @@ impl Fault {
             Why::Ledger(objection) => sentence(objection, language).to_owned(),
         };
         let class = self.class.map_or("?", |class| holder_word(class, language));
-        format!("\n  {}: {class}, {}, {}: {why}", self.file.display(), place_in_words(self.scope, language), self.key)
+        let place = match (self.class, self.scope) {
+            (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
+                say!(language, "territory {territory}", territory)
+            }
+            _ => place_in_words(self.scope, language),
+        };
+        format!("\n  {}: {class}, {place}, {}: {why}", self.file.display(), self.key)
     }
 }
 
@@ -259,7 +277,7 @@ fn faults(
         let why = match check_grant(opened.trust.election_id(), &one.grant) {
             Err(GrantFault::Place) => Some(Why::Place),
             Err(GrantFault::Possession) => Some(Why::Possession),
-            Ok(()) if known.as_ref().is_some_and(|known| !has(known, one.grant.scope)) => Some(Why::NoSuchPlace),
+            Ok(()) if known.as_ref().is_some_and(|known| !has_place(known, &one.grant)) => Some(Why::NoSuchPlace),
             Ok(()) => seen.insert(one.grant.key.id(), one.file).map(|first: &Path| Why::Twice(first.to_owned())),
         };
         found.extend(why.map(|why| fault(one, why)));
@@ -281,8 +299,11 @@ fn faults(
     Ok(found)
 }
 
-fn has(known: &Definition, scope: Scope) -> bool {
-    match scope {
+fn has_place(known: &Definition, grant: &KeyGrant) -> bool {
+    if let Some(territory) = grant.territory() {
+        return known.territory(territory).is_some();
+    }
+    match grant.scope {
         Scope::Election => true,
         Scope::Constituency(number) => known.constituency(number).is_some(),
         Scope::Station(number) => known.station(number).is_some(),

@@ -5,6 +5,8 @@ mod enter;
 mod text;
 mod typed;
 
+pub(crate) use typed::the_form;
+
 use crate::args::{Protocols, ProtocolsCheck, ProtocolsDraft};
 use crate::failure::{Done, Failure, failed, said, unfit, unread};
 use crate::governance::{read_text, write};

@@ -17,6 +17,8 @@ use crate::failure::{Done, Failure, failed, said};
 use crate::governance::{self, FILE_BYTES_MAX, read, record_key, write, write_json};
 use crate::key;
 use crate::output::Output;
+use crate::record_sets::{self, SetFile, read_set};
+use crate::share_holder::draft_holders;
 use crate::submit::{submit, submit_to_source};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -70,6 +72,7 @@ pub(crate) fn run(arguments: &RecordCommand, disk: &Arc<dyn Disk>, output: &Outp
             RecordKind::Act(record) => act::draft(OWN, &record.of, &record.what, disk, output),
             RecordKind::Case(record) => act::draft_case(OWN, record, disk, output),
             RecordKind::Keys(record) => key::draft(OWN, record, disk, output),
+            RecordKind::Holders(record) => draft_holders(OWN, record, disk, output),
             RecordKind::Governance(record) => governance::draft(OWN, &record.of, &record.what, disk, output),
         },
         RecordCommand::Show { file } => show(file, disk, output),
@@ -140,7 +143,7 @@ impl<'a> Content<'a> {
 
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
 /// blindly.
-fn decided(record: &Record, language: Language) -> Result<String, Failure> {
+pub(crate) fn decided(record: &Record, language: Language) -> Result<String, Failure> {
     let unknown = |_| said!("this program does not know what the record says: do not sign it");
     let said = if record.kind == Kind::KeyRevocation as u16 {
         governance::revocation_in_words(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
@@ -237,6 +240,9 @@ fn show(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
         content: Content<'a>,
         signed: bool,
     }
+    if let Some(set) = read_set(path, disk)? {
+        return record_sets::show(&set, output);
+    }
     let language = output.language();
     let bytes = read(disk, path, SUBMISSION_BYTES_MAX as u64)?;
     let (draft, signed) = match Submission::from_bytes(&bytes) {
@@ -265,16 +271,26 @@ fn stem(draft: &Path) -> String {
     name.strip_suffix(".cbor").unwrap_or(&name).to_owned()
 }
 
+/// Returns the default path of one key's signature of a draft.
+pub(crate) fn share_path(draft: &Path, key: &KeyId) -> PathBuf {
+    draft.with_file_name(format!("{}.{}.{SHARE}", stem(draft), &key.to_string()[..8]))
+}
+
+/// Returns the default path of a draft's signed record.
+pub(crate) fn signed_path(draft: &Path) -> PathBuf {
+    draft.with_file_name(format!("{}.record", stem(draft)))
+}
+
 pub(crate) fn sign(family: Family, arguments: &Sign, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
+        return record_sets::sign(family, &set, arguments, disk, output);
+    }
     let draft = read_draft(disk, &arguments.draft)?;
     let language = output.language();
     let content = Content::of(family, &draft, &[], language)?;
     let key = record_key(disk, &arguments.key, &arguments.passphrase)?;
     let share = draft.share_with(key.signer()).map_err(failed)?;
-    let out = arguments.out.clone().unwrap_or_else(|| {
-        let id = share.key.id().to_string();
-        arguments.draft.with_file_name(format!("{}.{}.{SHARE}", stem(&arguments.draft), &id[..8]))
-    });
+    let out = arguments.out.clone().unwrap_or_else(|| share_path(&arguments.draft, &share.key.id()));
     write_json(disk, &out, &share)?;
     let signed = language.say("signed with key");
     let done = format!("{signed} {}\n→ {}", share.key.id(), out.display());
@@ -283,7 +299,7 @@ pub(crate) fn sign(family: Family, arguments: &Sign, disk: &Arc<dyn Disk>, outpu
 }
 
 /// Finds the signature files that [`sign`] wrote next to a draft.
-fn shares_beside(draft: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<PathBuf>, Failure> {
+pub(crate) fn shares_beside(draft: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<PathBuf>, Failure> {
     let folder = draft.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let stem = stem(draft) + ".";
     let names = disk.list(folder).map_err(|error| crate::failure::unread(folder, error))?;
@@ -300,6 +316,9 @@ fn shares_beside(draft: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<PathBuf>, Fai
 }
 
 pub(crate) fn merge(family: Family, arguments: &Merge, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
+        return record_sets::merge(family, set, arguments, disk, output);
+    }
     let draft = read_draft(disk, &arguments.draft)?;
     // Under the older commands, `merge` outputs a `decision` field, even for `day` records.
     let shape = if family == Family::Day { Family::Governance } else { family };
@@ -319,8 +338,7 @@ pub(crate) fn merge(family: Family, arguments: &Merge, disk: &Arc<dyn Disk>, out
         still_unsigned(&draft, &shares)?;
     }
     let submission = draft.merge(&shares).map_err(failed)?;
-    let beside_it = || arguments.draft.with_file_name(format!("{}.record", stem(&arguments.draft)));
-    let out = arguments.out.clone().unwrap_or_else(beside_it);
+    let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
     write(disk, &out, &submission.to_bytes())?;
     let signed = language.say("signed by all");
     let done = format!("{signed}\n→ {}", out.display());

@@ -10,11 +10,14 @@
 
 use crate::args::StageName;
 use crate::confirm::confirmed;
-use crate::drafting::{ask, listed, scribe};
+use crate::drafting::{ask, commission, listed, scribe, signers};
 use crate::duplicates::survivor_in_words;
-use crate::failure::{Failure, failed, said, said_in};
+use crate::failure::{Done, Failure, failed, said, said_in};
 use crate::output::Output;
 use crate::report::audited;
+use crate::second_signature::{has_rules_4, require_second_signer};
+use std::thread::sleep;
+use std::time::Duration;
 use tamga_client::author::{
     Draft, Lack, archive_seal, lacking, results_seal, roll_seal, sealed_in_words, stage_word, time_in_words,
     voting_seal, voting_seal_of_units,
@@ -27,9 +30,12 @@ use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::tally_at;
+use tamga_ledger::tally::results_digest;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::say;
+
+/// How many seconds the draft of a Voting seal waits for the nodes' tables of admissions.
+const ADMISSIONS_WAIT_S: u32 = 20;
 
 impl From<StageName> for Stage {
     fn from(name: StageName) -> Self {
@@ -59,6 +65,9 @@ pub(crate) fn seal(
              --reserve-with"
         ));
     }
+    if matches!(stage, Stage::Results | Stage::Archive) {
+        require_second_signer(opened, commission)?;
+    }
     let (_, state) = audited("day", opened, Language::En, output)?;
     if let Some(leaf) = state.seal(stage) {
         return Err(said_in(|language| {
@@ -66,6 +75,9 @@ pub(crate) fn seal(
         }));
     }
     let now_ms = SystemClock.now_ms();
+    if has_rules_4(opened) {
+        check_version_4(stage, commission, &state, opened, now_ms)?;
+    }
     let (refusing, lost): (Vec<Lack>, Vec<Lack>) = lacking(stage, &state, now_ms).into_iter().partition(Lack::refuses);
     if !refusing.is_empty() {
         return Err(said_in(|language| {
@@ -91,16 +103,55 @@ pub(crate) fn seal(
         Stage::Roll => scribe.draft(Scope::Election, commission, &roll_seal(&head)),
         Stage::Archive => scribe.draft(Scope::Election, commission, &archive_seal(&head)),
         Stage::Results => {
-            let tally = tally_at(&state, now_ms).digest();
+            let tally = results_digest(&state, now_ms);
             scribe.draft(Scope::Election, commission, &results_seal(&head, tally))
         }
         Stage::Voting => {
             let with = |root| voting(&state, root, commission, opened);
-            let root = admitted_root(&with(Digest([0; 32]))?, key, opened, output)?;
+            let probe = with(Digest([0; 32]))?;
+            let mut root = admitted_root(&probe, key, opened, output);
+            // The nodes record the admissions by constituency a moment after voting ends, and the seal needs them.
+            let retries = if state.units_without_admissions().next().is_some() { ADMISSIONS_WAIT_S } else { 0 };
+            for _ in 0..retries {
+                if root.is_ok() {
+                    break;
+                }
+                sleep(Duration::from_secs(1));
+                root = admitted_root(&probe, key, opened, output);
+            }
+            let root = root?;
             return with(root);
         }
     };
     draft.map_err(failed)
+}
+
+/// Checks that the holders are ready for the Roll seal, and that a quorum without the commission is not too early.
+fn check_version_4(stage: Stage, keys: &[PublicKey], state: &State, opened: &Opened<'_>, now_ms: u64) -> Done {
+    if stage == Stage::Roll {
+        let holders = state.holders().ok_or_else(|| {
+            said!("the Roll seal needs holders: name them with tamga record draft holders (docs/HOLDERS.md)")
+        })?;
+        let untested = state.untested_holders();
+        let numbered = holders.holders.iter().zip(1..).filter(|(_, number)| untested.contains(number));
+        let names: Vec<&String> = numbered.map(|(holder, _)| &holder.organisation).collect();
+        if !names.is_empty() {
+            return Err(said!(
+                "the holders of these organisations must first run tamga holders test: {names}",
+                names = listed(&names)
+            ));
+        }
+        return Ok(());
+    }
+    let has_commission = signers(opened, &commission(opened))?.iter().all(|key| keys.contains(key));
+    let deadline_ms = state.commission_deadline_ms(stage, now_ms);
+    if !has_commission && now_ms < deadline_ms {
+        return Err(said!(
+            "a quorum can only seal without the commission from {time} on",
+            time = time_in_words(deadline_ms)
+        ));
+    }
+    Ok(())
 }
 
 fn voting(state: &State, root: Digest, commission: &[PublicKey], opened: &Opened<'_>) -> Result<Draft, Failure> {

@@ -5,10 +5,12 @@ use crate::args::{NodeAddresses, Submit, SubmitAll};
 use crate::counts::embargoed;
 use crate::drafting::{ask, discloses_counts, print_invalid_field, scribe_of_list, tells_too_early};
 use crate::duplicates::ensure_new;
+use crate::embargo::embargo_end_ms;
 use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
 use crate::governance::{read, record_key};
 use crate::output::{Output, advance, open_source};
 use crate::record::{Family, signed_here, undoable_or_confirmed};
+use crate::record_sets::{self, read_set};
 use crate::trust::servers::{connect, host_and_port, not_a_node, pinned_nodes};
 use crate::words::verdict_in_words;
 use serde::Serialize;
@@ -18,7 +20,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_client::author::{AuthorError, Draft, Scribe, place_in_words};
-use tamga_client::device::{DeviceClient, DeviceOptions, Outcome, Question, VerifiedAnswer};
+use tamga_client::device::{
+    DeviceClient, DeviceOptions, FetchedShares, Outcome, Question, VerifiedAnswer, WantedShare,
+};
 use tamga_client::evidence::Language;
 use tamga_client::source::Source;
 use tamga_client::streams::{FileReader, StagedFile};
@@ -49,11 +53,11 @@ pub(crate) struct Sender {
 }
 
 /// The outcome of submitting one record.
-struct Verdict {
+pub(crate) struct Verdict {
     node: u32,
-    leaf: Option<LeafIndex>,
-    verdict: String,
-    accepted: bool,
+    pub(crate) leaf: Option<LeafIndex>,
+    pub(crate) verdict: String,
+    pub(crate) accepted: bool,
 }
 
 impl Sender {
@@ -70,8 +74,18 @@ impl Sender {
         self.runtime.block_on(self.client.inquire(question, key, now_ms)).map_err(failed)
     }
 
+    /// Fetches a holder's encrypted shares, each from the first node that has it.
+    pub(crate) fn fetch_shares(
+        &self,
+        wanted: &[WantedShare],
+        key: &dyn Signer,
+        progress: impl FnMut(usize),
+    ) -> FetchedShares {
+        self.runtime.block_on(self.client.fetch_shares(wanted, key, SystemClock.now_ms(), progress))
+    }
+
     /// Submits a record and waits for its verdict. Resubmitting a record returns the same answer and adds nothing.
-    fn judged(&self, submission: &Submission) -> Result<Verdict, Failure> {
+    pub(crate) fn judged(&self, submission: &Submission) -> Result<Verdict, Failure> {
         let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(failed)?;
         let (leaf, verdict) = match &answered.outcome {
             Outcome::Promised { promise: Promise { judged, .. }, .. } => (
@@ -85,7 +99,7 @@ impl Sender {
 
     /// Waits for a published checkpoint that covers the record, reporting whose signatures are missing in the meantime.
     /// Until then, only one node vouches for the verdict.
-    fn published(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {
+    pub(crate) fn published(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {
         let Some(leaf) = leaf else { return Publication::default() };
         let (began, mut waits_for) = (Instant::now(), Vec::new());
         while began.elapsed() < PUBLISHED_WITHIN {
@@ -124,9 +138,9 @@ pub(crate) fn client_of(
 
 /// The result of waiting for publication.
 #[derive(Default)]
-struct Publication {
+pub(crate) struct Publication {
     /// Size of the checkpoint that covers the record.
-    size: Option<u64>,
+    pub(crate) size: Option<u64>,
     /// The organisations whose signatures were missing at the last check.
     waits_for: Vec<String>,
 }
@@ -152,6 +166,9 @@ struct Judged {
 
 /// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
 pub(crate) fn submit(family: Family, arguments: &Submit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    if let Some(set) = read_set(&arguments.record, disk)? {
+        return record_sets::submit(family, set, arguments, disk, output);
+    }
     let bytes = read(disk, &arguments.record, SUBMISSION_BYTES_MAX as u64)?;
     let submission = if arguments.keys.is_empty() {
         Submission::from_bytes(&bytes).map_err(|error| not_signed(&bytes, error))?
@@ -183,7 +200,7 @@ fn submit_by(
 ) -> Done {
     let parsed = submission.signed.parse().map_err(failed)?;
     if tells_too_early(opened, &parsed)? {
-        return Err(embargoed(opened.trust.election().embargo_ms));
+        return Err(embargoed(embargo_end_ms(opened, parsed.scope)?));
     }
     if discloses_counts(opened, &parsed)? {
         ensure_acceptable(family, submission.signed.id(), &parsed, opened, output)?;

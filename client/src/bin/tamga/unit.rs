@@ -5,6 +5,8 @@ use crate::failure::{Done, said};
 use crate::output::{CheckpointView, Output, open_source, scratch, standing};
 use crate::report::{audited_from, entries_read};
 use crate::sheet::SheetFile;
+use crate::territory::{TerritorialReport, territorial_reports};
+use crate::unit_details::UnitDetails;
 use crate::words::{basis_word, explained_in_words, finding_word, holder_word, reason_word, status_word, term_word};
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -25,6 +27,8 @@ use tamga_words::say;
 struct Found {
     checkpoint: CheckpointView,
     report: UnitReport,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    details: Option<UnitDetails>,
 }
 
 pub(crate) fn run(arguments: &Unit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -40,7 +44,7 @@ pub(crate) fn run(arguments: &Unit, disk: &Arc<dyn Disk>, output: &Output) -> Do
     if site.starts_with("http://") || site.starts_with("https://") {
         report.protocols.iter_mut().for_each(|version| version.qr = paper_address(site, &version.code));
     }
-    let content = Found { checkpoint, report };
+    let content = Found { checkpoint, report, details: UnitDetails::from_state(&state, unit) };
     output.answer(NAME, &content, || text(&content, language));
     Ok(())
 }
@@ -52,7 +56,7 @@ fn flags_in_words(flags: &[u16], language: Language) -> String {
 }
 
 fn text(content: &Found, language: Language) -> String {
-    let Found { checkpoint, report } = content;
+    let Found { checkpoint, report, details } = content;
     let mut text = format!("{}\n  {}\n\n", standing(true, language), checkpoint.line_in(language));
     let out = match report.box_out {
         true => language.say(", the mobile box is out"),
@@ -115,6 +119,7 @@ fn text(content: &Found, language: Language) -> String {
         let _ = writeln!(text, "{}", flags_in_words(&phase.flags, language));
     }
     report.protocols.iter().for_each(|version| text += &protocol(version, language));
+    details.iter().for_each(|details| text += &details.text(language));
     for word in &report.countersigned {
         let about = match word.protocol {
             Some(protocol) => format!("{leaf} {protocol}"),
@@ -198,6 +203,8 @@ fn figure_in_words(figure: &Figure, language: Language) -> String {
 struct FoundTables {
     checkpoint: CheckpointView,
     tables: Vec<TableReport>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    territorial_tables: Vec<TerritorialReport>,
 }
 
 pub(crate) fn run_tables(arguments: &Tables, disk: &Arc<dyn Disk>, output: &Output) -> Done {
@@ -206,9 +213,10 @@ pub(crate) fn run_tables(arguments: &Tables, disk: &Arc<dyn Disk>, output: &Outp
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
     let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, language, output)?;
-    let content = FoundTables { checkpoint, tables: table_reports(&state) };
+    let content =
+        FoundTables { checkpoint, tables: table_reports(&state), territorial_tables: territorial_reports(&state) };
     if let Some(file) = file {
-        file.write(&[tables_sheet(&content.tables, language)], disk)?;
+        file.write(&[tables_sheet(&content, language)], disk)?;
     }
     output.answer(NAME, &content, || tables_text(&content, language));
     Ok(())
@@ -216,7 +224,7 @@ pub(crate) fn run_tables(arguments: &Tables, disk: &Arc<dyn Disk>, output: &Outp
 
 /// Builds a table with a row for each wrong total, invalid source and missing unit. A correct summary table gets one
 /// row.
-fn tables_sheet(tables: &[TableReport], language: Language) -> Table {
+fn tables_sheet(content: &FoundTables, language: Language) -> Table {
     let columns = [
         Column::from(language.say("Constituency")).name(),
         Column::from(language.say("What does not hold")).name(),
@@ -225,7 +233,7 @@ fn tables_sheet(tables: &[TableReport], language: Language) -> Table {
         Column::from(language.say("Entry")).proof(),
     ];
     let mut sheet = Table::new(language.say("Summary table"), language, columns);
-    for table in tables {
+    for table in content.tables.iter().chain(content.territorial_tables.iter().map(|one| &one.table)) {
         let mut add = |what: Cell, said: Option<u64>, due: Option<u64>| {
             sheet.push([table.constituency.into(), what, said.into(), due.into(), table.leaf.into()]);
         };
@@ -251,8 +259,10 @@ fn tables_sheet(tables: &[TableReport], language: Language) -> Table {
 fn tables_text(content: &FoundTables, language: Language) -> String {
     let mut text = format!("{}\n  {}\n\n", standing(true, language), content.checkpoint.line_in(language));
     let give = language.say("the sources give");
-    for table in &content.tables {
-        let place = place_in_words(table.constituency.map_or(Scope::Election, Scope::Constituency), language);
+    let place =
+        |table: &TableReport| place_in_words(table.constituency.map_or(Scope::Election, Scope::Constituency), language);
+    let territorial = content.territorial_tables.iter().map(|one| (one.place(language), &one.table));
+    for (place, table) in content.tables.iter().map(|table| (place(table), table)).chain(territorial) {
         let holds = match table.holds {
             true => language.say("holds"),
             false => language.say("DOES NOT HOLD"),
@@ -282,7 +292,7 @@ fn tables_text(content: &FoundTables, language: Language) -> String {
             let _ = writeln!(text, "  {what}: {} ({})", table.check.uncovered.len(), units.join(", "));
         }
     }
-    if content.tables.is_empty() {
+    if content.tables.is_empty() && content.territorial_tables.is_empty() {
         text += language.say("No summary table is in force.\n");
     }
     text

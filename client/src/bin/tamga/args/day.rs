@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueEnum};
 use tamga_client::author::TypedTime;
 use tamga_ledger::ids::{Digest, ElectionId, RecordId};
-use tamga_ledger::kinds::{ClosureReason, CustodyEvent, HolderClass, Item, MEMBER_ROLES};
+use tamga_ledger::kinds::{ClosureReason, CustodyEvent, HolderClass, Item, MEMBER_ROLES, Setup};
 
 use super::{About, Merge, Numbering, PassphraseArguments, Pinned, Place, Sign, Submit};
 
@@ -254,6 +254,23 @@ pub(crate) enum DayRecord {
     },
     /// The unit's protocol; its hard relations have to hold, unless it is typed in from paper.
     Protocol(ProtocolArguments),
+    /// A new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules version 4).
+    Proof(ProofArguments),
+    /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules version 4).
+    Setup {
+        /// The commission or a territorial key signs the first two, and the members sign the others.
+        #[arg(value_enum)]
+        setup: SetupName,
+    },
+    /// A territory's summary table, added up from the audited ledger (rules version 4).
+    TerritoryTable {
+        /// The territory's number.
+        #[arg(long, value_name = "N")]
+        territory: u32,
+        /// The form's code, if the election has several.
+        #[arg(long, value_name = "CODE")]
+        form: Option<String>,
+    },
     /// What an observer, a member or an organisation says of a protocol.
     Countersign {
         /// What was found.
@@ -331,6 +348,35 @@ pub(crate) struct ProtocolArguments {
     /// 5 the paper could not be read, 6 an opening was lost, 7 another reason.
     #[arg(long, default_value_t = 0)]
     pub(crate) explanation: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProofArguments {
+    /// The hidden counts of one constituency, exactly as they were given for the protocol.
+    #[arg(long = "remote", required = true, value_name = "CONSTITUENCY=N,N,…", value_parser = remote)]
+    pub(crate) remote: Vec<(u32, Vec<u64>)>,
+    /// The seed with which the protocol was drafted.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) seed: PathBuf,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum SetupName {
+    Scanner,
+    NoScanner,
+    ScannerFailed,
+    Unused,
+}
+
+impl From<SetupName> for Setup {
+    fn from(name: SetupName) -> Self {
+        match name {
+            SetupName::Scanner => Self::Scanner,
+            SetupName::NoScanner => Self::NoScanner,
+            SetupName::ScannerFailed => Self::ScannerFailed,
+            SetupName::Unused => Self::Unused,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -459,6 +505,9 @@ pub(crate) struct KeyNew {
     pub(crate) genesis: Option<ElectionId>,
     #[command(flatten)]
     pub(crate) about: About,
+    /// The territory of a territorial commission's key.
+    #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
+    pub(crate) territory: Option<u32>,
     /// From when on the key signs. Without it at once.
     #[arg(long, value_name = "TIME", requires = "class")]
     pub(crate) from: Option<TypedTime>,
@@ -481,6 +530,9 @@ pub(crate) struct KeyRequest {
     pub(crate) class: ClassName,
     #[command(flatten)]
     pub(crate) about: About,
+    /// The territory of a territorial commission's key.
+    #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
+    pub(crate) territory: Option<u32>,
     /// From when on the key signs: 2026-12-18 07:00, by the clock of Bishkek. Without it at once.
     #[arg(long, value_name = "TIME")]
     pub(crate) from: Option<TypedTime>,
@@ -499,6 +551,9 @@ pub(crate) struct KeyDraft {
     /// The requests.
     #[arg(required = true, num_args = 1..=64)]
     pub(crate) requests: Vec<PathBuf>,
+    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second organisation.
+    #[arg(long, value_name = "NAME|KEY")]
+    pub(crate) by: Vec<String>,
     #[command(flatten)]
     pub(crate) numbering: Numbering,
     /// Where to write the draft.
@@ -514,6 +569,7 @@ pub(crate) enum ClassName {
     Member,
     Observer,
     Custodian,
+    Territorial,
 }
 
 impl From<ClassName> for HolderClass {
@@ -525,6 +581,7 @@ impl From<ClassName> for HolderClass {
             ClassName::Member => Self::Member,
             ClassName::Observer => Self::Observer,
             ClassName::Custodian => Self::Custodian,
+            ClassName::Territorial => Self::Territorial,
         }
     }
 }

@@ -149,6 +149,11 @@ pub(crate) enum Change {
         #[arg(long = "digest", value_name = "SHA256", required_unless_present = "programs")]
         digests: Vec<Digest>,
     },
+    /// Confirm that the ledger's latest step back in time corrected a clock that was ahead (rules version 4).
+    ConfirmClock {
+        /// The leaf whose time stepped back.
+        leaf: u64,
+    },
     /// Another trust policy.
     Policy {
         /// Its text; `tamga record policy` writes one.

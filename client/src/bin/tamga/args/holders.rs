@@ -4,10 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-use super::{PassphraseArguments, Place};
+use tamga_ledger::ids::RecordId;
+
+use super::{NodeAddresses, Numbering, PassphraseArguments, Pinned, Place};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HoldersCommand {
+    #[command(flatten)]
+    Shares(ShareHolderCommand),
     /// Make a holder's card: who it is, and the key that will open.
     Card {
         /// The holder's name.
@@ -110,4 +114,113 @@ pub(crate) struct HolderKey {
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArguments,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ShareHolderCommand {
+    /// Create a holder's keys in DIR, and the request DIR.holder. Needs no network.
+    New {
+        /// A new folder for this holder and this election.
+        #[arg(long, value_name = "DIR")]
+        out: PathBuf,
+        #[command(flatten)]
+        request: HolderRequest,
+        /// Without a passphrase: rehearsals only.
+        #[arg(long)]
+        clear: bool,
+    },
+    /// Write DIR.holder again, for example after replacing a lost record.key. Needs no network.
+    Request {
+        /// The holder's folder.
+        #[arg(long, value_name = "DIR")]
+        folder: PathBuf,
+        #[command(flatten)]
+        request: HolderRequest,
+    },
+    /// Decrypt a test share and record the result. The Roll seal needs this from every holder.
+    Test(HolderArguments),
+    /// Show the holders, their key tests and the progress of the totals. Exit code 1 if a key test is missing.
+    Status(Place),
+    /// Fetch and check this holder's shares. Submits nothing. Exit code 1 if a unit has sent an invalid share.
+    Verify {
+        #[command(flatten)]
+        holder: HolderArguments,
+        /// Keep checking new shares as they arrive, until the program is stopped.
+        #[arg(long)]
+        follow: bool,
+    },
+    /// Prove to the ledger that a unit has sent an invalid share. This publishes the share.
+    Complain {
+        #[command(flatten)]
+        holder: HolderArguments,
+        /// The record with the invalid share, as `tamga holders verify` names it.
+        #[arg(long, value_name = "RECORD")]
+        record: RecordId,
+        /// Do not ask before what cannot be undone.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Open all totals together with the other holders. Exit code 2 if it is not finished; it can be run again.
+    Release {
+        #[command(flatten)]
+        holder: HolderArguments,
+        /// Agree without asking, even to a second release or while protocols are missing.
+        #[arg(long)]
+        yes: bool,
+        /// How long to wait for the other holders at each step.
+        #[arg(long, value_name = "SECONDS", default_value_t = 3600)]
+        timeout: u64,
+    },
+    /// Destroy this holder's share key after the Archive seal.
+    Destroy {
+        #[command(flatten)]
+        holder: HolderArguments,
+        /// Do not ask before what cannot be undone.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct HolderRequest {
+    /// The holder's organisation, by its name in the genesis record.
+    #[arg(long, value_name = "ORGANISATION")]
+    pub(crate) organisation: String,
+    #[command(flatten)]
+    pub(crate) pinned: Pinned,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArguments,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct HolderArguments {
+    #[command(flatten)]
+    pub(crate) place: Place,
+    /// The holder's folder.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    #[command(flatten)]
+    pub(crate) nodes: NodeAddresses,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArguments,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct HoldersDraft {
+    #[command(flatten)]
+    pub(crate) place: Place,
+    /// The holders' requests, from different organisations.
+    #[arg(required = true, value_name = "HOLDER")]
+    pub(crate) requests: Vec<PathBuf>,
+    /// How many holders are needed to open a total.
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    pub(crate) threshold: u8,
+    /// An organisation that signs besides the holders' own, to reach the quorum.
+    #[arg(long, value_name = "ORGANISATION")]
+    pub(crate) by: Vec<String>,
+    #[command(flatten)]
+    pub(crate) numbering: Numbering,
+    /// Where to write the draft.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
 }

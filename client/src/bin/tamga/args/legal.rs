@@ -190,6 +190,15 @@ pub(crate) enum Effect {
         /// Ballot position of who gets it.
         successor: u32,
     },
+    /// A unit may have more ballots than the voters it admitted would explain. Two organisations sign (rules version 4).
+    RaiseCapacity {
+        /// The constituency that the ballots belong to.
+        #[arg(long = "for", value_name = "CONSTITUENCY")]
+        for_constituency: u32,
+        /// The number of ballots that the unit may have for it.
+        #[arg(long, value_name = "N")]
+        ballots: u32,
+    },
 }
 
 #[derive(Debug, Args)]

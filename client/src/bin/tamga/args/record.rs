@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand};
 
 use super::{
-    ActCommon, CaseDraft, Change, DayCommon, DayRecord, DecisionCommon, Effect, KeyDraft, Merge, PolicyText,
-    SeedArguments, Sign, Submit,
+    ActCommon, CaseDraft, Change, DayCommon, DayRecord, DecisionCommon, Effect, HoldersDraft, KeyDraft, Merge,
+    PolicyText, SeedArguments, Sign, Submit,
 };
 
 #[derive(Debug, Subcommand)]
@@ -42,6 +42,8 @@ pub(crate) enum RecordKind {
     Case(CaseDraft),
     /// The commission registers keys (at most 64) that their holders have asked for.
     Keys(KeyDraft),
+    /// A quorum of organisations names the holders (rules version 4).
+    Holders(HoldersDraft),
     /// The organisations decide on nodes, keys and the trust policy.
     #[command(subcommand)]
     Governance(KindFirst<DecisionCommon, Change>),

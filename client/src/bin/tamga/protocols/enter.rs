@@ -3,27 +3,33 @@
 //! ```text
 //! table ─► report all doubtful rows at once ─► a seed, a part and a draft per unit ─► consecutive sequence numbers
 //! ```
+//!
+//! All drafts also go into one file, which is signed and submitted with one command each. Under rules version 4 there
+//! is only that file, because it also holds the proofs, and there are no parts.
 
 use super::explain_broken;
 use super::typed::{LeftOut, read_typed, the_form, unusable_table};
 use crate::args::{BasisName, Figures, ProtocolArguments, ProtocolsEnter};
 use crate::counts::made_seed;
 use crate::day::{known_definition, protocol_of};
-use crate::drafting::{commission, ready_all, scribe, signers};
+use crate::drafting::{ready_all, scribe};
 use crate::failure::{Done, Failure, failed, said, unread, unwritten};
 use crate::governance::{record_key, write};
 use crate::output::{Output, open_source};
+use crate::proofs::draft_for_protocol;
+use crate::second_signature::{has_rules_4, named_or_commission, require_second_signer};
 use crate::words::verdict_in_words;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{Draft, check_protocol};
+use tamga_client::author::{DraftSet, check_protocol};
+use tamga_client::counting::Opening;
 use tamga_client::election::import::{ImportError, RowFault, RowFaults, TypedProtocol, complete};
 use tamga_client::evidence::Language;
 use tamga_client::verify::Opened;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Form;
+use tamga_ledger::kinds::{Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
@@ -32,10 +38,14 @@ const NAME: &str = "protocols";
 /// The maximum number of drafts per run. Nodes reserve up to 128 sequence numbers ahead, and the ledger refuses a
 /// number that is 256 behind the author's latest.
 const DRAFTS_MAX: usize = 100;
+/// The name of the file with all drafts. It does not end in `.cbor`, because scripts submit every such file.
+const SET_FILE: &str = "protocols.drafts";
 
 #[derive(Serialize)]
 struct Entered {
     drafts: Vec<Written>,
+    /// The file with all drafts.
+    file: PathBuf,
     #[serde(flatten)]
     left_out: LeftOut,
 }
@@ -54,6 +64,11 @@ struct Written {
 pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let signers = named_or_commission(&opened, &arguments.by, disk)?;
+    require_second_signer(&opened, &signers)?;
+    if arguments.secrets.is_none() && !has_rules_4(&opened) {
+        return Err(said!("give --secrets: the totals cannot be opened without the files in that folder"));
+    }
     let known = known_definition(&opened)?;
     let form = the_form(&known, arguments.form.as_deref())?;
     let (typed, left_out) =
@@ -72,17 +87,34 @@ pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Out
     }
     let scans = scans(&typed.protocols, &arguments.scans, disk)?.map_err(unusable)?;
     let key = arguments.reserve_with.as_ref().map(|path| record_key(disk, path, &arguments.passphrase)).transpose()?;
-    for folder in [&arguments.out, &arguments.secrets] {
+    for folder in std::iter::once(&arguments.out).chain(&arguments.secrets) {
         disk.create_dir_all(folder).map_err(|error| unwritten(folder, error))?;
     }
-    let drafts = typed.protocols.iter().zip(&scans);
-    let drafts = drafts.map(|(one, scan)| draft(one, scan, arguments, (&opened, &known, form), disk));
-    let drafts = drafts.collect::<Result<Vec<Draft>, Failure>>()?;
+    let mut drafts = Vec::new();
+    for (one, scan) in typed.protocols.iter().zip(&scans) {
+        let (body, openings) = transcribe(one, scan, arguments, (&opened, &known, form), disk)?;
+        let protocol = scribe(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(failed)?;
+        let proofs = draft_for_protocol(&protocol, openings, &signers, &opened, output)?;
+        drafts.extend(std::iter::once(protocol).chain(proofs));
+    }
+    if drafts.len() > DRAFTS_MAX {
+        return Err(said!(
+            "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: divide the table",
+            count = drafts.len(),
+            most = DRAFTS_MAX
+        ));
+    }
     let drafts = ready_all(&opened, drafts, (arguments.sequence, key.as_ref()), output)?;
-    let mut entered = Entered { drafts: Vec::new(), left_out };
-    for (one, (draft, outlook)) in typed.protocols.iter().zip(drafts) {
-        let path = file(&arguments.out, one.unit, "cbor");
-        write(disk, &path, draft.bytes())?;
+    let mut entered = Entered { drafts: Vec::new(), file: arguments.out.join(SET_FILE), left_out };
+    let set = DraftSet::new(drafts.iter().map(|(draft, _)| draft.clone()).collect()).map_err(failed)?;
+    write(disk, &entered.file, &set.to_bytes())?;
+    let protocols = drafts.iter().filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
+    for (one, (draft, outlook)) in typed.protocols.iter().zip(protocols) {
+        let mut path = entered.file.clone();
+        if !has_rules_4(&opened) {
+            path = file(&arguments.out, one.unit, "cbor");
+            write(disk, &path, draft.bytes())?;
+        }
         entered.drafts.push(Written {
             row: one.row,
             unit: one.unit.to_string(),
@@ -107,8 +139,9 @@ impl Entered {
         let drafts = self.drafts.len();
         text + &say!(
             language,
-            "{drafts} drafts. The commission reads, signs and submits each: tamga record submit FILE LEDGER --key record.key",
-            drafts
+            "{drafts} drafts. Each signer runs tamga record sign {file} --key record.key, and then one of them runs tamga record submit {file} LEDGER",
+            drafts,
+            file = self.file.display()
         )
     }
 }
@@ -140,20 +173,24 @@ fn scans(
     Ok(if missing.list.is_empty() { Ok(found) } else { Err(ImportError::Rows(missing)) })
 }
 
-fn draft(
+/// Builds one row's protocol, and returns it with the openings that need a proof.
+fn transcribe(
     one: &TypedProtocol,
     scan: &Path,
     arguments: &ProtocolsEnter,
     (opened, known, form): (&Opened<'_>, &Definition, &Form),
     disk: &Arc<dyn Disk>,
-) -> Result<Draft, Failure> {
-    let seed = file(&arguments.secrets, one.unit, "seed");
+) -> Result<(Protocol, Vec<Opening>), Failure> {
+    let secret = |ending: &str| arguments.secrets.as_ref().map(|folder| file(folder, one.unit, ending));
+    let seed = secret("seed");
     // Never replace an existing seed: it is the only way to open what was committed with it.
-    made_seed(&seed, disk)?;
+    if let Some(seed) = &seed {
+        made_seed(seed, disk)?;
+    }
     // No count is missing here: an incomplete table was rejected earlier.
     let counts: Vec<u64> = one.counts.iter().flatten().copied().collect();
     let papers = counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count));
-    let home = known.station(one.unit.station).map_or(0, |station| station.constituency);
+    let home = known.shown_constituency(one.unit.station);
     // With few ballots the counts could reveal how individuals voted, so they are committed but not shown.
     let hidden = papers > 0 && papers < u64::from(opened.trust.election().cell_papers_min);
     let tells = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
@@ -171,17 +208,17 @@ fn draft(
         figures,
         basis: BasisName::Transcribed,
         remote: if hidden { vec![(home, counts)] } else { Vec::new() },
-        seed: Some(seed),
-        part: Some(file(&arguments.secrets, one.unit, "part")),
+        seed,
+        part: secret("part").filter(|_| !has_rules_4(opened)),
         seals: Vec::new(),
         present: Vec::new(),
         explanation: 0,
     };
     let scope = Scope::Unit(one.unit);
-    let body = protocol_of(&protocol, scope, opened, known, disk)?;
+    let (body, openings) = protocol_of(&protocol, scope, opened, known, disk)?;
     // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
     if let Err(error) = check_protocol(form, &body) {
         eprintln!("tamga: WARNING: row {}: {}", one.row, explain_broken(&error, form, &body, Language::En));
     }
-    scribe(opened).draft(scope, &signers(opened, &commission(opened))?, &body).map_err(failed)
+    Ok((body, openings))
 }

@@ -18,7 +18,7 @@ use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omissions, Table};
 use tamga_words::say;
 
 /// Returns the newest version of the named form, or of the election's only form.
-pub(super) fn the_form<'a>(known: &'a Definition, code: Option<&str>) -> Result<&'a Form, Failure> {
+pub(crate) fn the_form<'a>(known: &'a Definition, code: Option<&str>) -> Result<&'a Form, Failure> {
     let named = || known.forms().values().filter(|form| code.is_none_or(|code| form.code == code));
     let newest = named().max_by_key(|form| form.version);
     newest.filter(|newest| named().all(|form| form.code == newest.code)).ok_or_else(|| {

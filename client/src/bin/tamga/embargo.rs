@@ -1,0 +1,46 @@
+//! Finds out when a record with counts may leave this machine.
+
+use crate::day::known_definition;
+use crate::duplicates::recorded_acts;
+use crate::failure::Failure;
+use crate::output::Output;
+use crate::second_signature::has_rules_4;
+use std::sync::OnceLock;
+use tamga_client::author;
+use tamga_client::evidence::Language;
+use tamga_client::verify::Opened;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::RecordedAct;
+use tamga_platform::clock::{Clock as _, SystemClock};
+
+/// The definition and the acts. They are read once, although one command may check a hundred records.
+static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
+
+/// Returns the current time. It uses the ledger's time too, in case the local clock is slow: the earliest cosignature
+/// will not be ahead of time.
+fn now_ms(opened: &Opened<'_>) -> u64 {
+    let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
+    SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))
+}
+
+/// Returns when the embargo on counts about `scope` ends, in milliseconds since the Unix epoch.
+pub(crate) fn embargo_end_ms(opened: &Opened<'_>, scope: Scope) -> Result<u64, Failure> {
+    if !has_rules_4(opened) {
+        return Ok(opened.trust.election().embargo_ms);
+    }
+    let (definition, acts) = match SCHEDULE.get() {
+        Some(schedule) => schedule,
+        None => {
+            let without_progress = Output::new(true, Language::En);
+            let schedule = (known_definition(opened)?, recorded_acts(opened, &without_progress)?);
+            SCHEDULE.get_or_init(|| schedule)
+        }
+    };
+    Ok(author::embargo_end_ms(opened.trust.election(), definition, acts, scope, now_ms(opened)))
+}
+
+/// Whether counts about `scope` are still under embargo.
+pub(crate) fn is_embargoed(opened: &Opened<'_>, scope: Scope) -> Result<bool, Failure> {
+    Ok(now_ms(opened) < embargo_end_ms(opened, scope)?)
+}

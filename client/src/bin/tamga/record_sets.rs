@@ -1,0 +1,327 @@
+//! `tamga record` for a file with several records, such as a protocol with its proofs, or many transcribed protocols.
+//! Signers use the same commands as for a single record, and sign all of them at once.
+
+use crate::args::{Merge, NodeAddresses, Sign, Submit};
+use crate::counts::embargoed;
+use crate::drafting::{ask, discloses_counts, first_sequence, ready_with, scribe, signer_names, tells_too_early};
+use crate::embargo::embargo_end_ms;
+use crate::failure::{Done, Failure, failed, said, sentence_of, unfit};
+use crate::governance::{read, record_key, write, write_json};
+use crate::output::{Output, advance, open_source};
+use crate::record::{Family, Proposal, decided, share_path, shares_beside, signed_path};
+use crate::submit::Sender;
+use crate::words::verdict_in_words;
+use serde::Serialize;
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet, place_in_words};
+use tamga_client::evidence::Language;
+use tamga_client::verify::{Opened, Weight};
+use tamga_keys::Key;
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::{Kind, ProtocolNotice};
+use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::submission::Submission;
+use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::verdict::Refusal;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+/// The contents of a file with several records.
+pub(crate) enum SetFile {
+    Drafts(DraftSet),
+    Signed(SignedSet),
+}
+
+/// Reads a set. Returns `None` for any other file, and for one that cannot be read, which the caller then reports.
+pub(crate) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFile>, Failure> {
+    let Ok(bytes) = disk.read(path, SET_BYTES_MAX as u64) else { return Ok(None) };
+    let drafts = DraftSet::from_bytes(&bytes).map(|set| set.map(SetFile::Drafts));
+    let set = drafts.or_else(|| SignedSet::from_bytes(&bytes).map(|set| set.map(SetFile::Signed)));
+    set.transpose().map_err(|error| unfit(path, error))
+}
+
+/// A description of a set, for text and JSON output.
+#[derive(Serialize)]
+struct SetContent {
+    /// The id of the first record.
+    record: String,
+    election: String,
+    records: Vec<Described>,
+    signers: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Described {
+    record: String,
+    sequence: u64,
+    says: String,
+}
+
+impl SetContent {
+    fn new(set: &DraftSet, language: Language) -> Result<Self, Failure> {
+        let describe = |draft: &Draft| {
+            let says = decided(draft.record(), language)?;
+            Ok(Described { record: draft.id().to_string(), sequence: draft.record().sequence, says })
+        };
+        let first = set.drafts().first();
+        Ok(Self {
+            record: first.map(|draft| draft.id().to_string()).unwrap_or_default(),
+            election: first.map(|draft| draft.record().election.to_string()).unwrap_or_default(),
+            records: set.drafts().iter().map(describe).collect::<Result<_, Failure>>()?,
+            signers: set.signers().iter().map(ToString::to_string).collect(),
+        })
+    }
+
+    fn text(&self, signers: &[String], done: &str, language: Language) -> String {
+        let name = language.say_as("prove", "record");
+        let records: String =
+            self.records.iter().map(|one| format!("{}\n  {name} {}\n", one.says, one.record)).collect();
+        let election = format!("{} {}", language.say("election"), self.election);
+        format!("{records}{election}\n{} {}\n{done}", language.say("to be signed by"), signers.join(", "))
+    }
+}
+
+/// The records that are signed together with a proposal's draft.
+pub(crate) struct Followers<'a> {
+    pub(crate) proofs: Vec<Draft>,
+    /// The signers of a notice, if the draft is a protocol that has to wait for the embargo.
+    pub(crate) notice_by: Option<&'a [PublicKey]>,
+}
+
+/// Numbers a draft and its followers, writes them to one file, and submits them if the signers' keys were given.
+pub(crate) fn propose_set(
+    family: Family,
+    opened: &Opened<'_>,
+    (proposal, followers): (Proposal<'_>, Followers<'_>),
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Done {
+    let language = output.language();
+    let Proposal { draft, soft, called, sequence, key, signers, .. } = proposal;
+    let count = 1 + followers.proofs.len() + usize::from(followers.notice_by.is_some());
+    let first = first_sequence(opened, draft.record(), count, (sequence, key), output)?;
+    let (draft, _) = ready_with(opened, draft, (Some(first), key), output)?;
+    let mut rest = followers.proofs;
+    if let Some(members) = followers.notice_by {
+        let notice = ProtocolNotice { protocol: draft.id() };
+        rest.push(scribe(opened).draft(draft.record().scope, members, &notice).map_err(failed)?);
+    }
+    let names = signer_names(opened, &draft, called);
+    let numbered = rest.into_iter().zip(first + 1..).map(|(draft, sequence)| draft.numbered(sequence));
+    let drafts = std::iter::once(Ok(draft)).chain(numbered).collect::<Result<_, _>>().map_err(failed)?;
+    let set = DraftSet::new(drafts).map_err(failed)?;
+    write(disk, out, &set.to_bytes())?;
+    soft.iter().for_each(|broken| output.remark(&format!("! {broken}")));
+    let content = SetContent::new(&set, language)?;
+    let path = out.display();
+    if signers.is_empty() {
+        let name = family.name();
+        let done = format!("→ {path}; {} tamga {name} sign {path} --key record.key", language.say("each signer runs:"));
+        output.answer(name, &content, || content.text(&names, &done, language));
+        return Ok(());
+    }
+    output.say(&content.text(&names, &format!("→ {path}"), language));
+    let signed = merge_signatures(set.clone(), &sign_locally(&set, signers)?)?;
+    send_set(family, &signed, opened, &NodeAddresses { nodes: Vec::new() }, output)
+}
+
+pub(crate) fn show(file: &SetFile, output: &Output) -> Done {
+    let language = output.language();
+    let (content, done) = match file {
+        SetFile::Drafts(set) => (SetContent::new(set, language)?, language.say("a draft, not signed yet")),
+        SetFile::Signed(set) => {
+            (SetContent::new(&set.unsigned().map_err(failed)?, language)?, language.say("signed by all"))
+        }
+    };
+    output.print(Family::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
+    Ok(())
+}
+
+pub(crate) fn sign(family: Family, set: &DraftSet, arguments: &Sign, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let language = output.language();
+    let content = SetContent::new(set, language)?;
+    let key = record_key(disk, &arguments.key, &arguments.passphrase)?;
+    let id = key.signer().public_key().id();
+    let out = arguments.out.clone().unwrap_or_else(|| share_path(&arguments.draft, &id));
+    write_json(disk, &out, &set.sign_with(key.signer()).map_err(failed)?)?;
+    let done = format!("{} {id}\n→ {}", language.say("signed with key"), out.display());
+    output.answer(family.name(), &content, || content.text(&content.signers, &done, language));
+    Ok(())
+}
+
+pub(crate) fn merge(family: Family, set: DraftSet, arguments: &Merge, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let language = output.language();
+    let content = SetContent::new(&set, language)?;
+    let paths =
+        if arguments.shares.is_empty() { shares_beside(&arguments.draft, disk)? } else { arguments.shares.clone() };
+    let signed = merge_signatures(set, &read_signatures(&paths, disk)?)?;
+    let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
+    write(disk, &out, &signed.to_bytes())?;
+    let done = format!("{}\n→ {}", language.say("signed by all"), out.display());
+    output.answer(family.name(), &content, || content.text(&content.signers, &done, language));
+    Ok(())
+}
+
+/// Submits a set. Drafts are signed with the given keys, and the other signatures are taken from beside the file.
+pub(crate) fn submit(family: Family, file: SetFile, arguments: &Submit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let signed = match file {
+        SetFile::Signed(set) => set,
+        SetFile::Drafts(set) => {
+            let open = |path: &PathBuf| record_key(disk, path, &arguments.passphrase);
+            let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
+            let mut signatures = sign_locally(&set, &keys)?;
+            if keys.len() < set.signers().len() {
+                signatures.extend(read_signatures(&shares_beside(&arguments.record, disk)?, disk)?);
+            }
+            merge_signatures(set, &signatures)?
+        }
+    };
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    send_set(family, &signed, &opened, &arguments.nodes, output)
+}
+
+fn sign_locally(set: &DraftSet, keys: &[Key]) -> Result<Vec<Vec<Share>>, Failure> {
+    keys.iter().map(|key| set.sign_with(key.signer()).map_err(failed)).collect()
+}
+
+fn read_signatures(paths: &[PathBuf], disk: &Arc<dyn Disk>) -> Result<Vec<Vec<Share>>, Failure> {
+    let parse = |path: &PathBuf| {
+        let parsed = serde_json::from_slice(&read(disk, path, SET_BYTES_MAX as u64)?);
+        parsed.map_err(|error| said!("{path} is not a share: {error}", path = path.display(), error))
+    };
+    paths.iter().map(parse).collect()
+}
+
+fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSet, Failure> {
+    let signed: Vec<_> = signatures.iter().filter_map(|shares| Some(shares.first()?.key.id())).collect();
+    let missing: Vec<String> =
+        set.signers().iter().filter(|id| !signed.contains(id)).map(ToString::to_string).collect();
+    if !missing.is_empty() {
+        return Err(said!("these keys have not signed yet: {keys}", keys = missing.join(", ")));
+    }
+    set.merge(signatures).map_err(failed)
+}
+
+/// The outcome of submitting a set.
+#[derive(Serialize)]
+struct SetOutcome {
+    records: Vec<RecordOutcome>,
+    /// Whether every record is in the ledger.
+    accepted: bool,
+    /// The size of a published checkpoint that covers the last recorded one.
+    published: Option<u64>,
+}
+
+#[derive(Serialize)]
+struct RecordOutcome {
+    record: String,
+    kind: Option<Kind>,
+    leaf: Option<u64>,
+    /// The verdict, or `None` if the record was not offered to the ledger.
+    verdict: Option<String>,
+    accepted: bool,
+    #[serde(skip)]
+    scope: Scope,
+}
+
+/// Submits the records in order. A rejected protocol only stops its own proofs. Running this again adds nothing twice.
+fn send_set(family: Family, set: &SignedSet, opened: &Opened<'_>, nodes: &NodeAddresses, output: &Output) -> Done {
+    let language = output.language();
+    let sender = Sender::new(opened.trust.clone(), nodes, opened.files.source())?;
+    let bar = output.progress("submitting");
+    let mut records = Vec::new();
+    let mut stopped = HashSet::new();
+    let mut held = None;
+    let mut last = None;
+    for (done, submission) in (1..).zip(set.submissions()) {
+        let record = submission.signed.parse().map_err(failed)?;
+        let id = submission.signed.id();
+        let kind = Kind::from_number(record.kind);
+        let (leaf, verdict, accepted) = match kind {
+            Some(Kind::ProtocolNotice) if held != Some(record.scope) => continue,
+            Some(Kind::CellProof) if stopped.contains(&record.scope) => (None, None, false),
+            _ if tells_too_early(opened, &record)? => {
+                held = Some(record.scope);
+                (None, None, false)
+            }
+            _ => send_record(submission, &record, &sender, opened, language)?,
+        };
+        if !accepted && kind == Some(Kind::Protocol) {
+            stopped.insert(record.scope);
+        }
+        last = leaf.map(|leaf| (id, leaf)).or(last);
+        let leaf = leaf.map(LeafIndex::get);
+        records.push(RecordOutcome { record: id.to_string(), kind, leaf, verdict, accepted, scope: record.scope });
+        advance(&bar, done, set.submissions().len() as u64);
+    }
+    bar.finish_and_clear();
+    output.say(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
+    let published = last.and_then(|(id, leaf)| sender.published(&id, Some(leaf), output).size);
+    let outcome = SetOutcome { accepted: records.iter().all(|one| one.accepted), records, published };
+    let held_until = held.map(|scope| embargo_end_ms(opened, scope)).transpose()?;
+    outcome.report(family, held_until, output)
+}
+
+/// Submits one record, unless it has counts and the node says that the ledger would reject it.
+fn send_record(
+    submission: &Submission,
+    record: &Record,
+    sender: &Sender,
+    opened: &Opened<'_>,
+    language: Language,
+) -> Result<(Option<LeafIndex>, Option<String>, bool), Failure> {
+    if discloses_counts(opened, record)?
+        && opened.files.source().find(&submission.signed.id())?.is_none()
+        && let Some(refusal) = ask(opened, record, 0, None, language)?.and_then(|answer| answer.refusal)
+    {
+        let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
+        return Ok((None, Some(format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string()))), false));
+    }
+    let judged = sender.judged(submission)?;
+    Ok((judged.leaf, Some(judged.verdict), judged.accepted))
+}
+
+impl RecordOutcome {
+    fn line(&self, language: Language) -> String {
+        let kind = match self.kind {
+            Some(Kind::Protocol) => language.say_as("set", "protocol"),
+            Some(Kind::CellProof) => language.say_as("set", "proof"),
+            Some(Kind::ProtocolNotice) => language.say_as("set", "notice"),
+            _ => language.say_as("prove", "record"),
+        };
+        let verdict = match &self.verdict {
+            Some(verdict) => verdict_in_words(verdict, language).to_string(),
+            None => language.say("not sent yet").to_owned(),
+        };
+        let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "leaf")));
+        format!("{}, {kind}{}: {verdict}", place_in_words(self.scope, language), leaf.unwrap_or_default())
+    }
+}
+
+impl SetOutcome {
+    /// Prints the summary. `held_until` is the end of the embargo, if a protocol has to wait for it.
+    fn report(&self, family: Family, held_until: Option<u64>, output: &Output) -> Done {
+        let language = output.language();
+        let text = || match (held_until, self.published) {
+            (Some(end_ms), _) => {
+                let reason = sentence_of(&embargoed(end_ms), language);
+                say!(language, "{reason}. Submit the same file again then", reason)
+            }
+            (None, Some(size)) => say!(language, "  published: the checkpoint of size {size} covers them", size),
+            (None, None) => format!("  {}", language.say("not published yet")),
+        };
+        if self.accepted {
+            output.answer(family.name(), self, text);
+            return Ok(());
+        }
+        if self.records.iter().any(|one| !one.accepted && one.verdict.is_some()) {
+            return Err(output.refutation(family.name(), self, text));
+        }
+        output.print(family.name(), "unchecked", self, text);
+        Err(Failure::Shown(Weight::Unchecked))
+    }
+}

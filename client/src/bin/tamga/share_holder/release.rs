@@ -1,0 +1,201 @@
+//! `tamga holders release`: one holder's whole part in opening the totals.
+
+use super::NAME;
+use super::session::{POLL_EVERY, Session, rejected, unpublished};
+use super::shares::ShareReport;
+use crate::args::HolderArguments;
+use crate::confirm::confirmed;
+use crate::drafting::listed;
+use crate::failure::{Done, Failure, failed};
+use crate::output::Output;
+use serde::Serialize;
+use std::sync::Arc;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+use tamga_client::evidence::Language;
+use tamga_client::holder::{Concern, Round, TotalStage, TotalStatus};
+use tamga_client::verify::Weight;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+/// How many rounds in a row may be rejected. Holders work at the same time, so a record can be out of date on arrival.
+const REJECTED_ROUNDS_MAX: u32 = 5;
+/// How long a checkpoint that covers this holder's own record may take.
+const PUBLISHED_WITHIN: Duration = Duration::from_secs(120);
+
+#[derive(Serialize)]
+struct ReleaseReport<'a> {
+    totals: &'a [TotalStatus],
+    outstanding: Option<&'a Concern>,
+    shares: ShareReport,
+}
+
+pub(super) fn run(
+    arguments: &HolderArguments,
+    yes: bool,
+    timeout_s: u64,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Done {
+    let language = output.language();
+    let mut session = Session::open(arguments, disk, output)?;
+    let round = run_rounds(&mut session, yes, Duration::from_secs(timeout_s), output)?;
+    let outstanding = round.outstanding.as_ref();
+    let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&session) };
+    let text = || {
+        let mut lines = vec![report.shares.text(language)];
+        lines.extend(round.totals.iter().map(|total| describe_total(total, language)));
+        lines.extend(outstanding.map(|concern| describe_concern(concern, language)));
+        lines.push(match round.is_complete() {
+            true => language.say("Every total that can be opened is open.").to_owned(),
+            false => language.say("Not finished. You can safely run this command again.").to_owned(),
+        });
+        lines.join("\n")
+    };
+    if round.is_complete() {
+        output.answer(NAME, &report, text);
+        return Ok(());
+    }
+    output.print(NAME, "unchecked", &report, text);
+    Err(Failure::Shown(Weight::Unchecked))
+}
+
+/// Takes steps until there are none left, or the other holders have kept this one waiting for `timeout`.
+fn run_rounds(session: &mut Session<'_>, yes: bool, timeout: Duration, output: &Output) -> Result<Round, Failure> {
+    let mut confirm = |concerns: &[Concern]| ask_operator(concerns, yes, output);
+    let mut rejected_rounds = 0;
+    let mut waiting_since = None;
+    session.refresh()?;
+    loop {
+        let round = session.holder.next_round(&session.scribe, &session.state, SystemClock.now_ms(), &mut confirm);
+        let round = round.map_err(failed)?;
+        if round.is_finished() {
+            return Ok(round);
+        }
+        if round.records.is_empty() {
+            let since = waiting_since.get_or_insert_with(|| {
+                output.remark(output.language().say("Waiting for the other holders."));
+                Instant::now()
+            });
+            if since.elapsed() >= timeout {
+                return Ok(round);
+            }
+        } else {
+            waiting_since = None;
+            match submit_round(session, &round, output)? {
+                None => {
+                    rejected_rounds = 0;
+                    continue;
+                }
+                Some(verdict) if rejected_rounds == REJECTED_ROUNDS_MAX => return Err(rejected(&verdict, output)),
+                Some(_) => rejected_rounds += 1,
+            }
+        }
+        sleep(POLL_EVERY * (1 + rejected_rounds));
+        session.refresh()?;
+    }
+}
+
+/// Submits a round's records, and audits up to a checkpoint that covers them. Returns the last rejection, if any.
+fn submit_round(session: &mut Session<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
+    let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
+    output.remark(&say!(output.language(), "Submitting this holder's next step. Constituencies: {count}", count));
+    let mut rejection = None;
+    let mut size = 0;
+    for record in &round.records {
+        let judged = session.sender.judged(record)?;
+        size = size.max(judged.leaf.map_or(0, |leaf| leaf.get() + 1));
+        if !judged.accepted {
+            rejection = Some(judged.verdict);
+        }
+    }
+    let began = Instant::now();
+    while session.state.size().get() < size {
+        if began.elapsed() > PUBLISHED_WITHIN {
+            return Err(unpublished());
+        }
+        sleep(POLL_EVERY / 2);
+        session.refresh()?;
+    }
+    Ok(rejection)
+}
+
+fn ask_operator(concerns: &[Concern], yes: bool, output: &Output) -> bool {
+    let language = output.language();
+    for concern in concerns {
+        output.remark(&describe_concern(concern, language));
+    }
+    let effect = language.say("A total can be released at most twice, and later changes may never be counted");
+    confirmed(yes, effect, language).is_ok()
+}
+
+/// Formats a heading and the lists below it that are not empty.
+fn with_lists(heading: String, lists: &[(&str, String)]) -> String {
+    let lists = lists.iter().filter(|(_, items)| !items.is_empty());
+    lists.fold(heading, |text, (label, items)| format!("{text}\n  {label}: {items}"))
+}
+
+/// Lists every item, because the operator has to judge all of them.
+fn all<T: ToString>(items: &[T]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
+fn describe_concern(concern: &Concern, language: Language) -> String {
+    let acts_label = language.say("leaves of the annulling acts");
+    match concern {
+        Concern::Outstanding { protocols, recounts, proofs } => with_lists(
+            language.say("Some units may still add or change hidden counts.").to_owned(),
+            &[
+                (language.say("protocol missing or blocked"), listed(protocols)),
+                (language.say("units that wait for a recount"), listed(recounts)),
+                (language.say("proof missing"), listed(proofs)),
+            ],
+        ),
+        Concern::Annulments { constituency, annulled_ballots, hidden_ballots, units, acts } => with_lists(
+            say!(
+                language,
+                "Constituency {constituency}: annulments remove {annulled_ballots} of {hidden_ballots} hidden ballots.",
+                constituency,
+                annulled_ballots,
+                hidden_ballots
+            ),
+            &[(language.say("units removed"), all(units)), (acts_label, all(acts))],
+        ),
+        Concern::SecondRelease { constituency, added, removed, corrected, acts } => with_lists(
+            say!(
+                language,
+                "Constituency {constituency}: this is the second and last release. Anyone can subtract it from the first.",
+                constituency
+            ),
+            &[
+                (language.say("units added"), all(added)),
+                (language.say("units removed"), all(removed)),
+                (language.say("units corrected"), all(corrected)),
+                (acts_label, all(acts)),
+            ],
+        ),
+        other => format!("{other:?}"),
+    }
+}
+
+fn describe_total(total: &TotalStatus, language: Language) -> String {
+    let stage = match &total.stage {
+        TotalStage::Opened => say!(language, "open; ballots: {ballots}", ballots = total.opened_ballots),
+        TotalStage::SharesMissing { units } => {
+            say!(language, "this holder has no valid share from these units: {units}", units = listed(units))
+        }
+        other => match other {
+            TotalStage::Premature => language.say("voting is not sealed yet, or the embargo has not ended"),
+            TotalStage::NothingHidden => language.say("no hidden ballots"),
+            TotalStage::TooSmall => language.say("too few proven ballots to open without revealing votes"),
+            TotalStage::Unconfirmed => language.say("needs your confirmation: answer yes, or give --yes"),
+            TotalStage::JournalConflict => {
+                language.say("REFUSED: together with an earlier sum in this holder's journal, it could reveal votes")
+            }
+            _ => language.say("waiting for the other holders"),
+        }
+        .to_owned(),
+    };
+    format!("{} {}: {stage}", language.say("Constituency"), total.constituency)
+}

@@ -1,0 +1,133 @@
+//! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
+
+use super::{NAME, require_shares};
+use crate::args::{Going, HolderArguments};
+use crate::failure::{Done, Failure, failed, said};
+use crate::output::{Output, advance, open_source, scratch};
+use crate::report::audited_from;
+use crate::submit::Sender;
+use crate::words::verdict_in_words;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_client::author::Scribe;
+use tamga_client::device::WantedShare;
+use tamga_client::holder::{Holder, HolderKeys, read_proofs};
+use tamga_client::source::Source;
+use tamga_client::verify::Opened;
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+
+/// How often a waiting holder asks for a new checkpoint.
+pub(super) const POLL_EVERY: Duration = Duration::from_secs(1);
+
+/// The subfolder of the holder's folder that caches its audit.
+const AUDIT_CACHE: &str = "audit";
+
+/// Audits the ledger, continuing from the cache in the holder's folder.
+pub(super) fn audit(
+    opened: &Opened<'_>,
+    folder: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<State, Failure> {
+    require_shares(opened)?;
+    let cache = folder.join(AUDIT_CACHE);
+    disk.create_dir_all(&cache).map_err(|error| crate::failure::unwritten(&cache, error))?;
+    let going = Going { afresh: false, memory: Some(cache) };
+    Ok(audited_from(&going, NAME, opened, output.language(), output)?.1)
+}
+
+/// A holder with its connection to the ledger.
+pub(super) struct Session<'a> {
+    pub(super) holder: Holder,
+    pub(super) scribe: Scribe,
+    /// The state at the last audited checkpoint.
+    pub(super) state: State,
+    pub(super) sender: Sender,
+    source: Box<dyn Source>,
+    arguments: &'a HolderArguments,
+    disk: &'a Arc<dyn Disk>,
+    output: &'a Output,
+}
+
+impl<'a> Session<'a> {
+    /// Unlocks the holder's keys and audits the ledger.
+    pub(super) fn open(
+        arguments: &'a HolderArguments,
+        disk: &'a Arc<dyn Disk>,
+        output: &'a Output,
+    ) -> Result<Self, Failure> {
+        let election = arguments.place.pinned.genesis;
+        let source = open_source(&arguments.place.source, disk)?;
+        let opened = Opened::open(&*source, &election)?.with_scratch(scratch(disk));
+        require_shares(&opened)?;
+        let keys = HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source()).map_err(failed)?;
+        let state = audit(&opened, &arguments.folder, disk, output)?;
+        let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(failed)?;
+        let sender = Sender::new(opened.trust.clone(), &arguments.nodes, &*source)?;
+        drop(opened);
+        let scribe = Scribe::new(election, Arc::new(OsEntropy));
+        Ok(Self { holder, scribe, state, sender, source, arguments, disk, output })
+    }
+
+    /// Audits the entries that were published since the last call, and checks the shares that are still wanted.
+    pub(super) fn refresh(&mut self) -> Done {
+        let opened = Opened::open(&*self.source, &self.arguments.place.pinned.genesis)?;
+        if opened.size() < self.state.size() {
+            // The source has fallen back to a node that lags behind.
+            return Ok(());
+        }
+        if opened.size() > self.state.size() {
+            self.state = audit(&opened, &self.arguments.folder, self.disk, self.output)?;
+        }
+        let wanted = self.holder.wanted(&self.state);
+        if wanted.is_empty() {
+            return Ok(());
+        }
+        let total = wanted.len() as u64;
+        let requests: Vec<_> = wanted.iter().map(|proof| WantedShare::new(proof.record, proof.digest)).collect();
+        let bar = self.output.progress("fetching shares");
+        let signer = self.holder.keys().signer();
+        let mut fetched = self.sender.fetch_shares(&requests, signer, |done| advance(&bar, done as u64, total));
+        bar.finish_and_clear();
+        let bar = self.output.progress("checking shares");
+        bar.set_length(total);
+        let mut failure = None;
+        read_proofs(&opened, &wanted, |proof, record| {
+            if let Some(ciphertext) = fetched.ciphertexts.remove(&proof.record)
+                && let Err(error) = self.holder.receive(&self.state, &record, &ciphertext)
+            {
+                failure.get_or_insert(error);
+            }
+            bar.inc(1);
+        })?;
+        bar.finish_and_clear();
+        failure.map_or(Ok(()), |error| Err(failed(error)))
+    }
+
+    /// Submits one record, waits until a checkpoint covers it, and returns its leaf.
+    pub(super) fn record(&self, submission: &Submission) -> Result<u64, Failure> {
+        let judged = self.sender.judged(submission)?;
+        let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {
+            return Err(rejected(&judged.verdict, self.output));
+        };
+        match self.sender.published(&submission.signed.id(), Some(leaf), self.output).size {
+            Some(_) => Ok(leaf.get()),
+            None => Err(unpublished()),
+        }
+    }
+}
+
+pub(super) fn rejected(verdict: &str, output: &Output) -> Failure {
+    said!(
+        "the ledger did not accept this holder's record: {verdict}",
+        verdict = verdict_in_words(verdict, output.language())
+    )
+}
+
+pub(super) fn unpublished() -> Failure {
+    said!("this holder's record was accepted, but no checkpoint covers it yet. Run the command again later")
+}

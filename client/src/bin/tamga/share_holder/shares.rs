@@ -1,0 +1,135 @@
+//! The key test, the check of a holder's shares, and complaints about invalid ones.
+
+use super::NAME;
+use super::session::{POLL_EVERY, Session};
+use crate::args::HolderArguments;
+use crate::confirm::confirmed;
+use crate::drafting::listed;
+use crate::failure::{Done, Failure, failed, sentence_of};
+use crate::output::Output;
+use serde::Serialize;
+use std::sync::Arc;
+use std::thread::sleep;
+use tamga_client::evidence::Language;
+use tamga_client::holder::ShareFault;
+use tamga_client::verify::Weight;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::record::UnitId;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+/// How many polling intervals `verify --follow` waits between checks.
+const FOLLOW_POLLS: u32 = 10;
+
+#[derive(Serialize)]
+struct Recorded {
+    holder: u8,
+    leaf: u64,
+}
+
+pub(super) fn test(arguments: &HolderArguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let session = Session::open(arguments, disk, output)?;
+    let holder = session.holder.number(&session.state).map_err(failed)?;
+    let leaf = session.record(&session.holder.key_test(&session.scribe, &session.state).map_err(failed)?)?;
+    output.answer(NAME, &Recorded { holder, leaf }, || {
+        say!(output.language(), "holder {holder} has passed the key test: leaf {leaf}", holder, leaf)
+    });
+    Ok(())
+}
+
+/// The state of one holder's shares.
+#[derive(PartialEq, Eq, Serialize)]
+pub(super) struct ShareReport {
+    /// The number of proofs whose shares are valid.
+    valid: usize,
+    invalid: Vec<ShareFault>,
+    /// The units whose shares no node has delivered.
+    unavailable: Vec<UnitId>,
+}
+
+impl ShareReport {
+    pub(super) fn new(session: &Session<'_>) -> Self {
+        Self {
+            valid: session.holder.valid_proofs(&session.state),
+            invalid: session.holder.faults(&session.state),
+            unavailable: session.holder.wanted(&session.state).iter().map(|proof| proof.unit).collect(),
+        }
+    }
+
+    pub(super) fn text(&self, language: Language) -> String {
+        let mut lines = vec![say!(language, "Proofs with valid shares: {count}", count = self.valid)];
+        for ShareFault { unit, record, .. } in &self.invalid {
+            lines.push(say!(language, "Unit {unit} sent an INVALID share in record {record}", unit, record));
+        }
+        if !self.invalid.is_empty() {
+            let advice =
+                language.say("Ask the unit for a new proof. Only use tamga holders complain if it does not send one.");
+            lines.push(advice.to_owned());
+        }
+        if !self.unavailable.is_empty() {
+            let units = listed(&self.unavailable);
+            lines.push(say!(language, "No node has delivered the shares of these units: {units}", units));
+        }
+        lines.join("\n")
+    }
+
+    fn print(&self, output: &Output) -> Done {
+        let text = || self.text(output.language());
+        if !self.invalid.is_empty() {
+            return Err(output.refutation(NAME, self, text));
+        }
+        if !self.unavailable.is_empty() {
+            output.print(NAME, "unchecked", self, text);
+            return Err(Failure::Shown(Weight::Unchecked));
+        }
+        output.answer(NAME, self, text);
+        Ok(())
+    }
+}
+
+/// Checks the shares once or, with `follow`, until the program is stopped. It never submits anything.
+pub(super) fn verify(arguments: &HolderArguments, follow: bool, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let mut session = Session::open(arguments, disk, output)?;
+    session.refresh()?;
+    let mut report = ShareReport::new(&session);
+    let outcome = report.print(output);
+    if !follow {
+        return outcome;
+    }
+    loop {
+        sleep(POLL_EVERY * FOLLOW_POLLS);
+        match session.refresh() {
+            Err(Failure::Error(error)) if error.is_out_of_reach() => {
+                output.remark(&sentence_of(&Failure::Error(error), output.language()));
+            }
+            other => other?,
+        }
+        let latest = ShareReport::new(&session);
+        if latest != report {
+            report = latest;
+            // The exit code does not matter here, because the command only ends when it is stopped.
+            let _ = report.print(output);
+        }
+    }
+}
+
+pub(super) fn complain(
+    arguments: &HolderArguments,
+    record: &RecordId,
+    yes: bool,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Done {
+    let language = output.language();
+    let mut session = Session::open(arguments, disk, output)?;
+    session.refresh()?;
+    let complaint = session.holder.complain(&session.scribe, &session.state, record).map_err(failed)?;
+    let effect = language.say(
+        "the complaint publishes this holder's shares of that record, and keeps its ballots out of the totals until the unit sends a new proof",
+    );
+    confirmed(yes, effect, language)?;
+    let holder = session.holder.number(&session.state).map_err(failed)?;
+    let leaf = session.record(&complaint)?;
+    output.answer(NAME, &Recorded { holder, leaf }, || say!(language, "the complaint was upheld: leaf {leaf}", leaf));
+    Ok(())
+}

@@ -1,0 +1,105 @@
+//! `tamga holders status`: who the holders are and how far the totals have got. It needs no key.
+
+use super::{NAME, require_shares};
+use crate::args::Place;
+use crate::failure::{Done, said};
+use crate::output::{CheckpointView, Output, open_source, scratch};
+use crate::report::audited;
+use serde::Serialize;
+use std::sync::Arc;
+use tamga_client::evidence::Language;
+use tamga_client::verify::Opened;
+use tamga_ledger::remote::CellStatus;
+use tamga_ledger::state::State;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+#[derive(Serialize)]
+struct Status {
+    checkpoint: CheckpointView,
+    threshold: u8,
+    holders: Vec<HolderView>,
+    /// The constituencies that have hidden ballots.
+    totals: Vec<TotalView>,
+}
+
+#[derive(Serialize)]
+struct HolderView {
+    number: u8,
+    organisation: String,
+    key: String,
+    tested: bool,
+}
+
+#[derive(Serialize)]
+struct TotalView {
+    constituency: u32,
+    hidden_ballots: u64,
+    proven_ballots: u64,
+    opened_ballots: u64,
+    /// The counts of the latest opened total, by ballot position.
+    counts: Option<Vec<u64>>,
+    releases: usize,
+}
+
+pub(super) fn run(place: &Place, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let source = open_source(&place.source, disk)?;
+    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch(disk));
+    require_shares(&opened)?;
+    let (checkpoint, state) = audited(NAME, &opened, output.language(), output)?;
+    let recorded = state.holders().ok_or_else(|| said!("the ledger has not named any holders yet"))?;
+    let untested = state.untested_holders();
+    let holders = recorded.holders.iter().zip(1..).map(|(holder, number)| HolderView {
+        number,
+        organisation: holder.organisation.clone(),
+        key: holder.signing_key.id().to_string(),
+        tested: !untested.contains(&number),
+    });
+    let totals = state.definition().constituencies().iter().map(|known| total(&state, known.number));
+    let totals = totals.filter(|total| total.hidden_ballots > 0 || total.releases > 0).collect();
+    let status = Status { checkpoint, threshold: recorded.threshold, holders: holders.collect(), totals };
+    let text = || status.text(output.language());
+    if !untested.is_empty() {
+        return Err(output.refutation(NAME, &status, text));
+    }
+    output.answer(NAME, &status, text);
+    Ok(())
+}
+
+fn total(state: &State, constituency: u32) -> TotalView {
+    let cells = || state.units().keys().filter_map(|unit| state.hidden_cell_in_force(*unit, constituency));
+    let opened = state.opened_total(constituency);
+    TotalView {
+        constituency,
+        hidden_ballots: cells().map(|cell| u64::from(cell.ballots)).sum(),
+        proven_ballots: cells()
+            .filter(|cell| cell.status == CellStatus::Proven)
+            .map(|cell| u64::from(cell.ballots))
+            .sum(),
+        opened_ballots: opened.map_or(0, |(set, _)| set.ballots()),
+        counts: opened.map(|(_, total)| total.counts.clone()),
+        releases: state.total_releases(constituency).len(),
+    }
+}
+
+impl Status {
+    fn text(&self, language: Language) -> String {
+        let mut lines = vec![self.checkpoint.line_in(language)];
+        lines.push(say!(language, "Any {threshold} of these holders can open the totals:", threshold = self.threshold));
+        for HolderView { number, organisation, key, tested } in &self.holders {
+            let test = if *tested { language.say("key test passed") } else { language.say("KEY TEST MISSING") };
+            lines.push(format!("  {number}. {organisation:<16} {key}  {test}"));
+        }
+        for TotalView { constituency, hidden_ballots, proven_ballots, opened_ballots, .. } in &self.totals {
+            lines.push(say!(
+                language,
+                "Constituency {constituency}: hidden ballots {hidden_ballots}, proven {proven_ballots}, opened {opened_ballots}",
+                constituency,
+                hidden_ballots,
+                proven_ballots,
+                opened_ballots
+            ));
+        }
+        lines.join("\n")
+    }
+}
