@@ -99,3 +99,17 @@ fn a_single_constituency_needs_no_table() {
     assert_eq!(world.state.admitted_voters(unit(4), 1), Some(3));
     check_story(&world);
 }
+
+#[test]
+fn a_table_that_exceeds_one_record_is_split() {
+    let stations: Vec<u32> = (1..=96).collect();
+    let mut plan = Plan4 { more_constituencies: 510, ..Plan4::new() };
+    plan.founding.stations = stations.iter().map(|station| (*station, 0, *station)).collect();
+    plan.extra.without_scanner = stations.iter().copied().map(unit).collect();
+    let mut world = World::open_4(&plan, &stations);
+    stations.iter().for_each(|station| world.admit(*station, station % 96 + 1, 0..1));
+    stations.iter().for_each(|station| world.close_4(*station, [0, 0]));
+    assert_eq!(world.state.admission_tables(world.time_ms).len(), 2);
+    assert_eq!(world.seal_voting_4(), clean());
+    assert_eq!(world.state.admitted_voters(unit(96), 1), Some(1));
+}

@@ -6,8 +6,10 @@ use super::kit::version_4::{Plan4, protocol_4};
 use super::kit::{EMBARGO_MS, World, member_key, unit};
 use super::{check_story, clean, flagged, refused};
 use tamga_ledger::definition::EmbargoRule;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Basis, Counters, NOTICES_MAX, Phase, Protocol, ProtocolNotice};
+use tamga_ledger::ids::{Maybe, RecordId};
+use tamga_ledger::kinds::{
+    ActEffect, Basis, Counters, Countersign, Finding, NOTICES_MAX, Phase, Protocol, ProtocolNotice,
+};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 
@@ -89,5 +91,21 @@ fn a_member_quorum_announces_a_limited_number_of_protocols() {
     assert_eq!(world.by_members(1, &notice(0)), refused(Refusal::ContentInvalid));
     (1..NOTICES_MAX).for_each(|number| assert_eq!(world.by_members(1, &notice(number)), clean()));
     assert_eq!(world.by_members(1, &notice(NOTICES_MAX)), refused(Refusal::TooManyActs));
+    check_story(&world);
+}
+
+#[test]
+fn a_copy_of_a_protocol_follows_the_embargo_of_its_station() {
+    let copy = Countersign {
+        target: Maybe(None),
+        finding: Finding::Copy as u8,
+        lines: vec![],
+        counts: shown().counts,
+        photo: Maybe(None),
+    };
+    let mut world = world_under(EmbargoRule::OwnStation);
+    assert_eq!(world.by_organisations(&[2], Scope::Unit(unit(1)), &copy), clean());
+    assert_eq!(world.act(2, "1", ActEffect::Extend { until_ms: EXTENDED_MS }), clean());
+    assert_eq!(world.by_organisations(&[2], Scope::Unit(unit(2)), &copy), refused(Refusal::Embargo));
     check_story(&world);
 }

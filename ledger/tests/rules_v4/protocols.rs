@@ -70,7 +70,6 @@ fn a_cell_beyond_the_range_of_its_proof_is_rejected() {
 fn the_commission_opens_no_total() {
     let mut world = sealed_world();
     assert_eq!(world.file_protocol(1, &hand()), clean());
-    // Under version 3 this would be the valid machine total of constituency 2.
     let machine = opening(2, [0; 5], &[(1, 1)], Basis::Machine);
     let hand = opening(2, [0; 5], &[(1, 1)], Basis::Hand);
     for total in [machine, hand] {

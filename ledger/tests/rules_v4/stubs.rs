@@ -7,7 +7,8 @@ use super::kit::{EMBARGO_MS, World, member_key, unit};
 use super::{check_story, refused};
 use tamga_ledger::audit::Check;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Basis, Kind, Protocol};
+use tamga_ledger::kinds::{Basis, Kind, Protocol, SummaryTable, TerritorialTable};
+use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Refusal, Verdict};
 
 fn last_entry(world: &World) -> Entry {
@@ -49,6 +50,19 @@ fn counts_stay_out_of_the_ledger_whichever_rule_is_broken_first() {
     world.time_ms = EMBARGO_MS;
     let early = opening(1, [2, 0, 0, 0, 0], &[(1, 1)], Basis::Machine);
     assert_eq!(world.by_members(1, &early), refused(Refusal::CoverageIncomplete));
+    assert!(is_stub(&world));
+    check_story(&world);
+}
+
+#[test]
+fn a_rejected_table_with_counts_is_a_stub() {
+    let mut world = World::open_4(&Plan4::new(), &[]);
+    let Protocol { form, form_version, lines, counts, scan, .. } = two_ballots();
+    let table = SummaryTable { form, form_version, sources: vec![], lines, counts, dissenting: vec![], scan };
+    assert_eq!(world.by_organisations(&[2], Scope::Constituency(1), &table), refused(Refusal::KeyNotAuthorised));
+    assert!(is_stub(&world));
+    let territorial = TerritorialTable { territory: 1, constituency: 1, table };
+    assert_eq!(world.by_organisations(&[2], Scope::Election, &territorial), refused(Refusal::KeyNotAuthorised));
     assert!(is_stub(&world));
     check_story(&world);
 }

@@ -37,6 +37,8 @@ pub struct Plan4 {
     pub founding: Founding,
     /// Keeps only constituency 1, and moves every ordinary station into it.
     pub single_constituency: bool,
+    /// Adds this many constituencies after the usual two.
+    pub more_constituencies: u32,
     /// Gives each constituency one seat, which needs a majority.
     pub majority: bool,
     /// The stations that also have unit 2.
@@ -51,6 +53,7 @@ impl Plan4 {
         Self {
             founding: Founding { rules: 4, ..founding(4) },
             single_constituency: false,
+            more_constituencies: 0,
             majority: false,
             mobile_boxes: Vec::new(),
             closing_times_ms: Vec::new(),
@@ -87,6 +90,9 @@ impl Plan4 {
 
     fn adjust_constituencies(&self, content: &[u8]) -> Vec<u8> {
         let mut constituencies: Vec<Constituency> = codec::decode(content, RECORD_BYTES_MAX).unwrap();
+        for number in 3..3 + self.more_constituencies {
+            constituencies.push(Constituency { number, ..constituencies[0].clone() });
+        }
         if self.single_constituency {
             constituencies.truncate(1);
         }
@@ -258,8 +264,8 @@ pub fn members(station: u32) -> [SigningKey; 2] {
     [member_key(station, 1), member_key(station, 2)]
 }
 
-/// Returns a hand protocol whose lines agree with its counts. `hidden` needs one cell for each constituency that `shown`
-/// does not cover. Empty cells get the identity commitment, and the others use [`counted::hand_blinding`].
+/// Returns a hand protocol whose lines agree with its counts. `hidden` needs one cell for each constituency that
+/// `shown` does not cover. Empty cells get the identity commitment, and the others use [`counted::hand_blinding`].
 pub fn protocol_4(station: u32, shown: &[u64], hidden: &[(u32, [u64; 5])]) -> Protocol {
     let ballots: u64 = shown.iter().sum();
     let invalid = shown.last().copied().unwrap_or(0);
