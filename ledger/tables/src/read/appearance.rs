@@ -1,4 +1,4 @@
-//! Finds hidden rows, struck-through rows and formulas without values in the XML of `.xlsx` and `.ods` files.
+//! Finds hidden rows and columns, struck-through rows and formulas without values in `.xlsx` and `.ods` files.
 
 use super::book::{Archive, broken};
 use super::error::{Measure, TableError};
@@ -11,7 +11,7 @@ use std::io::{BufReader, Read};
 pub(super) const SHEET_ROWS_MAX: u64 = 1 << 20;
 
 /// Calls `visit` with each event of an XML document.
-fn for_each_event(
+pub(super) fn for_each_event(
     xml: impl Read,
     mut visit: impl FnMut(&Event<'_>) -> Result<(), TableError>,
 ) -> Result<(), TableError> {
@@ -29,7 +29,7 @@ fn for_each_event(
 }
 
 /// Returns the attribute with this name, whatever its namespace prefix.
-fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
+pub(super) fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
     let mut attributes = element.attributes();
     let found = attributes.with_checks(false).flatten().find(|one| one.key.local_name().as_ref() == name)?;
     Some(quick_xml::escape::unescape(&found.value).map_or_else(|_| found.value.to_string(), |text| text.into_owned()))
@@ -108,6 +108,13 @@ impl XlsxScan {
     fn visit(&mut self, event: &Event<'_>) -> Result<(), TableError> {
         match event {
             Event::Start(element) => match element.local_name().as_ref() {
+                "col" => {
+                    let bound = |name: &str| attribute(element, name).and_then(|number| number.parse::<u64>().ok());
+                    let is_flat = attribute(element, "width").is_some_and(|width| width.parse() == Ok(0.0_f64));
+                    if let Some(first) = bound("min").filter(|_| is_set(element, "hidden") || is_flat) {
+                        self.appearance.hide_columns(first.saturating_sub(1)..bound("max").unwrap_or(first));
+                    }
+                }
                 "row" => {
                     let number = attribute(element, "r").and_then(|number| number.parse::<u32>().ok());
                     self.row = number.map_or(self.row, |number| number.saturating_sub(1));
@@ -165,7 +172,7 @@ impl XlsxScan {
 }
 
 /// Returns the column of a reference such as `K2`, from 0.
-fn column_number(reference: &str) -> u32 {
+pub(super) fn column_number(reference: &str) -> u32 {
     let letters = reference.bytes().take_while(u8::is_ascii_alphabetic).take(4);
     letters.fold(0, |number, letter| number * 26 + u32::from(letter.to_ascii_uppercase() - b'A') + 1).saturating_sub(1)
 }
@@ -179,6 +186,7 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
     let mut last_row = 0_u64;
     let mut widest = 0_u64;
     let mut columns = 0_u64;
+    let mut declared_columns = 0_u64;
     let mut earlier_cells = 0_u64;
     let mut is_hidden = false;
     let mut is_struck = false;
@@ -200,6 +208,15 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
                 sheets.push((attribute(element, "name").unwrap_or_default(), Appearance::default()));
                 earlier_cells += last_row * widest;
                 (rows, last_row, widest) = (0..0, 0, 0);
+                declared_columns = 0;
+            }
+            "table:table-column" => {
+                let first = declared_columns;
+                declared_columns = declared_columns.saturating_add(repeated("number-columns-repeated"));
+                let is_invisible = attribute(element, "visibility").is_some_and(|visibility| visibility != "visible");
+                if let Some((_, sheet)) = sheets.last_mut().filter(|_| is_invisible) {
+                    sheet.hide_columns(first..declared_columns);
+                }
             }
             "table:table-row" => {
                 rows = rows.end..rows.end.saturating_add(repeated("number-rows-repeated"));

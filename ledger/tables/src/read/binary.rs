@@ -1,11 +1,11 @@
-//! Finds hidden and struck-through rows in Excel's binary formats, and bounds what an `.xls` file expands to.
+//! Finds hidden rows and columns and struck-through rows in Excel's binary formats, and bounds what they expand to.
 //!
 //! Record names and numbers are those of Microsoft's specifications, MS-XLS and MS-XLSB.
 
 use super::appearance::{SHEET_ROWS_MAX, find_part, related_part};
 use super::book::{Archive, BOOK_BYTES_MAX, broken};
 use super::error::{Measure, TableError};
-use super::grid::{Appearance, UNPACKED_BYTES_MAX, too_large};
+use super::grid::{Appearance, BOOK_CELLS_MAX, UNPACKED_BYTES_MAX, too_large};
 use std::io::{BufReader, Cursor, Read};
 
 /// The `fStrikeOut` bit of a font, in both formats.
@@ -16,12 +16,22 @@ fn integer(data: &[u8], offset: usize, bytes: usize) -> usize {
     data.iter().skip(offset).take(bytes).rev().fold(0, |value, byte| value << 8 | usize::from(*byte))
 }
 
+/// Reads a `ColInfo` or `BrtColInfo` record. Both have the first and last column, the width, a format and flags.
+fn scan_columns(data: &[u8], field_bytes: usize, appearance: &mut Appearance) {
+    let field = |index: usize| integer(data, index * field_bytes, field_bytes) as u64;
+    // The lowest flag is `fHidden`.
+    if field(4) & 1 != 0 || field(2) == 0 {
+        appearance.hide_columns(field(0)..field(1) + 1);
+    }
+}
+
 mod xls {
     pub(super) const FORMULA: usize = 0x0006;
     pub(super) const EOF: usize = 0x000a;
     pub(super) const FILE_PASS: usize = 0x002f;
     pub(super) const FONT: usize = 0x0031;
     pub(super) const CONTINUE: usize = 0x003c;
+    pub(super) const COL_INFO: usize = 0x007d;
     pub(super) const BOUND_SHEET: usize = 0x0085;
     pub(super) const XF: usize = 0x00e0;
     pub(super) const SST: usize = 0x00fc;
@@ -90,6 +100,7 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
                 xls::BOF => depth += 1,
                 xls::EOF if depth <= 1 => break,
                 xls::EOF => depth -= 1,
+                xls::COL_INFO if depth <= 1 => scan_columns(data, 2, &mut appearance),
                 xls::ROW if integer(data, 12, 1) & 0x20 != 0 => drop(appearance.hidden_rows.insert(row)),
                 xls::LABEL_SST => cost += 3 * lengths.get(integer(data, 6, 4)).map_or(0, |length| u64::from(*length)),
                 xls::FORMULA => {
@@ -154,6 +165,7 @@ mod xlsb {
     pub(super) const ROW_HDR: usize = 0;
     pub(super) const FONT: usize = 43;
     pub(super) const XF: usize = 47;
+    pub(super) const COL_INFO: usize = 60;
     pub(super) const BUNDLE_SH: usize = 156;
     pub(super) const BEGIN_CELL_XFS: usize = 617;
     pub(super) const END_CELL_XFS: usize = 618;
@@ -218,6 +230,7 @@ pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
     }
     let mut appearance = Appearance::default();
     let mut row = 0;
+    let mut cells = 0;
     let part = related_part(parts, "_rels/workbook.bin.rels", &id)?;
     for_each_xlsb_record(parts, part, |kind, data| {
         let format = match kind {
@@ -229,14 +242,16 @@ pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
                 }
                 return;
             }
+            xlsb::COL_INFO => return scan_columns(data, 4, &mut appearance),
             // Cells with a value, and their short forms, which have no column.
             2..=11 => integer(data, 4, 3),
             13..=18 => integer(data, 0, 3),
             _ => return,
         };
+        cells += 1;
         if struck_formats.get(format) == Some(&true) {
             appearance.struck_rows.insert(row);
         }
     })?;
-    Ok(appearance)
+    if cells > BOOK_CELLS_MAX { Err(too_large(BOOK_CELLS_MAX, Measure::Cells)) } else { Ok(appearance) }
 }

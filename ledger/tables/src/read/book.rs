@@ -6,6 +6,7 @@
 use super::appearance::{scan_ods, scan_xlsx};
 use super::binary::{scan_xls, scan_xlsb};
 use super::cut::Head;
+use super::dimensions::check_declared_cells;
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNPACKED_BYTES_MAX, too_large};
 use super::heading::listed;
@@ -51,6 +52,7 @@ pub(super) fn read_workbook(mut bytes: Vec<u8>, sheet: Option<&str>) -> Result<G
         }
         align_timestamps(&mut bytes)?;
         let mut parts = ZipArchive::new(Cursor::new(&bytes[..])).map_err(broken)?;
+        check_declared_cells(&mut parts, sheet)?;
         measure(&mut parts)?;
         if parts.index_for_name("content.xml").is_some() {
             read_ods(&bytes, &mut parts, sheet)

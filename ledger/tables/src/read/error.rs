@@ -223,6 +223,12 @@ pub enum TableError {
         /// The limit.
         max: usize,
     },
+    /// Hidden columns have values, which a reader of the sheet does not see.
+    #[error("these columns are hidden but have values: {columns}. Unhide them to keep them, or delete them")]
+    HiddenColumns {
+        /// Their letters.
+        columns: String,
+    },
     /// Unread columns that could change the result.
     #[error(
         "these columns were not read, but could change the result: {columns}. Rename them as the manual describes, \

@@ -7,6 +7,7 @@ use super::figure::nearly_whole;
 use super::table::{Kind, Row};
 use calamine::Data;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// The maximum total size of a workbook's unpacked parts.
 pub const UNPACKED_BYTES_MAX: u64 = 512 << 20;
@@ -27,6 +28,26 @@ pub(super) struct Appearance {
     pub(super) struck_rows: BTreeSet<u32>,
     /// Cells with a formula that was never computed.
     pub(super) uncomputed: BTreeSet<(u32, u32)>,
+    /// Whether each column is hidden. It ends with the last hidden one.
+    hidden_columns: Vec<bool>,
+}
+
+impl Appearance {
+    /// Marks columns as hidden. Those beyond the limit on columns cannot have values, and are ignored.
+    pub(super) fn hide_columns(&mut self, columns: Range<u64>) {
+        let end = columns.end.min(COLUMNS_MAX as u64) as usize;
+        if columns.start < end as u64 {
+            self.hidden_columns.resize(self.hidden_columns.len().max(end), false);
+            self.hidden_columns[columns.start as usize..end].fill(true);
+        }
+    }
+}
+
+/// Returns a column's name as a spreadsheet shows it, such as `A` for column 0 and `AA` for column 26.
+fn column_letters(column: usize) -> String {
+    let mut letters = (column / 26).checked_sub(1).map(column_letters).unwrap_or_default();
+    letters.push(char::from(b'A' + (column % 26) as u8));
+    letters
 }
 
 /// A sheet's cells as text.
@@ -124,6 +145,24 @@ impl Grid {
             return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
         }
         Ok(())
+    }
+
+    /// Fails if a hidden column has a value. Reading it would import what nobody saw, and skipping it could drop a
+    /// candidate or a status.
+    pub(super) fn check_hidden_columns(&self) -> Result<(), TableError> {
+        let mut begin = 0;
+        let mut found = BTreeSet::new();
+        for (_, end) in &self.rows {
+            let cells = (begin..*end as usize).zip(&self.appearance.hidden_columns).enumerate();
+            for (column, (cell, is_hidden)) in cells {
+                if *is_hidden && !self.text[self.start_of(cell)..self.cells[cell].0 as usize].trim().is_empty() {
+                    found.insert(column);
+                }
+            }
+            begin = *end as usize;
+        }
+        let letters: Vec<String> = found.into_iter().map(column_letters).collect();
+        if letters.is_empty() { Ok(()) } else { Err(TableError::HiddenColumns { columns: super::listed(&letters) }) }
     }
 
     /// Returns the grid with rows and columns swapped.

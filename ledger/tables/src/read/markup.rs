@@ -131,6 +131,10 @@ impl<'a> Tag<'a> {
     fn has_style(&self, style: &str) -> bool {
         self.get("style").is_some_and(|text| text.to_ascii_lowercase().replace(' ', "").contains(style))
     }
+
+    fn is_hidden(&self) -> bool {
+        self.get("hidden").is_some_and(|value| value != "0") || self.has_style("display:none")
+    }
 }
 
 struct OpenCell {
@@ -140,6 +144,7 @@ struct OpenCell {
     has_formula: bool,
     has_data: bool,
     is_struck: bool,
+    is_hidden: bool,
 }
 
 #[derive(Default)]
@@ -149,16 +154,28 @@ struct OpenTable {
     /// The current row, from 1.
     line: u32,
     next_column: u32,
+    /// The number of columns that `col` or `Column` elements have described so far.
+    declared_columns: u64,
     /// For each column, the last line that a merged cell from above covers.
     covered_until: Vec<u32>,
     cell: Option<OpenCell>,
 }
 
 impl OpenTable {
+    fn declare_columns(&mut self, tag: &Tag<'_>) {
+        let first = tag.number("index").map_or(self.declared_columns, |index| index.saturating_sub(1).into());
+        // In HTML a span counts all its columns. In Excel's XML it counts the additional ones.
+        let count = tag.number("span").map_or(1, |span| u64::from(span) + u64::from(tag.name == "column"));
+        self.declared_columns = first.saturating_add(count);
+        if tag.is_hidden() || tag.has_style("visibility:collapse") {
+            self.grid.appearance.hide_columns(first..self.declared_columns);
+        }
+    }
+
     fn start_row(&mut self, tag: &Tag<'_>) {
         self.line = tag.number("index").unwrap_or(0).max(self.line.saturating_add(1));
         self.next_column = 0;
-        if tag.get("hidden").is_some_and(|value| value != "0") || tag.has_style("display:none") {
+        if tag.is_hidden() {
             self.grid.appearance.hidden_rows.insert(self.line - 1);
         }
         if tag.has_style("line-through") {
@@ -183,8 +200,15 @@ impl OpenTable {
             self.covered_until[column as usize..self.next_column as usize].fill(until);
         }
         let has_formula = tag.get("formula").is_some();
-        self.cell =
-            Some(OpenCell { column, text: String::new(), kind: Kind::Text, has_formula, has_data: false, is_struck });
+        self.cell = Some(OpenCell {
+            column,
+            text: String::new(),
+            kind: Kind::Text,
+            has_formula,
+            has_data: false,
+            is_struck,
+            is_hidden: tag.is_hidden(),
+        });
         Ok(())
     }
 
@@ -196,6 +220,10 @@ impl OpenTable {
         }
         if let Some(number) = text.parse::<f64>().ok().filter(|_| cell.kind == Kind::Number) {
             text = nearly_whole(number).unwrap_or(number).to_string();
+        }
+        // A web page hides a column by hiding each of its cells.
+        if cell.is_hidden && !text.is_empty() {
+            self.grid.appearance.hide_columns(cell.column.into()..u64::from(cell.column) + 1);
         }
         if cell.is_struck && !text.is_empty() {
             self.grid.appearance.struck_rows.insert(self.line - 1);
@@ -299,6 +327,7 @@ impl Parser {
             || tag.get("styleid").is_some_and(|style| self.struck_styles.contains(style));
         match (tag.name.as_str(), tag.closes) {
             ("tr" | "row" | "td" | "th" | "cell", true) => table.finish_cell()?,
+            ("col" | "column", false) => table.declare_columns(tag),
             ("tr" | "row", false) => {
                 table.finish_cell()?;
                 table.start_row(tag);

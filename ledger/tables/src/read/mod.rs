@@ -36,6 +36,7 @@
 //! | `8.0`, `1 234`, `1,234`; `1,000` depending on the rest of its column | [`Marks`] |
 //! | totals, subheadings, repeated headings, unread columns | [`Screen`] lists them in [`Omissions`] |
 //! | wrong widths, hidden rows, error values, totals that disagree | [`Screen`] reports a [`Defect`] |
+//! | hidden columns that have values; workbooks above a limit | [`Table::open`] rejects them |
 //! | `УИК № 5` is a station, `Округ № 5` is not | [`Marks::read_as`] |
 //! | one column for each station | [`Table::transpose_station_columns`] |
 //! | one name in two spellings (`011А` and `11A`) | [`same`] |
@@ -47,6 +48,7 @@ mod appearance;
 mod binary;
 mod book;
 mod cut;
+mod dimensions;
 mod encoding;
 mod error;
 mod figure;

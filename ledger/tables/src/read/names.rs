@@ -1,6 +1,7 @@
 //! Normalises typed names, which may differ in invisible characters, case or look-alike letters.
 
 use super::labels::words;
+use std::borrow::Cow;
 
 /// Returns whether a character is invisible, like a soft hyphen. Exports and web pages leave these in cells, even
 /// inside words.
@@ -19,10 +20,20 @@ pub(super) fn trimmed(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
+/// Composes `й` and `ё` from a letter and a combining mark, as macOS and some PDF files write them. No other Kyrgyz or
+/// Russian letter has such a form.
+fn compose_letters(text: &str) -> Cow<'_, str> {
+    const LETTERS: [(&str, &str); 4] = [("и\u{306}", "й"), ("И\u{306}", "Й"), ("е\u{308}", "ё"), ("Е\u{308}", "Ё")];
+    if !text.contains(['\u{306}', '\u{308}']) {
+        return Cow::Borrowed(text);
+    }
+    Cow::Owned(LETTERS.iter().fold(text.to_owned(), |text, (parts, letter)| text.replace(parts, letter)))
+}
+
 /// Removes invisible characters and collapses whitespace, including line breaks and narrow spaces, to single spaces.
 #[must_use]
 pub fn plain(text: &str) -> String {
-    let text = text.replace(is_unseen, "");
+    let text = compose_letters(text).replace(is_unseen, "");
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -33,6 +44,7 @@ pub fn plain(text: &str) -> String {
 pub fn same(name: &str) -> String {
     let mut text = String::with_capacity(name.len());
     let mut in_number = false;
+    let name = compose_letters(name);
     let letters =
         name.chars().filter(|letter| !is_blank(*letter) && !matches!(letter, '"' | '\'' | '«' | '»' | '№' | '`'));
     let mut letters = letters.flat_map(char::to_lowercase).peekable();

@@ -244,6 +244,7 @@ impl<R: Read> Table<R> {
             let read_bytes = bytes.len() as u64;
             let sheet = format.sheet.as_deref();
             let mut grid = if is_workbook { read_workbook(bytes, sheet)? } else { read_markup(&bytes, sheet)? };
+            grid.check_hidden_columns()?;
             grid.read_bytes = read_bytes;
             (Source::Book(Box::new(grid)), Some(Encoding::Utf8))
         } else if is_document(&head.bytes) {

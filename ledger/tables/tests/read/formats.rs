@@ -3,7 +3,7 @@
 use super::{COLUMNS, archive, ods, read, read_records};
 use rust_xlsxwriter::{Format as CellFormat, Formula, Workbook, Worksheet};
 use std::io::{Cursor, Write as _};
-use tamga_tables::read::{Defect, Format, NotWhole, Table, TableError};
+use tamga_tables::read::{Defect, Format, Measure, NotWhole, Table, TableError, places_of, same};
 
 const CLEAN: [[&str; 3]; 1] = [["7", "Үй", ""]];
 
@@ -63,6 +63,10 @@ fn utf16(text: &str) -> Vec<u8> {
 
 /// Builds an `.xls` file whose cells use shared strings. `name` fills that many further cells.
 fn xls(hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
+    xls_hiding_column(9, hidden, struck, name, copies)
+}
+
+fn xls_hiding_column(column: u16, hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
     let record = |kind: u16, data: &[u8]| [&kind.to_le_bytes(), &(data.len() as u16).to_le_bytes(), data].concat();
     let words = |words: &[u16]| words.iter().flat_map(|word| word.to_le_bytes()).collect::<Vec<u8>>();
     let string = |text: &str| [words(&[text.chars().count() as u16]), vec![1], utf16(text)].concat();
@@ -83,6 +87,8 @@ fn xls(hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
     };
     let mut stream = globals(globals(0).len() as u16);
     stream.extend(record(0x0809, &words(&[0x0600, 0x0010, 0, 0, 0, 0, 0, 0])));
+    stream.extend(record(0x007d, &words(&[0, 0, 2_000, 0, 2, 0])));
+    stream.extend(record(0x007d, &words(&[column, column, 2_000, 0, 3, 0])));
     stream.extend(record(0x0208, &words(&[1, 0, 2, 255, 0, 0, if hidden { 0x0120 } else { 0x0100 }, 15])));
     stream.extend([0, 1].into_iter().flat_map(|column| record(0x00fd, &words(&[0, column, 0, column, 0]))));
     stream.extend(record(0x0203, &[words(&[1, 0, 0]), 7_f64.to_le_bytes().into()].concat()));
@@ -115,6 +121,10 @@ fn a_damaged_xls_file_is_an_error_or_a_table() {
 }
 
 fn xlsb(hidden: bool, struck: bool) -> Vec<u8> {
+    xlsb_hiding_column(9, hidden, struck)
+}
+
+fn xlsb_hiding_column(column: u8, hidden: bool, struck: bool) -> Vec<u8> {
     let record = |kind: u16, data: &[u8]| {
         let kind = if kind < 128 { vec![kind as u8] } else { vec![kind as u8 | 0x80, (kind >> 7) as u8] };
         [&kind, &[data.len() as u8][..], data].concat()
@@ -127,6 +137,8 @@ fn xlsb(hidden: bool, struck: bool) -> Vec<u8> {
     let sheet = [
         record(129, &[]),
         record(148, &[0; 16]),
+        record(60, &[0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 2, 0]),
+        record(60, &[column, 0, 0, 0, column, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 3, 0]),
         record(145, &[]),
         row(0, 0),
         cell(0, 0, "Station"),
@@ -202,4 +214,90 @@ fn a_table_that_ends_at_a_spreadsheets_last_row_needs_a_total() {
     read_all(65_535, "").unwrap();
     read_all(65_535, "Total;65535").unwrap();
     read_all(65_536, "Total;65536").unwrap();
+}
+
+#[test]
+fn a_hidden_column_with_values_is_rejected_in_every_format() {
+    let rows = |row: &str, cell: &dyn Fn(&str) -> String| {
+        [["Station", "Name"], ["7", "Үй"]].map(|cells| format!("<{row}>{}</{row}>", cells.map(cell).concat())).concat()
+    };
+    let ods_rows = rows("table:table-row", &|text| {
+        format!("<table:table-cell office:value-type=\"string\"><text:p>{text}</text:p></table:table-cell>")
+    });
+    let html_rows = rows("tr", &|text| format!("<td>{text}</td>"));
+    let xml_rows = rows("Row", &|text| format!("<Cell><Data>{text}</Data></Cell>"));
+    let files = |column: u8| {
+        let before = format!("<table:table-column table:number-columns-repeated=\"{column}\"/>");
+        [
+            xlsx(|sheet| _ = sheet.set_column_hidden(column.into()).unwrap()),
+            xlsx(|sheet| _ = sheet.set_column_width(column.into(), 0).unwrap()),
+            ods(&format!("{before}<table:table-column table:visibility=\"collapse\"/>{ods_rows}")),
+            xls_hiding_column(column.into(), false, false, "Үй", 0),
+            xlsb_hiding_column(column, false, false),
+            format!("<table><col span={column}><col style='display: none'>{html_rows}</table>").into(),
+            format!("<?xml?><Table><Column ss:Span=\"{}\"/><Column ss:Hidden=\"1\"/>{xml_rows}</Table>", column - 1)
+                .into(),
+        ]
+    };
+    let hidden_cell = format!("<table>{}</table>", html_rows.replace("<td>Үй", "<td hidden>Үй")).into_bytes();
+    for (format, file) in files(1).into_iter().chain([hidden_cell]).enumerate() {
+        let result = read_records(&file, &COLUMNS);
+        assert!(
+            matches!(&result, Err(TableError::HiddenColumns { columns }) if columns.contains('B')),
+            "{format}: {result:?}"
+        );
+    }
+    // A hidden column without values changes nothing.
+    for file in files(3) {
+        assert_eq!(read(&file), CLEAN);
+    }
+    let far_right = xlsx(|sheet| _ = sheet.write(1, 27, "x").unwrap().set_column_range_hidden(3, 16_383).unwrap());
+    assert!(read_records(&far_right, &COLUMNS).unwrap_err().to_string().contains("AB"));
+}
+
+/// Builds an `.xlsx` file with a valid table in the sheet `Small`, and with `content` in the sheet `Large`.
+fn xlsx_with_large_sheet(content: &str) -> Vec<u8> {
+    let mut book = Workbook::new();
+    book.add_worksheet().set_name("Large").unwrap();
+    let small = book.add_worksheet().set_name("Small").unwrap();
+    small.write_row(0, 0, ["Station", "Name"]).unwrap().write_row(1, 0, ["7", "Үй"]).unwrap();
+    let mut original = zip::ZipArchive::new(Cursor::new(book.save_to_buffer().unwrap())).unwrap();
+    let mut parts = Vec::new();
+    for index in 0..original.len() {
+        let mut part = original.by_index(index).unwrap();
+        let name = part.name().unwrap().into_owned();
+        let text = std::io::read_to_string(&mut part).unwrap();
+        let is_large = name.ends_with("sheet1.xml");
+        parts.push((name, if is_large { format!("<worksheet>{content}</worksheet>") } else { text }));
+    }
+    archive(&parts.iter().map(|(name, text)| (name.as_str(), text.as_bytes())).collect::<Vec<_>>())
+}
+
+#[test]
+fn a_sheet_above_the_cell_limit_is_rejected_from_its_dimensions_or_while_it_is_read() {
+    let open = |file: &[u8], sheet: &str| {
+        Table::open(file, &Format { sheet: Some(sheet.to_owned()), ..Format::default() }).map(drop)
+    };
+    let is_too_large = |result| matches!(result, Err(TableError::TooLarge { what: Measure::Cells, .. }));
+    let dimension = "<dimension ref=\"A1:H1000001\"/>";
+    // The padding stands for the cells, so this can only be rejected without reading them.
+    let declared = xlsx_with_large_sheet(&format!("{dimension}<sheetData>{}</sheetData>", " ".repeat(121_000_000)));
+    assert!(is_too_large(open(&declared, "Large")));
+    assert!(is_too_large(Table::open(&declared[..], &Format::default()).map(drop)));
+
+    let row = |number: u32| format!("<row r=\"{number}\"><c r=\"EZZ{number}\"><v>1</v></c></row>");
+    let undeclared =
+        xlsx_with_large_sheet(&format!("<sheetData>{}</sheetData>", (1..2_000).map(row).collect::<String>()));
+    assert!(is_too_large(open(&undeclared, "Large")));
+    open(&undeclared, "Small").unwrap();
+
+    // Formatting alone inflates the dimensions of a small table.
+    open(&xlsx_with_large_sheet(&format!("{dimension}<sheetData>{}</sheetData>", row(1))), "Large").unwrap();
+}
+
+#[test]
+fn letters_with_combining_marks_are_read_as_single_letters() {
+    assert_eq!(read("Station;Name\n7;Үи\u{306}\n".as_bytes()), CLEAN);
+    assert_eq!(places_of(&["Действительные".to_owned()], &["ДЕИ\u{306}СТВ*"]), [0]);
+    assert_eq!(same("Зеле\u{308}ныи\u{306}"), same("Зелёный"));
 }
