@@ -351,11 +351,13 @@ pub enum ConfigError {
     },
 }
 
+/// Reads a configuration file, which an editor may have saved with a byte order mark, CR LF or as UTF-16.
 fn read_text(disk: &dyn Disk, path: &Path) -> Result<String, ConfigError> {
     let bytes =
         disk.read(path, CONFIG_BYTES_MAX).map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
-    String::from_utf8(bytes)
-        .map_err(|_| ConfigError::Parse { path: path.to_owned(), what: "the file is not UTF-8 text".to_owned() })
+    tamga_keys::decode_text(&bytes)
+        .map(|text| text.as_str().to_owned())
+        .ok_or_else(|| ConfigError::Parse { path: path.to_owned(), what: "the file is not UTF-8 text".to_owned() })
 }
 
 impl Config {
@@ -515,6 +517,21 @@ mod tests {
 
     fn load(text: &str) -> Result<Config, ConfigError> {
         Config::from_toml(text, Path::new("/nodes/2/node.toml"))
+    }
+
+    #[test]
+    fn a_file_saved_on_windows_is_read() {
+        let disk = tamga_platform::disk::MemDisk::default();
+        let path = Path::new("/nodes/2/node.toml");
+        disk.create_dir_all(Path::new("/nodes/2")).unwrap();
+        let text = format!("\u{feff}{}", GOOD.replace('\n', "\r\n"));
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [text.into_bytes(), utf16] {
+            disk.replace(path, &bytes).unwrap();
+            assert_eq!(Config::load(&disk, path).unwrap().to_toml(), load(GOOD).unwrap().to_toml());
+        }
+        disk.replace(path, b"# \xf3\xe7\xe5\xeb").unwrap();
+        assert!(Config::load(&disk, path).unwrap_err().to_string().contains("not UTF-8"));
     }
 
     fn refused(text: &str) -> String {

@@ -223,6 +223,8 @@ impl Part {
         if bytes.len() > PART_BYTES_MAX {
             return Err(malformed(&format!("{} bytes; a part has at most {PART_BYTES_MAX}", bytes.len())));
         }
+        let text = tamga_keys::decode_text(bytes);
+        let bytes = text.as_ref().map_or(bytes, |text| text.as_bytes());
         let file: PartFile = serde_json::from_slice(bytes).map_err(|error| malformed(&error))?;
         if file.format != FORMAT {
             return Err(malformed(&format!("its format is {:?}, not {FORMAT:?}", file.format)));
@@ -298,6 +300,7 @@ mod tests {
     fn a_part_comes_back_from_its_file_and_shows_nothing_in_a_log() {
         let (part, text) = (part(), part().to_json());
         assert_eq!(Part::from_json(text.as_bytes()), Ok(part.clone()));
+        assert_eq!(Part::from_json(format!("\u{feff}{}", *text).as_bytes()), Ok(part.clone()));
         assert_eq!(format!("{part:?}"), "Part(unit 4/2, Machine, 1 batches, secret)");
     }
 

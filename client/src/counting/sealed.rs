@@ -133,6 +133,8 @@ impl SealedPart {
     /// # Errors
     /// [`HolderError::Malformed`] if the bytes are not an encrypted part for three holders in a known format.
     pub fn from_json(bytes: &[u8]) -> Result<Self, HolderError> {
+        let text = tamga_keys::decode_text(bytes);
+        let bytes = text.as_ref().map_or(bytes, |text| text.as_bytes());
         let sealed: Self =
             serde_json::from_slice(bytes).map_err(|_| HolderError::Malformed("this is no sealed part"))?;
         let whole = sealed.holders.len() == HOLDERS && sealed.pieces.len() == HOLDERS;
@@ -301,6 +303,7 @@ mod tests {
         let keys = keys();
         let sealed = SealedPart::seal(&part(), &holders(&keys[..3]).unwrap(), &OsEntropy).unwrap();
         let text = serde_json::to_vec(&sealed).unwrap();
+        SealedPart::from_json(&["\u{feff}".as_bytes(), &text].concat()).unwrap();
         let sealed = SealedPart::from_json(&text).unwrap();
         let given: Vec<Contribution> =
             keys[..3].iter().map(|key| sealed.contribute(&OpeningKey::of(key)).unwrap()).collect();

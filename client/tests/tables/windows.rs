@@ -2,9 +2,13 @@
 
 use super::tamga;
 use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World};
+use crate::common::{ORGANISATIONS, World, key};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use tamga_client::author::iso_date;
 use tamga_client::source::download;
+use tamga_ledger::kinds::RotationReason;
+use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
 
 fn saved_on_windows(text: &str) -> [Vec<u8>; 4] {
@@ -32,6 +36,41 @@ fn a_checkpoint_saved_on_windows_is_verified() {
     }
     let [.., forged] = saved_on_windows(&note.replacen('\n', "\n1", 1));
     assert!(!exit_codes(&forged).contains(&0));
+}
+
+#[test]
+fn pins_policies_shares_and_proofs_saved_on_windows_are_read() {
+    let world = World::prepared();
+    let folder = tempfile::tempdir().unwrap();
+    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
+    let run = |arguments: &str| {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_tamga"));
+        command.current_dir(folder.path()).env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path());
+        let output = command.args(arguments.split_whitespace()).output().unwrap();
+        assert!(output.status.success(), "{arguments}: {output:?}");
+    };
+    let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes).unwrap();
+    let genesis = world.scribe.election();
+    run(&format!("trust add test {genesis} copy"));
+    write("policy", world.trust.policy().to_string().as_bytes());
+    write("receipt", BASE64.encode(source.receipt(1).to_bytes()).as_bytes());
+    let commission = key("cec/record");
+    let revoked = [public_key(&key("device 1")).id()];
+    let draft = world.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised).unwrap();
+    write("draft", draft.bytes());
+    write("share", &serde_json::to_vec_pretty(&draft.share(&commission).unwrap()).unwrap());
+    for (file, command) in [
+        ("tamga/trust.toml", "checkpoint test"),
+        ("policy", "watch test --once --state state --policy policy --stall 99999999999"),
+        ("share", "record merge draft share --out record"),
+        ("receipt", "verify receipt --source copy"),
+    ] {
+        for bytes in saved_on_windows(&std::fs::read_to_string(folder.path().join(file)).unwrap()) {
+            write(file, &bytes);
+            run(command);
+        }
+    }
 }
 
 #[test]

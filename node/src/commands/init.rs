@@ -147,7 +147,8 @@ fn keys_that_are_there(folder: &Path) -> Result<Option<PublicNode>, Failure> {
     match std::fs::read(&public) {
         Ok(bytes) => {
             check_modes(folder).map_err(|error| failure(MISUSED)(&error))?;
-            let read = serde_json::from_slice(&bytes);
+            let text = tamga_keys::decode_text(&bytes);
+            let read = serde_json::from_slice(text.as_ref().map_or(&bytes, |text| text.as_bytes()));
             Ok(Some(read.map_err(|error| (MISUSED, format!("{}: {error}", public.display())))?))
         }
         Err(_) if folder.read_dir().is_ok_and(|mut files| files.next().is_some()) => {

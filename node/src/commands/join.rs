@@ -118,7 +118,7 @@ fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
 /// Writes the addresses to the configuration file, preserving everything else, including comments.
 fn write_peers(path: &Path, known: &BTreeMap<u32, String>) -> Result<(), Failure> {
     let failed = |error: &dyn std::fmt::Display| (FAILED, format!("{}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| failed(&error))?;
+    let text = tamga_keys::read_text(&OsDisk, path).map_err(|error| failed(&error))?;
     let mut file: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| failed(&error))?;
     let peers = file.entry("peers").or_insert_with(|| Item::ArrayOfTables(ArrayOfTables::new()));
     let Some(peers) = peers.as_array_of_tables_mut() else {

@@ -3,7 +3,7 @@
 
 use crate::args::{HolderKey, HoldersCommand, Place};
 use crate::counts::embargoed;
-use crate::failure::{Done, Failure, failed, said, said_in, unfit, unread, unwritten};
+use crate::failure::{Done, Failure, failed, said, said_in, unfit, unwritten};
 use crate::governance::{read, record_key, write, write_json};
 use crate::output::{Output, open_source};
 use crate::report::audited;
@@ -311,8 +311,8 @@ fn open(
     output: &Output,
 ) -> Done {
     let key = OpeningKey::of(&*signing_key(key, disk)?);
-    let given = Zeroizing::new(disk.read(with, CONTRIBUTIONS_BYTES_MAX).map_err(|error| unread(with, error))?);
-    let given: Vec<Contribution> = serde_json::from_slice(&given).map_err(|error| unfit(with, error))?;
+    let given = Zeroizing::new(crate::governance::read_text(&**disk, with, CONTRIBUTIONS_BYTES_MAX)?);
+    let given: Vec<Contribution> = serde_json::from_str(&given).map_err(|error| unfit(with, error))?;
     let mut units = Units { open: Vec::new(), closed: Vec::new() };
     if let Some(out) = out {
         disk.create_dir_all(out).map_err(failed)?;

@@ -328,7 +328,8 @@ pub(crate) fn merge(family: Family, arguments: &Merge, disk: &Arc<dyn Disk>, out
     let paths = if beside { shares_beside(&arguments.draft, disk)? } else { arguments.shares.clone() };
     let mut shares: Vec<Share> = Vec::new();
     for path in &paths {
-        let share: Share = serde_json::from_slice(&read(disk, path, FILE_BYTES_MAX)?).map_err(|error| {
+        let text = governance::read_text(&**disk, path, FILE_BYTES_MAX)?;
+        let share: Share = serde_json::from_str(&text).map_err(|error| {
             let path = path.display();
             said!("{path} is not a share: {error}", path, error)
         })?;

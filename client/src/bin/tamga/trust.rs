@@ -125,7 +125,8 @@ impl Pins {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
             Err(error) => return Err(unread(&path, error)),
         };
-        let text = String::from_utf8(bytes).map_err(|error| unfit(&path, error))?;
+        let text = tamga_keys::decode_text(&bytes)
+            .ok_or_else(|| said!("{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display()))?;
         toml::from_str(&text).map_err(|error| unfit(&path, error.message()))
     }
 

@@ -45,6 +45,10 @@ pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> 
     let bytes = read(&**disk, &arguments.file, COURT_BYTES_MAX)?;
     let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
     let bytes = crate::checkpoint::restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
+    // PowerShell's `>` saves a proof in text form as UTF-16. `read_proof` undoes and reports the other changes.
+    let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
+    let decoded = is_utf16.then(|| tamga_keys::decode_text(&bytes)).flatten();
+    let bytes = decoded.map_or(bytes, |text| text.as_bytes().to_vec());
     let pinned = &arguments.pinned.genesis;
     let (file, changes) = match read_proof(&bytes) {
         Ok(file) => file,

@@ -90,6 +90,11 @@ fn end_of(path: &Path) -> String {
     read().unwrap_or_else(|error| format!("cannot read it: {error}"))
 }
 
+/// Reads a key or passphrase file as the node does, so that one saved on Windows is redacted too.
+fn read_secret(path: &Path) -> Option<Zeroizing<String>> {
+    tamga_keys::decode_text(&Zeroizing::new(std::fs::read(path).ok()?))
+}
+
 /// Collects the strings to redact: key file contents in each common encoding, and passphrases.
 fn secrets(config: &Config, process: Option<&Path>) -> Vec<Zeroizing<String>> {
     let mut secrets: Vec<Zeroizing<String>> = Vec::new();
@@ -98,7 +103,7 @@ fn secrets(config: &Config, process: Option<&Path>) -> Vec<Zeroizing<String>> {
         let keys = std::fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok).map(|entry| entry.path());
         files.extend(keys.filter(|path| path.extension().is_some_and(|end| end == "key")));
     }
-    for text in files.iter().filter_map(|path| std::fs::read_to_string(path).ok()).map(Zeroizing::new) {
+    for text in files.iter().filter_map(|path| read_secret(path)) {
         let mut lines = text.lines();
         // The first line of an encrypted key file holds the public key, which also appears in the status.
         let first = lines.next().unwrap_or_default();
@@ -153,7 +158,7 @@ fn passphrases_of(process: &Path) -> Vec<Zeroizing<String>> {
             None => None,
         };
         let file = file.map(|file| process.join("cwd").join(file));
-        let text = file.and_then(|file| std::fs::read_to_string(file).ok()).map(Zeroizing::new);
+        let text = file.and_then(|file| read_secret(&file));
         found.extend(text.and_then(|text| Some(Zeroizing::new(text.lines().next()?.to_owned()))));
     }
     found

@@ -167,6 +167,7 @@ impl Witnesses {
             Some(path) => disk.read(path, AUTHORITIES_BYTES_MAX).map_err(|error| fault(path, error.to_string()))?,
             None => Vec::new(),
         };
+        let authorities = tamga_keys::decode_text(&authorities).map_or(authorities, |text| text.as_bytes().to_vec());
         let timeout = Duration::from_millis(config.timeout_ms);
         let caller = Caller::new(dialer, &authorities, timeout).map_err(in_policy)?;
         let witnesses = list.iter().map(|one| WitnessStanding { name: one.name.clone(), ..WitnessStanding::default() });

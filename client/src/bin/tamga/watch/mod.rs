@@ -78,8 +78,9 @@ pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> D
 fn options(arguments: &Watch, disk: &dyn Disk, language: Language) -> Result<MonitorOptions, Failure> {
     let policy = arguments.policy.as_ref().map(|path| -> Result<Policy, Failure> {
         let fault = |what: String| unfit(path, what);
-        let bytes = disk.read(path, POLICY_BYTES_MAX).map_err(|error| fault(error.to_string()))?;
-        let text = String::from_utf8(bytes).map_err(|error| fault(error.to_string()))?;
+        let text = crate::governance::read_text(disk, path, POLICY_BYTES_MAX)?;
+        // The format requires a final line feed, which Notepad does not add.
+        let text = if text.ends_with('\n') { text } else { text + "\n" };
         let policy: Policy = text.parse().map_err(|error: PolicyError| fault(error.to_string()))?;
         for key in policy.unread_keys() {
             let why = language.say("ML-DSA-44 signatures are not verified here and do not count");
