@@ -29,6 +29,7 @@ mod programs;
 mod protocols;
 mod receipts;
 mod registry;
+mod registry_service;
 mod second_round;
 mod station;
 mod tables;

@@ -184,6 +184,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/OPERATIONS.md", "tamga-node run", "one node of several waits for the others: CEREMONY.md starts them all"),
     ("docs/OPERATIONS.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
     ("docs/PROTOCOLS.md", "tamga protocols compare", "needs an observer's copies: client/tests/cli/protocols.rs"),
+    ("docs/REGISTRY.md", "tamga ", "client/tests/registry_service.rs runs them from the page, without nodes"),
     ("docs/STATION.md", "tamga station card", "client/tests/station.rs runs it from the page, without nodes"),
     ("docs/STATION.md", "tamga registry pack", "as above"),
     ("docs/STATION.md", "tamga station run", "as above"),

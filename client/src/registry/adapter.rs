@@ -37,7 +37,7 @@ pub enum RegistryError {
     Revoked,
 }
 
-/// The parts of the population register that an election needs. The real register is accessed through Tunduk.
+/// The parts of the population register that an election needs.
 pub trait RegistryAdapter: Send + Sync {
     /// Looks up a voter by personal number. Returns `None` if the voter is not on the roll.
     ///

@@ -9,21 +9,26 @@
 //! | `roll_fault` | the errors that such a table can have, in three languages |
 //! | `import` | [`ImportedRoll`]: a file of roll leaves by station, written atomically |
 //! | `adapter` | [`RegistryAdapter`] and its file-backed implementation, [`FileRegistry`] |
-//! | `attest` | [`Registry`]: single-use attestations for one voter, unit and device |
+//! | `attest` | [`Registry`], [`AttestationSigner`]: single-use attestations for one voter, unit and device |
+//! | `amended_roll` | an imported roll with the ledger's amendments applied |
+//! | `ledger_registry` | [`LedgerRegistry`]: follows the ledger's keys, revocations and amendments |
 //!
 //! Keys and personal numbers never reach a node and are never printed.
 
 mod adapter;
+mod amended_roll;
 mod attest;
 mod import;
+mod ledger_registry;
 mod number;
 mod roll_fault;
 mod roll_file;
 mod tag;
 
 pub use adapter::{FileRegistry, RegistryAdapter, RegistryError, RollEntry};
-pub use attest::Registry;
+pub use attest::{AttestationSigner, Registry};
 pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError};
+pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};
 pub use roll_fault::{RollFault, RollFaultKind};
 pub use roll_file::{

@@ -14,7 +14,7 @@
 
 use super::number::PersonalNumber;
 use std::fmt;
-use tamga_ledger::ids::{ElectionId, Tag};
+use tamga_ledger::ids::{Digest, ElectionId, Tag};
 use zeroize::Zeroize as _;
 
 macro_rules! tag_key {
@@ -56,6 +56,7 @@ tag_key!(
 
 const REGISTRY_LINE: &[u8] = b"tamga 2025 voter tag registry v1\n";
 const COMMISSION_LINE: &[u8] = b"tamga 2025 voter tag commission v1\n";
+const FINGERPRINT_LINE: &[u8] = b"tamga 2025 tag key fingerprint v1\n";
 
 impl RegistryKey {
     /// Computes the first step, a blinded value that is safe to show to the commission.
@@ -97,6 +98,13 @@ impl TagKeys {
     #[must_use]
     pub const fn election(&self) -> &ElectionId {
         &self.election
+    }
+
+    /// Returns a public value that identifies the two keys and the election. It does not help to compute any tag.
+    #[must_use]
+    pub fn fingerprint(&self) -> Digest {
+        let first = keyed(&self.registry.0, FINGERPRINT_LINE, &self.election, &[]);
+        Digest(keyed(&self.commission.0, FINGERPRINT_LINE, &self.election, &first))
     }
 
     /// The voter's tag.

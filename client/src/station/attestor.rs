@@ -37,7 +37,7 @@ pub trait Attestor: Send + Sync {
     fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a>;
 }
 
-/// An in-process registry, used by `tamga registry serve` and in tests.
+/// An in-process registry, for rehearsals and tests.
 pub struct LocalRegistry<A> {
     /// The source of roll entries.
     pub voters: A,

@@ -42,7 +42,7 @@ mod elsewhere;
 mod error;
 mod handing;
 mod ledger_facts;
-mod ledger_keys;
+pub(crate) mod ledger_keys;
 pub mod line;
 mod meaning;
 mod numbers;

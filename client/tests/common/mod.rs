@@ -196,10 +196,14 @@ impl World {
     }
 
     pub fn founded(more: usize, setting: Setting) -> Self {
+        Self::from_plan(genesis_plan_of(setting.base_ms), ROLL, more, setting)
+    }
+
+    /// Founds an election with this plan and the voters of `table`.
+    pub fn from_plan(plan: GenesisPlan, table: &str, more: usize, setting: Setting) -> Self {
         let entropy = Arc::new(SeededEntropy::new(1));
         let majority = setting.majority.then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
         let (parts, _) = definition(setting).into_parts_with(majority).unwrap();
-        let plan = genesis_plan_of(setting.base_ms);
         let draft = GenesisDraft::under(setting.rules, plan, &parts, &*entropy).unwrap();
         let election = draft.election_id();
         let shares: Vec<_> =
@@ -211,7 +215,7 @@ impl World {
             scribe: Scribe::new(election, entropy.clone()),
             state: State::empty(),
             registry: Registry::new(election, key("registry"), entropy),
-            voters: FileRegistry::read(ROLL.as_bytes(), tags).unwrap(),
+            voters: FileRegistry::read(table.as_bytes(), tags).unwrap(),
             time_ms: setting.base_ms + 1_000,
             entries: Vec::new(),
             ids: Vec::new(),

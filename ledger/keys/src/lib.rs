@@ -41,7 +41,7 @@ pub use error::KeyFileError;
 pub use file::{KEY_FILE_BYTES_MAX, Key, KeyFile, read_key, read_text, rewrite_key, write_key, write_new};
 pub use mode::check_mode;
 pub use passphrase::{PASSPHRASE_CHARACTERS_MIN, PASSPHRASE_VARIABLE, Passphrase, PassphraseError, Passphrases};
-pub use pbes2::{EncryptError, is_encrypted, protect_pem, unprotect_pem};
+pub use pbes2::{EncryptError, decrypt_secret_key, encrypt_secret_key, is_encrypted, protect_pem, unprotect_pem};
 pub use pin::store_device_pin;
 #[cfg(feature = "pkcs11")]
 pub use pkcs11::{DeviceKey, existing_device_key, make_device_key};

@@ -13,6 +13,7 @@ use pkcs8::pkcs5::EncryptionScheme;
 use pkcs8::pkcs5::pbes2::{self, Kdf, Salt, ScryptParams};
 use pkcs8::spki::AlgorithmIdentifierRef;
 use pkcs8::{EncryptedPrivateKeyInfoOwned, LineEnding, ObjectIdentifier, PrivateKeyInfoRef, SecretDocument};
+use sha2::{Digest as _, Sha256};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use zeroize::Zeroizing;
 
@@ -20,7 +21,7 @@ use crate::passphrase::Passphrase;
 
 /// Ed25519 (RFC 8410).
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
-/// Plain data (`id-data`, RFC 5652): marks a stored PIN.
+/// Plain data (`id-data`, RFC 5652): marks a stored PIN or a symmetric key.
 const DATA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.7.1");
 /// The DER header of the 32-byte octet string nested in the private key field (RFC 8410 §7).
 const SEED_HEAD: [u8; 2] = [0x04, 0x20];
@@ -57,6 +58,9 @@ pub enum EncryptError {
     /// The key is not an Ed25519 key.
     #[error("it does not hold an Ed25519 key")]
     OtherKind,
+    /// The file does not hold an intact symmetric key.
+    #[error("it is damaged, or holds another kind of key")]
+    NotSecretKey,
 }
 
 /// Encrypts an Ed25519 seed as a PEM block.
@@ -86,6 +90,33 @@ pub(crate) fn decrypt_pin(pem: &str, passphrase: &Passphrase) -> Result<Passphra
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
     let pin = std::str::from_utf8(info.private_key.as_bytes()).ok().filter(|_| info.algorithm.oid == DATA);
     pin.map(Passphrase::new).ok_or(EncryptError::Malformed)
+}
+
+/// Encrypts a 32-byte symmetric key as a PEM block.
+///
+/// # Errors
+/// Returns an [`EncryptError`] if the key cannot be encoded, which does not happen in a correct build.
+pub fn encrypt_secret_key(
+    key: &[u8; 32],
+    passphrase: &Passphrase,
+    entropy: &dyn Entropy,
+) -> Result<String, EncryptError> {
+    // CBC is not authenticated and there is no public half to compare with, so a digest reveals a damaged file.
+    let checked = Zeroizing::new([*key, Sha256::digest(key).into()]);
+    encrypt_secret(DATA, checked.as_flattened(), passphrase, entropy)
+}
+
+/// Decrypts a key that [`encrypt_secret_key`] wrote.
+///
+/// # Errors
+/// Returns an [`EncryptError`] if the passphrase is wrong, or the file is damaged or holds another kind of key.
+pub fn decrypt_secret_key(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<[u8; 32]>, EncryptError> {
+    let document = open(pem, passphrase)?;
+    let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
+    match info.private_key.as_bytes().split_first_chunk::<32>() {
+        Some((key, check)) if *check == Sha256::digest(key)[..] => Ok(Zeroizing::new(*key)),
+        _ => Err(EncryptError::NotSecretKey),
+    }
 }
 
 fn encrypt_secret(
@@ -199,6 +230,20 @@ fn check_cost(scheme: &EncryptionScheme) -> Result<(), EncryptError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_damaged_secret_key_is_never_returned() {
+        let passphrase = Passphrase::new("correct horse battery staple");
+        let entropy = tamga_platform::entropy::SeededEntropy::new(1);
+        let pem = encrypt_secret_key(&[7; 32], &passphrase, &entropy).unwrap();
+        assert_eq!(*decrypt_secret_key(&pem, &passphrase).unwrap(), [7; 32]);
+        // The fourth block from the end holds only key bytes, so the structure still parses.
+        let label = EncryptedPrivateKeyInfoOwned::PEM_LABEL;
+        let mut bytes = Document::from_pem(&pem).unwrap().1.into_vec();
+        *bytes.iter_mut().nth_back(3 * 16).unwrap() ^= 1;
+        let damaged = Document::try_from(bytes).unwrap().to_pem(label, LineEnding::LF).unwrap();
+        assert_eq!(decrypt_secret_key(&damaged, &passphrase).unwrap_err(), EncryptError::NotSecretKey);
+    }
 
     #[test]
     fn a_key_encrypted_under_a_passphrase_with_a_byte_order_mark_still_opens() {

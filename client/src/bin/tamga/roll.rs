@@ -2,13 +2,14 @@
 //! and the files that it writes contain no personal numbers.
 
 use crate::amend::amend;
-use crate::args::{Roll, RollFind, RollImport, RollKeys, RollListed, RollSubmit};
+use crate::args::{Roll, RollFind, RollImport, RollListed, RollSubmit};
 use crate::confirm::confirmed;
 use crate::day::known_definition;
 use crate::election::{MAIN_FILE, OmittedView, left_out};
 use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
 use crate::governance::record_key;
 use crate::output::{Output, advance, open_source};
+use crate::registry::tag_key::{tag_keys, write_fingerprint};
 use crate::submit::{Sender, submit_all};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,12 +21,10 @@ use tamga_client::device::Question;
 use tamga_client::election::{ElectionFile, Folder, shipped_election};
 use tamga_client::evidence::Language;
 use tamga_client::registry::{
-    CommissionKey, ImportedRoll, PersonalNumber, RegistryAdapter as _, RegistryKey, RollFault, RollFile, RollFileError,
-    RollRead, TagKeys,
+    ImportedRoll, PersonalNumber, RegistryAdapter as _, RollFault, RollFile, RollFileError, RollRead,
 };
 use tamga_client::streams::{FileReader, StagedFile};
 use tamga_client::verify::{Opened, Weight, prove};
-use tamga_keys::check_mode;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_ledger::record::{Scope, UnitId};
@@ -38,8 +37,6 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 const NAME: &str = "roll";
 const BUFFER_BYTES: usize = 1 << 18;
-/// The maximum size of a key file: 64 digits and a line ending, in UTF-16.
-const KEY_FILE_BYTES_MAX: u64 = 160;
 
 pub(crate) fn run(arguments: &Roll, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     match arguments {
@@ -50,37 +47,6 @@ pub(crate) fn run(arguments: &Roll, disk: &Arc<dyn Disk>, output: &Output) -> Do
         Roll::Find(arguments) => find(arguments, &**disk, output),
         Roll::Listed(arguments) => listed(arguments, disk, output),
     }
-}
-
-fn no_key(path: &Path) -> Failure {
-    let path = path.display();
-    said!("{path}: a key file has 64 hexadecimal digits", path)
-}
-
-/// Reads a 32-byte key written as 64 hexadecimal digits. Error messages never include the key.
-fn key(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<[u8; 32]>, Failure> {
-    let text = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(|error| unread(path, error))?);
-    let text = tamga_keys::decode_text(&text).ok_or_else(|| no_key(path))?;
-    let mut key = Zeroizing::new([0; 32]);
-    match hex::decode_to_slice(text.trim_ascii(), key.as_mut_slice()) {
-        Ok(()) => Ok(key),
-        Err(_) => Err(no_key(path)),
-    }
-}
-
-pub(crate) fn tag_keys(disk: &dyn Disk, keys: &RollKeys, output: &Output) -> Result<TagKeys, Failure> {
-    let registry = key(disk, &keys.registry_key)?;
-    let commission = key(disk, &keys.commission_key)?;
-    if *registry == *commission {
-        return Err(said!(
-            "the registry's key and the commission's key are the same: then one holder could try numbers out"
-        ));
-    }
-    // A file created by shell redirection (`>`) is usually readable by every user of the machine.
-    for error in [&keys.registry_key, &keys.commission_key].into_iter().filter_map(|path| check_mode(path).err()) {
-        output.remark(&format!("tamga: {}", output.language().fault(&error.to_string())));
-    }
-    Ok(TagKeys::new(keys.pinned.genesis, RegistryKey::new(*registry), CommissionKey::new(*commission)))
 }
 
 fn definition_of(disk: &dyn Disk, definition: &Path) -> Result<ElectionFile, Failure> {
@@ -271,6 +237,7 @@ fn import(arguments: &RollImport, disk: &dyn Disk, output: &Output) -> Done {
     let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
     // A crash before this point leaves the earlier roll, or no file, at the output path.
     file.finish(disk).map_err(unwritten)?;
+    write_fingerprint(disk, &arguments.out, &keys)?;
     let content = Imported { roll: Content::of(&roll, digest), table: TableContent::new(read, omitted.into()) };
     output.print(NAME, "imported", &content, || content.text(output.language()));
     Ok(())

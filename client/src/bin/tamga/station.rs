@@ -15,7 +15,7 @@ use startup::Startup;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::station::line::{RegistryLine, TlsIdentity};
+use tamga_client::station::line::{RegistryFailover, RegistryLine, TlsIdentity};
 use tamga_client::station::pages::{Member, Pages, SitePlan};
 use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
@@ -89,22 +89,34 @@ struct Serving {
     pack_signed: Option<bool>,
 }
 
+/// Creates a client for all instances that `--registry` names, or returns `None` if there are none.
+fn connect_registry(
+    arguments: &StationRun,
+    key: &SigningKey,
+    disk: &Arc<dyn Disk>,
+) -> Result<Option<Arc<dyn Attestor>>, Failure> {
+    if arguments.registry.is_empty() {
+        return Ok(None);
+    }
+    let identity = arguments.device.tls(disk)?;
+    let mut instances: Vec<Arc<dyn Attestor>> = Vec::new();
+    for registry in &arguments.registry {
+        let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
+        let (address, pin) = known.ok_or_else(|| said!("{registry} is not HOST:PORT#KEY", registry))?;
+        let line = RegistryLine::new(address, pin, &identity).map_err(failed)?;
+        let election = arguments.place.pinned.genesis;
+        instances.push(Arc::new(line.with_signing_key(election, key.clone(), Arc::new(SystemClock))));
+    }
+    Ok(Some(Arc::new(RegistryFailover::new(instances))))
+}
+
 fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let StationRun { place, device, .. } = arguments;
     let election = place.pinned.genesis;
     let key = device.open(disk)?;
     let Startup { trust, nodes, pack, saved, from_folder } = startup::prepare(arguments, &key, disk, output)?;
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
-    let attestor: Option<Arc<dyn Attestor>> = match &arguments.registry {
-        None => None,
-        Some(registry) => {
-            let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
-            let (address, pin) =
-                known.ok_or_else(|| said!("{registry} is not HOST:PORT#KEY", registry = registry.clone()))?;
-            let line = RegistryLine::new(address, pin, &device.tls(disk)?).map_err(failed)?;
-            Some(Arc::new(line.with_signing_key(election, key.clone(), Arc::new(SystemClock))))
-        }
-    };
+    let attestor = connect_registry(arguments, &key, disk)?;
     // The address of the public site. Defaults to the node that the station starts from.
     let site = arguments.site.clone().or_else(|| {
         let place = place_of(&place.source, &**disk).ok().filter(|place| place.contains("://"))?;

@@ -63,6 +63,8 @@ impl RegistryLine {
     async fn send(&self, question: &Question, time_ms: Option<u64>) -> Result<Response<Bytes>, RegistryError> {
         let name = ServerName::try_from(pin::SERVER_NAME).map_err(unavailable)?;
         let stream = TcpStream::connect(&self.address).await.map_err(unavailable)?;
+        // Otherwise the request waits until the end of the handshake has been acknowledged.
+        stream.set_nodelay(true).map_err(unavailable)?;
         let stream = self.tls.connect(name, stream).await.map_err(unavailable)?;
         let (mut sender, connection) =
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unavailable)?;

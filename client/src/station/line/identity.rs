@@ -5,8 +5,11 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use sha2::{Digest as _, Sha256};
 use std::io;
 use std::path::{Path, PathBuf};
+use tamga_keys::{EncryptError, Passphrase, decode_text, is_encrypted, protect_pem, unprotect_pem};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
+use tamga_platform::entropy::Entropy;
+use zeroize::Zeroizing;
 
 const NAME: &str = "tls.pem";
 const BYTES_MAX: u64 = 4_096;
@@ -26,6 +29,14 @@ pub enum IdentityError {
     /// The key is invalid or could not be generated.
     #[error("the TLS key cannot be used: {0}")]
     Key(#[from] rcgen::Error),
+    /// The key could not be encrypted or decrypted.
+    #[error("{path}: {error}")]
+    Encryption {
+        /// The file's path.
+        path: PathBuf,
+        /// The underlying error.
+        error: EncryptError,
+    },
 }
 
 /// A TLS key and its certificate.
@@ -41,17 +52,40 @@ impl TlsIdentity {
     /// [`IdentityError`] if the file cannot be read or written, or holds no usable key.
     pub fn open(disk: &dyn Disk, folder: &Path) -> Result<Self, IdentityError> {
         let path = folder.join(NAME);
-        let fault = |error| IdentityError::File { path: path.clone(), error };
-        let key = match disk.read(&path, BYTES_MAX) {
-            Ok(bytes) => KeyPair::from_pem(&String::from_utf8_lossy(&bytes))?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let key = KeyPair::generate()?;
-                disk.create_dir_all(folder).map_err(fault)?;
-                disk.replace(&path, key.serialize_pem().as_bytes()).map_err(fault)?;
-                key
+        if let Some(pem) = read_pem(disk, &path)? {
+            return Self::from_key(KeyPair::from_pem(&pem)?);
+        }
+        let key = KeyPair::generate()?;
+        write_pem(disk, folder, &Zeroizing::new(key.serialize_pem()))?;
+        Self::from_key(key)
+    }
+
+    /// Like [`open`](Self::open), but keeps the key encrypted. An existing unencrypted key is encrypted in place, so
+    /// that its pin stays valid.
+    ///
+    /// # Errors
+    /// [`IdentityError`] if the file cannot be read, written or decrypted.
+    pub fn open_encrypted(
+        disk: &dyn Disk,
+        folder: &Path,
+        passphrase: &Passphrase,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, IdentityError> {
+        let path = folder.join(NAME);
+        let failure = |error| IdentityError::Encryption { path: path.clone(), error };
+        let key = match read_pem(disk, &path)? {
+            Some(pem) if is_encrypted(&pem) => {
+                return Self::from_key(KeyPair::from_pem(&unprotect_pem(&pem, passphrase).map_err(failure)?)?);
             }
-            Err(error) => return Err(fault(error)),
+            Some(pem) => KeyPair::from_pem(&pem)?,
+            None => KeyPair::generate()?,
         };
+        let encrypted = protect_pem(&Zeroizing::new(key.serialize_pem()), passphrase, entropy).map_err(failure)?;
+        write_pem(disk, folder, &encrypted)?;
+        Self::from_key(key)
+    }
+
+    fn from_key(key: KeyPair) -> Result<Self, IdentityError> {
         let certificate = CertificateParams::new(vec![tamga_device::pin::SERVER_NAME.to_owned()])?.self_signed(&key)?;
         Ok(Self { certificate: certificate.der().clone(), key })
     }
@@ -69,4 +103,19 @@ impl TlsIdentity {
     pub(super) fn private_key(&self) -> Result<PrivateKeyDer<'static>, rustls::Error> {
         PrivateKeyDer::try_from(self.key.serialize_der()).map_err(|what| rustls::Error::General(what.to_owned()))
     }
+}
+
+/// Reads the key file, or returns `None` if it does not exist.
+fn read_pem(disk: &dyn Disk, path: &Path) -> Result<Option<Zeroizing<String>>, IdentityError> {
+    match disk.read(path, BYTES_MAX) {
+        Ok(bytes) => Ok(Some(decode_text(&Zeroizing::new(bytes)).ok_or(rcgen::Error::CouldNotParseKeyPair)?)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(IdentityError::File { path: path.to_owned(), error }),
+    }
+}
+
+fn write_pem(disk: &dyn Disk, folder: &Path, pem: &str) -> Result<(), IdentityError> {
+    let path = folder.join(NAME);
+    let written = disk.create_dir_all(folder).and_then(|()| disk.replace(&path, pem.as_bytes()));
+    written.map_err(|error| IdentityError::File { path, error })
 }

@@ -1,4 +1,4 @@
-//! The connection between a station and the registry: JSON over HTTP/1.1 and TLS 1.3, with both sides' keys pinned.
+//! The connection between a station and the registry: JSON over HTTP/1.1 and TLS 1.3, with the registry's key pinned.
 //!
 //! ```text
 //! POST /v1/attestations                                    signed in the headers: see `signature`
@@ -10,13 +10,17 @@
 //!
 //! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
 
+mod admin;
 mod client;
+mod failover;
 mod identity;
 mod limit;
 mod server;
+mod service;
 mod signature;
 
 pub use client::RegistryLine;
+pub use failover::RegistryFailover;
 pub use identity::{IdentityError, TlsIdentity};
 pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
 

@@ -46,6 +46,6 @@ use extends::extends_head;
 pub(crate) use extends::{extends_of, rooted};
 pub use file::{Change, Everyday, NoReceipt, ProofFile, read_proof};
 pub use open::{Opened, trust_of};
-pub use prove::{find_record, last_sequence, prove};
+pub use prove::{find_record, last_sequence, prove, prove_entry};
 pub use results::{About, ActView, ConstituencyView, HourTurnout, ResultsView, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};

@@ -28,6 +28,18 @@ pub fn prove(opened: &Opened<'_>, leaf: LeafIndex) -> Result<(Receipt, VerifiedR
         (None, Some(fault)) => return Err(fault.into()),
         (None, None) => return Err(VerifyError::NotCovered { leaf, size }),
     };
+    prove_entry(opened, leaf, entry)
+}
+
+/// Like [`prove`], for an entry that has already been read. This avoids fetching its bundle again.
+///
+/// # Errors
+/// Returns [`VerifyError`] if the tiles cannot be read, or the checkpoint does not have this entry at this leaf.
+pub fn prove_entry(
+    opened: &Opened<'_>,
+    leaf: LeafIndex,
+    entry: Vec<u8>,
+) -> Result<(Receipt, VerifiedReceipt), VerifyError> {
     let proof = TwinInclusionProof {
         sha256: inclusion::<Sha256Tree>(opened, Tree::Sha256, leaf)?,
         blake3: inclusion::<Blake3Tree>(opened, Tree::Blake3, leaf)?,

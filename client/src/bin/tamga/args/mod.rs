@@ -122,7 +122,7 @@ pub(crate) enum Command {
     /// Run a polling station's desk: identify voters, report the unit's day, with a line and without (docs/STATION.md).
     #[command(subcommand)]
     Station(StationCommand),
-    /// Serve polling stations as the registry does: lists for work without a line, attestations in rehearsals.
+    /// Run the registry's service for polling stations, and create their offline voter lists.
     #[command(subcommand)]
     Registry(RegistryCommand),
     /// Write manual pages and shell completions into a folder, for packages.

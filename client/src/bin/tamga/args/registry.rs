@@ -152,12 +152,18 @@ pub(crate) enum Roll {
 pub(crate) struct RollKeys {
     #[command(flatten)]
     pub(crate) pinned: Pinned,
-    /// The registry's half of the tag key: 64 hexadecimal digits.
+    /// The registry's half of the tag key: a file from `tamga registry tag-key`, or 64 hexadecimal digits.
     #[arg(long, value_name = "FILE")]
     pub(crate) registry_key: PathBuf,
     /// The commission's half.
     #[arg(long, value_name = "FILE")]
     pub(crate) commission_key: PathBuf,
+    /// A file with the passphrase of the registry's half. Without it: TAMGA_PASSPHRASE, or the terminal.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) registry_passphrase_file: Option<PathBuf>,
+    /// A file with the passphrase of the commission's half. Without it: TAMGA_PASSPHRASE, or the terminal.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) commission_passphrase_file: Option<PathBuf>,
 }
 
 /// Which part of a file has the voters.

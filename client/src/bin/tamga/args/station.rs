@@ -54,9 +54,10 @@ pub(crate) struct StationRun {
     /// A member who signs the unit's reports here: the name, and the record.key. The chair first, then the secretary.
     #[arg(long = "member", value_name = "NAME=FILE", value_parser = member)]
     pub(crate) members: Vec<(String, PathBuf)>,
-    /// Where the registry answers, and the SHA-256 of its key (tamga registry serve prints both).
+    /// The registry's address and the SHA-256 of its key, as tamga registry serve prints them. Repeat it for each
+    /// instance.
     #[arg(long, value_name = "HOST:PORT#KEY")]
-    pub(crate) registry: Option<String>,
+    pub(crate) registry: Vec<String>,
     /// The station's own voters, for work without a line (tamga registry pack).
     #[arg(long, value_name = "FILE")]
     pub(crate) pack: Option<PathBuf>,
@@ -76,8 +77,22 @@ pub(crate) struct StationRun {
 pub(crate) enum RegistryCommand {
     /// Seal a station's own voters for its device, so that it can identify them without a line.
     Pack(Box<RegistryPack>),
-    /// Attest voters to devices, in rehearsals. Refuses a real election.
+    /// Attest voters to the stations' devices (docs/REGISTRY.md).
     Serve(Box<RegistryServe>),
+    /// Create one half of the tag key, encrypted with a passphrase.
+    TagKey(RegistryTagKey),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RegistryTagKey {
+    /// Encrypt this existing key of 64 hexadecimal digits instead of creating a new one.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) from: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArguments,
+    /// Where to write the key. An existing file is never replaced.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Args)]
@@ -109,10 +124,13 @@ pub(crate) struct RegistryPack {
 pub(crate) struct RegistryServe {
     /// What `tamga roll import` wrote.
     pub(crate) roll: PathBuf,
-    /// A pinned election's name, the address of a node or mirror, or the folder of a copy. Revoked keys are read from
-    /// it while the server runs.
+    /// A pinned election's name, the address of a node or mirror, or the folder of a copy. Keys, revocations and roll
+    /// amendments are read from it while the server runs.
     #[arg(value_name = "URL|DIR")]
     pub(crate) source: String,
+    /// Another node or mirror to read as well. May be repeated.
+    #[arg(long, value_name = "URL|DIR")]
+    pub(crate) follow: Vec<String>,
     #[command(flatten)]
     pub(crate) keys: RollKeys,
     /// The registry's record.key, which signs attestations.
@@ -120,8 +138,8 @@ pub(crate) struct RegistryServe {
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArguments,
-    /// The card of a device that may ask; for each device one.
-    #[arg(long = "card", value_name = "FILE", required = true)]
+    /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
+    #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
     /// Where the server keeps its TLS key. Made if it is not there.
     #[arg(long, value_name = "DIR")]
@@ -129,7 +147,10 @@ pub(crate) struct RegistryServe {
     /// Where it listens.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
     pub(crate) listen: SocketAddr,
-    /// Refuse requests that the device has not signed. Older stations do not sign.
+    /// A loopback address for /healthz, /readyz and /metrics.
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    pub(crate) admin: Option<SocketAddr>,
+    /// Refuse unsigned requests in a rehearsal with --card. In all other cases they are always refused.
     #[arg(long)]
     pub(crate) require_signatures: bool,
     /// How many voters one device may look up per minute.

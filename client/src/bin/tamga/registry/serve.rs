@@ -1,0 +1,237 @@
+//! `tamga registry serve`: attests voters to the stations' devices (docs/REGISTRY.md).
+
+use super::tag_key::{check_fingerprint, require_encrypted, tag_keys};
+use super::{NAME, card};
+use crate::args::RegistryServe;
+use crate::failure::{Done, Failure, failed, said, sentence, unfit};
+use crate::output::{Output, advance, open_each_source, open_source};
+use crate::roll::read_roll_of;
+use serde::Serialize;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+use tamga_client::registry::{AttestationSigner, LedgerRegistry};
+use tamga_client::source::Source;
+use tamga_client::station::line::{RegistryServer, TlsIdentity};
+use tamga_client::verify::Opened;
+use tamga_keys::{KeyFile, Purpose, check_mode};
+use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_platform::clock::SystemClock;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_words::say;
+use tokio::net::TcpListener;
+use tokio::signal::unix::{SignalKind, signal};
+
+/// How often each source of the ledger is checked for new records.
+const POLL_EVERY: Duration = Duration::from_secs(2);
+
+#[derive(Serialize)]
+struct ServiceInfo {
+    address: String,
+    /// The value that stations pass as `--registry`.
+    registry: String,
+    /// The number of cards, or of devices in the ledger if no cards were given.
+    devices: usize,
+    voters: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admin: Option<String>,
+}
+
+pub(super) fn run(arguments: &RegistryServe, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    if let Some(address) = arguments.admin.filter(|address| !address.ip().is_loopback()) {
+        return Err(said!(
+            "--admin {address}: the admin port has no authentication, so it must be on loopback",
+            address
+        ));
+    }
+    let election = arguments.keys.pinned.genesis;
+    let mut sources = open_each_source(&arguments.source, disk)?;
+    let first = open_source(&arguments.source, disk)?;
+    let mut others = Vec::new();
+    for place in &arguments.follow {
+        others.extend(open_each_source(place, disk)?);
+    }
+    let opened = Opened::open(&*first, &election)
+        .or_else(|error| others.iter().find_map(|source| Opened::open(&**source, &election).ok()).ok_or(error))?;
+    let is_real = opened.trust.election().real != 0;
+    let cards = arguments.cards.iter().map(|path| card(path, disk)).collect::<Result<Vec<_>, _>>()?;
+    let (signer, identity) = unlock_keys(arguments, is_real, &**disk, output)?;
+    let registry = load_registry(arguments, &opened, is_real, disk, output)?;
+    if (is_real || cards.is_empty()) && !registry.has_registry_key(&signer.key_id()) {
+        return Err(said!(
+            "{path} is not registered as a registry key in the ledger, or has been revoked",
+            path = arguments.key.display()
+        ));
+    }
+    let server = RegistryServer::from_ledger(&opened.trust, registry.clone(), signer, cards, &identity)
+        .map_err(failed)?
+        .with_signatures_required(arguments.require_signatures)
+        .with_requests_per_minute(arguments.requests_per_minute);
+    sources.extend(others.iter().cloned());
+    for source in sources {
+        let registry = registry.clone();
+        let output = *output;
+        thread::spawn(move || follow_ledger(&*source, &election, &registry, &output));
+    }
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(failed)?;
+    let served = runtime.block_on(listen(arguments, server, &registry, identity.spki_sha256(), is_real, output));
+    // Do not wait for a signing device that hangs.
+    runtime.shutdown_background();
+    served
+}
+
+/// Unlocks the record key and the TLS key. In a real election the same passphrase protects both.
+fn unlock_keys(
+    arguments: &RegistryServe,
+    is_real: bool,
+    disk: &dyn Disk,
+    output: &Output,
+) -> Result<(AttestationSigner, TlsIdentity), Failure> {
+    let path = arguments.key.display();
+    let file = KeyFile::read_path(disk, &arguments.key, Purpose::Record).map_err(failed)?;
+    check_mode(&arguments.key).map_err(failed)?;
+    if file.is_clear() && is_real {
+        return Err(said!("{path} is not encrypted. A real election needs an encrypted key, or one in a device", path));
+    }
+    if file.is_clear() {
+        output.remark(&format!("tamga: WARNING: {path} is in the clear; for tests and rehearsals only"));
+    }
+    let passphrases = arguments.passphrase.source();
+    let key = file.unlock(&passphrases).map_err(failed)?.into_signer();
+    let identity = if is_real {
+        TlsIdentity::open_encrypted(disk, &arguments.folder, &passphrases.get().map_err(failed)?, &OsEntropy)
+    } else {
+        TlsIdentity::open(disk, &arguments.folder)
+    };
+    Ok((AttestationSigner::new(arguments.keys.pinned.genesis, key, Arc::new(OsEntropy)), identity.map_err(failed)?))
+}
+
+/// Loads the roll and catches up with the ledger, so that no request is answered from outdated keys or voters.
+fn load_registry(
+    arguments: &RegistryServe,
+    opened: &Opened<'_>,
+    is_real: bool,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<LedgerRegistry, Failure> {
+    let path = arguments.roll.display();
+    if is_real {
+        require_encrypted(&**disk, &arguments.keys)?;
+    }
+    let roll = read_roll_of(&arguments.roll, opened, disk)?;
+    let tags = tag_keys(&**disk, &arguments.keys, output)?;
+    if !check_fingerprint(&**disk, &arguments.roll, &tags)? && is_real {
+        output.remark(&say!(
+            output.language(),
+            "Warning: {path}.fingerprint is missing, so the tag keys cannot be checked against the roll.",
+            path
+        ));
+    }
+    let registry = LedgerRegistry::new(&roll, tags, Arc::new(SystemClock)).map_err(failed)?;
+    drop(roll);
+    let bar = output.progress("reading keys");
+    let progress = |done, all| advance(&bar, done, all);
+    let difference = registry
+        .update(opened, 0, progress)
+        .and_then(|_| if is_real { registry.compare_roll(opened, progress) } else { Ok(None) });
+    bar.finish_and_clear();
+    match difference? {
+        None => Ok(registry),
+        Some(difference) => Err(said!(
+            "{path} differs from the roll at {source}. Voters missing from the file: {missing}. Voters whom the ledger \
+             does not list at their station: {surplus}. Use the file that was submitted, or submit its changes first",
+            path,
+            source = opened.files.source().name(),
+            missing = difference.missing,
+            surplus = difference.surplus
+        )),
+    }
+}
+
+async fn bind(address: SocketAddr) -> Result<(TcpListener, String), Failure> {
+    let listener = TcpListener::bind(address).await.map_err(|error| unfit(address.to_string().as_ref(), error))?;
+    let bound = listener.local_addr().map_err(failed)?.to_string();
+    Ok((listener, bound))
+}
+
+/// Serves until SIGTERM or SIGINT, and then until the open requests are answered.
+async fn listen(
+    arguments: &RegistryServe,
+    server: RegistryServer<LedgerRegistry>,
+    registry: &LedgerRegistry,
+    tls_key: Digest,
+    is_real: bool,
+    output: &Output,
+) -> Done {
+    let mut terminate = signal(SignalKind::terminate()).map_err(failed)?;
+    let mut interrupt = signal(SignalKind::interrupt()).map_err(failed)?;
+    let (listener, address) = bind(arguments.listen).await?;
+    let (admin_listener, admin) = match arguments.admin {
+        Some(address) => Some(bind(address).await?),
+        None => None,
+    }
+    .unzip();
+    let summary = registry.summary();
+    let devices = if arguments.cards.is_empty() { summary.devices } else { arguments.cards.len() };
+    let info =
+        ServiceInfo { registry: format!("{address}#{tls_key}"), address, devices, voters: summary.voters, admin };
+    output.print(NAME, "serving", &info, || info.describe(is_real, output));
+    let stop = async {
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+    };
+    server.serve_until(listener, admin_listener, stop).await;
+    Ok(())
+}
+
+impl ServiceInfo {
+    fn describe(&self, is_real: bool, output: &Output) -> String {
+        let language = output.language();
+        let Self { registry, voters, devices, .. } = self;
+        let mut text = if is_real {
+            say!(
+                language,
+                "Voters: {voters}. Devices: {devices}. Stations use: --registry {registry}",
+                voters,
+                devices,
+                registry
+            )
+        } else {
+            say!(language, "Attests voters of a rehearsal. Stations use: --registry {registry}", registry)
+        };
+        if let Some(admin) = &self.admin {
+            text += &format!("\nhttp://{admin}/readyz\nhttp://{admin}/metrics");
+        }
+        text
+    }
+}
+
+/// Polls one source until the program ends. Each source has its own thread, so that a node that hangs, lags or lies
+/// cannot hold back a record. The registry keeps answering while the ledger is unreachable.
+fn follow_ledger(source: &dyn Source, election: &ElectionId, registry: &LedgerRegistry, output: &Output) {
+    let language = output.language();
+    let mut next_leaf = 0;
+    let mut was_failing = false;
+    loop {
+        let updated = Opened::open(source, election).and_then(|opened| registry.update(&opened, next_leaf, |_, _| {}));
+        match &updated {
+            Ok(_) if was_failing => {
+                output.remark(&say!(language, "{source} can be read again.", source = source.name()))
+            }
+            Err(error) if !was_failing => output.remark(&say!(
+                language,
+                "Warning: new keys, revocations and amendments cannot be read from {source}: {reason}",
+                source = source.name(),
+                reason = sentence(error, language)
+            )),
+            _ => {}
+        }
+        was_failing = updated.is_err();
+        next_leaf = updated.unwrap_or(next_leaf);
+        thread::sleep(POLL_EVERY);
+    }
+}
