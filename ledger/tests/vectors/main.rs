@@ -17,6 +17,7 @@
 //! | `trees` | `trees.json`: leaves, nodes, roots, proofs, and proofs that must fail |
 //! | `day/` | `ledger.json`: a whole small ledger, a record of every kind; `second.json`: one of five organisations, the other verdicts |
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
+//! | `day/version4/` | `version4.json`: a day under version 4, with cell proofs and releases |
 //! | `notes` | `checkpoints.json`: keys, policies, notes, cosignatures, receipts, histories, bundles |
 //! | `messages` | `messages.json`: what nodes and authors send each other |
 //! | `evidence` | `evidence.json`: what convicts somebody, and what proves nothing |
@@ -115,6 +116,7 @@ fn what_is_committed_is_what_the_code_gives() {
     compare("second.json", &Day::second().vectors());
     compare("version2.json", &Day::version_2().vectors());
     compare("version3.json", &Day::version_3().vectors());
+    compare("version4.json", &Day::version_4().vectors());
     compare("majority.json", &Day::majority().vectors());
     compare("definitions.json", &day::version2::ledgers());
     compare("checkpoints.json", &notes::vectors(&day));
@@ -126,7 +128,7 @@ fn what_is_committed_is_what_the_code_gives() {
 
 #[test]
 fn every_kind_is_shown() {
-    let days = [Day::whole(), Day::version_2()];
+    let days = [Day::whole(), Day::version_2(), Day::version_4()];
     let leaves = || days.iter().flat_map(|day| &day.world.leaves);
     for kind in Kind::ALL {
         let accepted = leaves().any(|leaf| leaf.kind == kind && leaf.verdict.is_accepted());
@@ -142,7 +144,7 @@ const NOT_SHOWN: [(u16, &str); 0] = [];
 
 #[test]
 fn every_code_and_every_flag_is_shown() {
-    let days = [Day::whole(), Day::second(), Day::version_2()];
+    let days = [Day::whole(), Day::second(), Day::version_2(), Day::version_4()];
     let verdicts: Vec<&Verdict> = days.iter().flat_map(|day| &day.world.leaves).map(|leaf| &leaf.verdict).collect();
     let excused = |number: u16| NOT_SHOWN.iter().any(|(code, _)| *code == number);
     let refused = |number: u16| verdicts.iter().any(|verdict| verdict.code() == number);

@@ -12,6 +12,7 @@
 //! | `refusing` | what never becomes a leaf |
 //! | `second` | another ledger, of five organisations: what this one cannot show |
 //! | `version2/` | ledgers of versions 2 and 3 of the rules |
+//! | `version4/` | a ledger of version 4 |
 //!
 //! Each step names what it shows. The order matters: every verdict is a function of what stands before it.
 
@@ -24,6 +25,7 @@ mod papers;
 mod refusing;
 mod second;
 pub mod version2;
+mod version4;
 mod voting;
 
 use crate::kit::{self, Outcome, World};
@@ -34,7 +36,7 @@ use tamga_ledger::kinds::{Body, Election};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Rejection, Submission, authenticate};
-use tamga_ledger::tally::tally;
+use tamga_ledger::tally::{certain_results, results_digest, tally};
 use tamga_ledger::tree::{LeafHashes, TreeHead};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
@@ -173,14 +175,20 @@ impl Day {
             .iter()
             .map(|row| (row.constituency, &row.machine.counts, &row.hand.counts))
             .collect();
-        json!({
+        let mut vectors = json!({
             "election_id": state.election_id().to_string(),
             "part_digests": digests,
             "admitted_root": state.admitted_root().to_string(),
             "tally": hex::encode(tamga_ledger::codec::encode(&rows)), "tally_digest": results.digest().to_string(),
             "entries": entries,
             "not_leaves": self.not_leaves,
-        })
+        });
+        // From version 4 on, the Results seal carries another digest, which also covers the uncounted ballots.
+        if self.founded.rules_version >= 4 {
+            vectors["results_digest"] = results_digest(state, state.time_ms()).to_string().into();
+            vectors["certain_results"] = json!(certain_results(state));
+        }
+        vectors
     }
 
     fn entry(&self, leaf: usize) -> Value {

@@ -1,0 +1,105 @@
+//! Both releases of a total, and the last two seals.
+
+use super::super::{Day, clean, flagged, refused, told};
+use super::CELLS;
+use super::founding::{DAY_MS, replace_holder_key};
+use crate::kit::remote::proposal;
+use crate::kit::version_2::CLOSES_MS;
+use crate::kit::version_4::{legal_act, protocol_4};
+use crate::kit::*;
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::*;
+use tamga_ledger::record::Scope;
+use tamga_ledger::remote::PROPOSALS_MAX;
+
+pub(super) fn run(day: &mut Day) {
+    first_release(day);
+    count(day, 7..=8);
+    day.holder("a second release that adds only two stations", 1, &proposal(&[1]), &refused(249));
+    count(day, 9..=9);
+    many_proposals(day);
+    second_release(day);
+    seals(day);
+}
+
+fn count(day: &mut Day, stations: std::ops::RangeInclusive<u32>) {
+    for station in stations {
+        day.members("a remote station's protocol", station, &protocol_4(station, &[], &CELLS), &clean());
+        day.prove("its proof", station, &CELLS, &clean());
+    }
+}
+
+fn first_release(day: &mut Day) {
+    day.holder("too few ballots, once the known cells are left aside", 1, &proposal(&[1]), &refused(249));
+    count(day, 6..=6);
+    day.holder("one of two totals is too small", 1, &proposal(&[1, 2]), &refused(249));
+    day.holder("constituencies out of order", 1, &proposal(&[2, 1]), &refused(107));
+    day.holder("a proposal", 1, &proposal(&[1]), &clean());
+    day.holder("the same proposal again", 1, &proposal(&[1]), &refused(253));
+    day.holder("another holder proposes the same set", 2, &proposal(&[1]), &clean());
+
+    let approval = day.world.approval(&[1]);
+    let mut other = approval.clone();
+    other.items[0].set = Maybe(Some(Digest([1; 32])));
+    day.holder("the approval of a set that nobody proposed", 1, &other, &refused(252));
+    day.holder("an approval", 1, &approval, &clean());
+    day.holder("the same approval again", 1, &approval, &refused(253));
+    let items = vec![day.world.sum_of(1, &day.world.state.proposals(1)[0].set)];
+    day.holder("a sum before the second approval", 1, &Release { step: ReleaseStep::Sum as u8, items }, &refused(252));
+    day.holder("the second approval fixes the set", 2, &approval, &clean());
+    day.holder("a late approval", 3, &approval, &clean());
+
+    day.holder("a sum", 1, &day.world.sums(1, &[1]), &clean());
+    day.holder("holder 2 submits the sum of holder 1", 2, &day.world.sums(1, &[1]), &refused(254));
+    day.holder("the second sum opens the total", 3, &day.world.sums(3, &[1]), &clean());
+    day.holder("a late sum", 2, &day.world.sums(2, &[1]), &clean());
+}
+
+/// Holder 3 uses up its proposals. The commission changes the set in between, by annulling and reinstating a unit.
+fn many_proposals(day: &mut Day) {
+    day.prove("a fourth addition", 12, &CELLS, &clean());
+    for round in 0..PROPOSALS_MAX {
+        day.holder("a proposal replaces the holder's earlier one", 3, &proposal(&[1]), &clean());
+        let (scope, effect) = match round % 2 {
+            0 => (Scope::Unit(unit(12)), ActEffect::Annul),
+            _ => (Scope::Election, ActEffect::Cancel { act: day.world.state.acts().last().unwrap().id }),
+        };
+        let act = legal_act(&round.to_string(), Issuer::Central, effect);
+        day.organisations("a unit is annulled or reinstated", &[1], scope, &act, &clean());
+    }
+    day.holder("a seventeenth proposal", 3, &proposal(&[1]), &refused(251));
+}
+
+fn second_release(day: &mut Day) {
+    let annulment = legal_act("annulment", Issuer::Central, ActEffect::Annul);
+    day.organisations("one released unit is annulled", &[1], Scope::Unit(unit(4)), &annulment, &clean());
+    let new_key = replace_holder_key(day);
+    day.holder("the lost key signs", 3, &proposal(&[2]), &refused(123));
+
+    day.holder("a proposal for both totals, which keeps the annulled cell", 1, &proposal(&[1, 2]), &clean());
+    let approval = day.world.approval(&[1, 2]);
+    day.holder("an approval of both", 1, &approval, &clean());
+    day.record("one of them is a second release", Scope::Election, &[&new_key], &approval, &told(&[(52, 1)]));
+    day.holder("the sums of both", 1, &day.world.sums(1, &[1, 2]), &clean());
+    day.record("both totals are opened", Scope::Election, &[&new_key], &day.world.sums(3, &[1, 2]), &clean());
+    day.holder("a third release", 1, &proposal(&[1]), &refused(250));
+}
+
+fn seals(day: &mut Day) {
+    day.world.time_ms = CLOSES_MS + 3 * DAY_MS;
+    let complaint = Case {
+        category: 1,
+        state: CaseState::Filed as u8,
+        opened_by: Maybe(None),
+        deadline_ms: 0,
+        target: Maybe(None),
+        act: Maybe(None),
+        document: Digest([4; 32]),
+    };
+    day.organisations("a complaint after its deadline", &[2], Scope::Election, &complaint, &flagged(&[73]));
+    day.seal_4("the commission alone seals the results", &[1], Stage::Results, &refused(280));
+    day.seal_4("the Results seal, after its deadline", &[1, 2], Stage::Results, &flagged(&[27, 74]));
+    day.prove("a proof after the Results seal", 9, &CELLS[..1], &clean());
+    day.seal_4("the Archive seal", &[1, 2], Stage::Archive, &clean());
+    day.holder("a proposal after the Archive seal", 1, &proposal(&[2]), &refused(105));
+}
