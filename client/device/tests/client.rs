@@ -8,6 +8,8 @@ use common::mirror;
 #[path = "client/failover.rs"]
 mod failover;
 mod node;
+#[path = "client/shares.rs"]
+mod shares;
 
 use common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};
 use mirror::StoreSource;

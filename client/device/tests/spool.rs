@@ -13,8 +13,9 @@ use std::sync::Arc;
 use tamga_client::author::phase;
 use tamga_device::{Spool, SpoolError};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::Phase;
-use tamga_ledger::submission::Submission;
+use tamga_ledger::kinds::{Kind, Phase};
+use tamga_ledger::record::Record;
+use tamga_ledger::submission::{SHARES_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::{Disk, MemDisk, Open};
 use tamga_verify::verify::{Opened, prove};
@@ -35,6 +36,20 @@ fn bytes(disk: &MemDisk) -> Vec<u8> {
 
 fn overwrite(disk: &MemDisk, bytes: &[u8]) {
     disk.replace(Path::new(PATH), bytes).unwrap();
+}
+
+#[test]
+fn only_a_cell_proof_may_be_large_and_it_survives_a_power_cut() {
+    let world = World::prepared();
+    let disk = MemDisk::default();
+    let mut large = records(&world, 1).remove(0);
+    large.confidential = vec![7; SHARES_BYTES_MAX];
+    let mut spool = open(&disk, world.scribe.election());
+    assert!(matches!(spool.keep(&large), Err(SpoolError::TooLong { .. })));
+    large.signed.record = Record { kind: Kind::CellProof as u16, ..large.signed.parse().unwrap() }.to_bytes();
+    let id = spool.keep(&large).unwrap();
+    disk.power_loss();
+    assert!(open(&disk, world.scribe.election()).submission(&id).unwrap() == Some(large));
 }
 
 #[test]

@@ -28,7 +28,7 @@ use crate::core::Answer;
 const QUEUED_MAX: usize = 24;
 /// The number of proofs that this node may have between verification and apply.
 pub(crate) const SLOTS: usize = 4;
-/// The interval at which stations that were turned away are told to return: about the time for one proof.
+/// The interval at which stations that were turned away should return: about the time for one proof.
 const RETURN_INTERVAL: Duration = Duration::from_millis(50);
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);

@@ -106,8 +106,8 @@ impl HttpServer {
         Self { window_bytes, ..self }
     }
 
-    /// Limits the memory that all connections of a [`PublicListener`](super::PublicListener) hold for what their clients
-    /// have sent. Beyond `bytes_max`, the connections that hold the most are closed. Set the window first.
+    /// Limits the memory that all connections of a [`PublicListener`](super::PublicListener) hold for what their
+    /// clients have sent. Beyond `bytes_max`, the connections that hold the most are closed. Set the window first.
     #[must_use]
     pub fn with_inbound_limit(self, bytes_max: usize) -> Self {
         Self { inbound: Some(InboundBudget::new(bytes_max, self.window_bytes as usize)), ..self }

@@ -23,8 +23,8 @@ struct Node {
 }
 
 impl Node {
-    async fn start() -> Self {
-        let election = TestElection::under_rules(3, 3, 1, 10, START_MS);
+    async fn start(rules: u32) -> Self {
+        let election = TestElection::under_rules(rules, 3, 1, 10, START_MS);
         let clock = Arc::new(ManualClock::at(START_MS));
         let entropy = Arc::new(SeededEntropy::new(1));
         let seams = alone_seams(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline));
@@ -57,8 +57,8 @@ impl Node {
 
 #[tokio::test(start_paused = true)]
 async fn a_cosigner_refuses_an_entry_dated_before_a_checkpoint_that_it_signed() {
-    for restarts in [false, true] {
-        let mut node = Node::start().await;
+    for (rules, restarts) in [(3, false), (3, true), (4, false), (4, true)] {
+        let mut node = Node::start(rules).await;
         assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
         if restarts {
             node.alone.publish(&other_cosigners(&node.election), NIGHT_MS / 1_000).await.unwrap();
@@ -80,18 +80,20 @@ async fn a_cosigner_refuses_an_entry_dated_before_a_checkpoint_that_it_signed() 
 
 #[tokio::test(start_paused = true)]
 async fn a_cosigner_signs_the_step_back_after_all_clocks_were_ahead() {
-    let node = Node::start().await;
-    assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
-    node.alone.publish(&other_cosigners(&node.election), NIGHT_MS / 1_000).await.unwrap();
-    assert!(node.cosigns(node.append_at(START_MS + 1_000).await).await);
-    // The real time reaches what the clocks showed.
-    assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
-    node.alone.core.shutdown().await;
+    for rules in [3, 4] {
+        let node = Node::start(rules).await;
+        assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
+        node.alone.publish(&other_cosigners(&node.election), NIGHT_MS / 1_000).await.unwrap();
+        assert!(node.cosigns(node.append_at(START_MS + 1_000).await).await);
+        // The real time reaches what the clocks showed.
+        assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
+        node.alone.core.shutdown().await;
+    }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_cosigner_signs_the_step_back_after_one_batch_was_ahead() {
-    let node = Node::start().await;
+    let node = Node::start(3).await;
     assert!(node.cosigns(node.append_at(START_MS + 1_000).await).await);
     node.append_at(NIGHT_MS).await;
     assert!(node.cosigns(node.append_at(START_MS + 2_000).await).await);

@@ -19,14 +19,15 @@ use tamga_consensus::{Dialer, PeerIdentity, Stream};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Promise;
 use tamga_ledger::submission::Submission;
-use tamga_node::core::{Answer, Core, CoreError, CoreSeams, CoreSetup, Member, NodeId, Tuning};
+use tamga_node::core::{Answer, Core, CoreError, CoreSeams, CoreSetup, Member, NodeId, NodeSecrets, Tuning};
 use tamga_node::peer;
 use tamga_node::testing::{TestElection, secrets};
 use tamga_platform::blocking::ThreadPool;
-use tamga_platform::clock::{Clock, SystemClock};
+use tamga_platform::clock::{Clock, ManualClock, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::tight_disk::TightDisk;
+use tamga_test_election as kit;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
@@ -60,6 +61,8 @@ pub(crate) struct Running {
 /// The cluster.
 pub(crate) struct Cluster {
     pub(crate) election: Arc<TestElection>,
+    /// A genesis record of `tamga_test_election` and a shared clock. If set, `election` only gives the number of nodes.
+    pub(crate) world: Option<(Submission, Arc<ManualClock>)>,
     pub(crate) tuning: Tuning,
     /// For nodes that join a cluster that was recovered.
     pub(crate) cluster_epoch: Option<u32>,
@@ -77,6 +80,16 @@ pub(crate) struct Cluster {
 
 /// Makes what a node serves to the others.
 pub(crate) type RouterOf = Arc<dyn Fn(&Arc<Core>) -> Router + Send + Sync>;
+
+/// Returns a node's keys in the elections of `tamga_test_election`.
+pub(crate) fn world_secrets(node: u32) -> NodeSecrets {
+    NodeSecrets {
+        cosigner: kit::cosigner_key(node),
+        log: kit::log_key(node),
+        promise: kit::promise_key(node),
+        batch: kit::batch_key(node),
+    }
+}
 
 pub(crate) fn now_ms() -> u64 {
     SystemClock.now_ms()
@@ -99,6 +112,7 @@ impl Cluster {
         let disks = (1..=election.nodes()).map(|node| (node, TightDisk::default())).collect();
         Self {
             election: Arc::new(election),
+            world: None,
             tuning,
             cluster_epoch: None,
             clocks: (1..=election_nodes).map(|node| (node, Arc::default())).collect(),
@@ -143,9 +157,9 @@ impl Cluster {
         };
         CoreSetup {
             node,
-            genesis: self.election.genesis().clone(),
+            genesis: self.world.as_ref().map_or(self.election.genesis(), |(genesis, _)| genesis).clone(),
             data_dir: self.node_folder(node),
-            keys: secrets(node).into(),
+            keys: if self.world.is_some() { world_secrets(node) } else { secrets(node) }.into(),
             members: self.listeners.iter().map(member).collect(),
             tuning: self.tuning.clone(),
             cluster_epoch: self.cluster_epoch,
@@ -160,7 +174,10 @@ impl Cluster {
     pub(crate) async fn try_start_in(&self, node: u32, data_dir: PathBuf) -> Result<Arc<Core>, CoreError> {
         let seams = CoreSeams {
             disk: self.shared_disk.clone().unwrap_or_else(|| Arc::new(self.disks[&node].clone())),
-            clock: Arc::new(WrongClock(self.clocks.get(&node).cloned().unwrap_or_default())),
+            clock: match &self.world {
+                Some((_, clock)) => Arc::clone(clock) as _,
+                None => Arc::new(WrongClock(self.clocks.get(&node).cloned().unwrap_or_default())),
+            },
             entropy: Arc::new(OsEntropy),
             blocking: Arc::new(ThreadPool),
             dialer: Arc::new(SaysWho { node, cut_off: Arc::default() }),

@@ -20,5 +20,6 @@ mod malicious;
 mod patience;
 mod restart;
 mod room;
+mod shares;
 mod story;
 mod version_2;

@@ -1,0 +1,148 @@
+//! Shares survive crashes, reach every node, and can be erased.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::store::fsck;
+use tamga_ledger::store::repair::Proofs as _;
+use tamga_node::core::Answer;
+use tamga_node::erase::{EraseError, erase_shares};
+use tamga_node::proto::EntriesPart;
+use tamga_node::testing::TestElection;
+use tamga_platform::blocking::Inline;
+use tamga_platform::clock::ManualClock;
+use tamga_platform::sim_disk::{Plan, SimDisk};
+use tamga_test_election::NOON_MS;
+use tamga_test_election::version_2::CLOSES_MS;
+
+use super::evening::{EVENING, history, lone_setup, start_lone, start_lone_sealed};
+use super::*;
+use crate::catchup::{Shape, shaped};
+use crate::cluster::{Cluster, eventually};
+
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap().block_on(work)
+}
+
+#[test]
+fn a_promised_proof_keeps_its_shares_through_any_crash() {
+    let disk = SimDisk::new(1);
+    let promised_at = block_on(async {
+        let (alone, _) = start_lone(&disk, Arc::new(Inline)).await;
+        disk.record();
+        alone.submit(EVENING.proofs[0].clone(), Duration::ZERO).await.unwrap();
+        let promised_at = disk.recorded();
+        submit_accepted(&alone, &EVENING.proofs[0]).await;
+        alone.core.shutdown().await;
+        promised_at
+    });
+    let plan = Plan { cuts_max: 1, combined_max: 1, outcomes: 1 };
+    let crashes = disk.journal().each_crash(&plan, &[promised_at], |crash, disk| {
+        block_on(async {
+            let setup = lone_setup(&disk, &Arc::new(ManualClock::at(CLOSES_MS + 1_000)), Arc::new(Inline));
+            let alone = setup.start().await.unwrap_or_else(|error| panic!("{crash}: {error}"));
+            if crash.operations >= promised_at {
+                assert!(alone.eventually(|alone| has_shares(&alone.core, &EVENING.proofs[0])).await, "{crash}");
+            }
+        });
+    });
+    assert!(crashes > 20, "{crashes}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_starts_and_replays_its_ledger_after_the_shares_are_erased() {
+    let (alone, setup) = start_lone_sealed(Stage::Voting).await;
+    alone.core.shutdown().await;
+    assert!(matches!(erase_shares(Arc::clone(&setup.seams.disk), &setup.folder), Err(EraseError::NotArchived)));
+
+    let (alone, setup) = start_lone_sealed(Stage::Archive).await;
+    alone.core.shutdown().await;
+    drop(alone);
+    let disk = &setup.seams.disk;
+    assert!(erase_shares(Arc::clone(disk), &setup.folder).unwrap() > shares_of(&EVENING.proofs[0]).len() as u64);
+    assert!(fsck(disk, &setup.folder.join("ledger")).unwrap().is_clean());
+    // Without its saved state, the node has to judge the proof again.
+    disk.remove(&setup.folder.join("state/head")).unwrap();
+    let alone = setup.start().await.unwrap();
+    let body = |record| alone.core.store().confidential(alone.core.lookup(&id_of(record)).unwrap()).unwrap();
+    assert_eq!(body(&EVENING.proofs[0]), Confidential::Erased { class: ConfidentialClass::Shares as u8 });
+    assert!(matches!(body(&EVENING.identification), Confidential::Kept { .. }));
+    alone.core.shutdown().await;
+}
+
+/// Replaces all bodies of a part with empty ones.
+fn withhold_bodies(part: EntriesPart) -> EntriesPart {
+    let count = tamga_ledger::tree::decode_bundle(&part.entries).unwrap().len();
+    EntriesPart { bodies: vec![0; 2 * count].into(), ..part }
+}
+
+/// Submits a record until a node accepts it. Nodes are briefly unavailable after their clock has jumped.
+async fn submit_until_accepted(cluster: &Cluster, node: u32, record: &Bytes) {
+    for _ in 0..100 {
+        if let Answer::Promise(bytes) = cluster.core(node).submit(record.clone(), Some(WAIT)).await
+            && let Some(judged) = cluster.promise(node, &bytes).judged
+        {
+            return assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("no verdict");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shares_reach_every_node_and_one_that_catches_up_unless_they_are_withheld() {
+    let folder = tempfile::tempdir().unwrap();
+    let clock = Arc::new(ManualClock::at(NOON_MS));
+    let mut cluster = Cluster::new(folder.path(), TestElection::new(4, 1, 1, NOON_MS));
+    cluster.world = Some((EVENING.genesis.clone(), Arc::clone(&clock)));
+    cluster.tuning.compact_entries = 1;
+    cluster.tuning.log_entries_kept = 0;
+    // The shared clock jumps, which must not look like a wrong clock.
+    cluster.tuning.skew_withhold_ms = 86_400_000;
+    let withholds = Arc::new(AtomicBool::new(true));
+    for node in 1..=3 {
+        let withholds = Arc::clone(&withholds);
+        let shape: Shape =
+            Arc::new(move |part| Ok(if withholds.load(Ordering::SeqCst) { withhold_bodies(part) } else { part }));
+        cluster.routers.insert(node, Arc::new(move |core| shaped(core, Arc::clone(&shape))));
+        cluster.start_node(node).await;
+    }
+    cluster.wait_ready().await;
+    for (time_ms, record) in history() {
+        clock.set(time_ms);
+        submit_until_accepted(&cluster, 1, &record).await;
+    }
+    // A dishonest node lets an invalid proof in. Its shares are not stored, and no transfer may depend on them.
+    let leader = Arc::clone(cluster.core(cluster.leader().unwrap()));
+    assert!(leader.forward(4, vec![EVENING.invalid_proof.clone()]).await);
+    eventually("the invalid proof is sequenced", || leader.lookup(&id_of(&EVENING.invalid_proof)).is_some()).await;
+    submit_until_accepted(&cluster, cluster.follower(), &EVENING.proofs[0]).await;
+    submit_until_accepted(&cluster, cluster.leader().unwrap(), &EVENING.proofs[1]).await;
+    let size = leader.store().size().get();
+    for running in cluster.running.values() {
+        let status = || running.core.status();
+        eventually("the log is purged", || status().published_size == size && status().log_purged > size / 2).await;
+    }
+
+    cluster.start_node(4).await;
+    let fresh = Arc::clone(cluster.core(4));
+    eventually("the node stops", || fresh.status().fatal.is_some()).await;
+    assert!(fresh.status().fatal.unwrap().contains("no node gives entries"));
+    assert_eq!(fresh.lookup(&id_of(&EVENING.proofs[0])), None);
+    drop(fresh);
+    cluster.stop_node(4).await;
+    withholds.store(false, Ordering::SeqCst);
+    cluster.start_node(4).await;
+    cluster.wait_ready().await;
+    for running in cluster.running.values() {
+        let core = &running.core;
+        eventually("it has the shares", || EVENING.proofs.iter().all(|proof| has_shares(core, proof))).await;
+        let leaf_of = |record| core.lookup(&id_of(record)).unwrap();
+        assert_eq!(core.store().confidential(leaf_of(&EVENING.invalid_proof)).unwrap(), Confidential::None);
+        // A repair must expect the same bodies.
+        let claim = |record| core.trust().body_claim(&core.store().entry(leaf_of(record)).unwrap());
+        assert!(claim(&EVENING.invalid_proof).is_none() && claim(&EVENING.proofs[0]).is_some());
+    }
+    cluster.stop().await;
+}
