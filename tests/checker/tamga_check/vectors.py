@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 from . import Fault, archive, cbor, crypto, history, note, ristretto, trees
+from .cell_vectors import check_cells
 from .court import verify_court
 from .evidence import verify_file
 from .record import Entry, admit, admit_parts
@@ -279,7 +280,7 @@ def run_ledger(file: str) -> Run:
 
 def run_all(folder):
     run = Run(folder)
-    for one in (codec, hashes, ed25519, commitments, both_trees):
+    for one in (codec, hashes, ed25519, commitments, check_cells, both_trees):
         one(run)
     for vectors in ledgers(run)[1:]:
         ledger(run, vectors)
