@@ -3,6 +3,10 @@
 //! A [`Lie`] is told by everybody who signs for the ledger: the entry is hashed and signed as all others are, and what comes
 //! after it fits. An auditor has nothing to go by but the rules.
 
+mod version_4;
+
+pub(crate) use version_4::Forgery;
+
 use crate::chance::Chance;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use tamga_ledger::commitment::{Commitment, generator};
@@ -39,6 +43,8 @@ pub(crate) enum Lie {
     OtherElected,
     OtherAdmitted,
     OtherTally,
+    /// A forgery in the day of rules version 4.
+    Version4(Forgery),
     /// The rules have nothing against these.
     SwappedVotes,
     BelowZero,

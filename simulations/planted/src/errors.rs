@@ -3,6 +3,10 @@
 //! Who cheats has keys. [`Make::Lie`]: all organisations sign the lie, and only the rules speak against it. [`Make::Files`]: one
 //! server shows something else than was signed, or what its own keys can sign.
 
+mod version_4;
+
+pub use version_4::ERRORS_V4;
+
 use crate::chance::Chance;
 use crate::day::{Day, Lie};
 use crate::publish::{By, note};

@@ -7,7 +7,7 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `day` | the election, and lies that are told in it |
+//! | `day` | the election, and lies that are told in it; `day/version_4` is a second election, under rules version 4 |
 //! | `publish` | checkpoints by those who have keys, and the copy |
 //! | `errors` | every error, with what an audit has to find |
 //! | `set` | the folder, its words for people, and the answers |
@@ -20,5 +20,5 @@ mod errors;
 mod publish;
 mod set;
 
-pub use errors::{Due, ERRORS, Error};
+pub use errors::{Due, ERRORS, ERRORS_V4, Error};
 pub use set::{Planted, Set};

@@ -16,15 +16,18 @@ struct Arguments {
     /// The same words give the same bytes: words that nobody guesses keep the answers secret
     #[arg(long, value_name = "WORDS")]
     seed: String,
+    /// The election's version of the rules: 3 for errors in the log, 4 for forgeries of hidden counts
+    #[arg(long, value_name = "VERSION", default_value_t = 3, value_parser = clap::value_parser!(u32).range(3..=4))]
+    rules: u32,
 }
 
 fn main() -> ExitCode {
-    let Arguments { folder, seed } = Arguments::parse();
+    let Arguments { folder, seed, rules } = Arguments::parse();
     if folder.exists() {
         eprintln!("{} exists already", folder.display());
         return ExitCode::from(2);
     }
-    let set = Set::of(&seed);
+    let set = if rules == 4 { Set::version_4(&seed) } else { Set::of(&seed) };
     if let Err(error) = set.write(&folder) {
         eprintln!("cannot write {}: {error}", folder.display());
         return ExitCode::from(2);

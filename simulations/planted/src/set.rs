@@ -1,8 +1,8 @@
 //! The folder that is handed over, and the answers that are kept.
 
 use crate::chance::Chance;
-use crate::day::Day;
-use crate::errors::{Due, ERRORS, Error, Honest, Make};
+use crate::day::{Day, Lie};
+use crate::errors::{Due, ERRORS, ERRORS_V4, Error, Honest, Make};
 use crate::publish::published;
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
@@ -37,12 +37,24 @@ impl Set {
     /// The same seed gives the same bytes. It also decides which number has which error.
     #[must_use]
     pub fn of(seed: &str) -> Self {
-        let day = Day::of(seed, None);
+        Self::with_errors(seed, Day::of(seed, None), &ERRORS)
+    }
+
+    /// Like [`of`](Self::of), for another election that has rules version 4. Its errors are forgeries of hidden counts.
+    #[must_use]
+    pub fn version_4(seed: &str) -> Self {
+        Self::with_errors(seed, Day::version_4(seed, None), &ERRORS_V4)
+    }
+
+    fn with_errors(seed: &str, day: Day, errors: &'static [Error]) -> Self {
         let copy = published(&day);
         let honest = Honest { seed, day: &day, copy: &copy };
         let planted = |error: &'static Error| match error.make {
             Make::Lie(lie) => {
-                let day = Day::of(seed, Some(lie));
+                let day = match lie {
+                    Lie::Version4(forgery) => Day::version_4(seed, Some(forgery)),
+                    _ => Day::of(seed, Some(lie)),
+                };
                 Planted { error, leaf: day.place, files: published(&day).files() }
             }
             Make::Files(change) => {
@@ -51,7 +63,7 @@ impl Set {
                 Planted { error, leaf, files }
             }
         };
-        let mut copies: Vec<Planted> = ERRORS.iter().map(planted).collect();
+        let mut copies: Vec<Planted> = errors.iter().map(planted).collect();
         let mut chance = Chance::of(seed, "numbers");
         copies.sort_by_cached_key(|_| chance.bytes());
         Self { seed: seed.to_owned(), genesis: day.trust.election_id().to_string(), honest: copy.files(), copies }

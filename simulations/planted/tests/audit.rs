@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::process::Command;
 use tamga_ledger::audit::{Class, Report};
 use tamga_ledger::ids::ElectionId;
-use tamga_planted::{Due, ERRORS, Set};
+use tamga_planted::{Due, ERRORS, ERRORS_V4, Set};
 use tamga_test_election::copy::Files;
 use tamga_verify::source::{Fetched, Resource, Source, SourceError};
 use tamga_verify::verify::{Opened, VerifyError, audit};
@@ -36,13 +36,27 @@ fn audited(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError> {
 
 #[test]
 fn every_planted_error_is_found_and_nothing_else() {
-    // More seeds by hand: TAMGA_PLANTED_SEEDS="1 2 3".
-    let seeds = std::env::var("TAMGA_PLANTED_SEEDS").unwrap_or_else(|_| "7".to_owned());
-    seeds.split_whitespace().for_each(is_found);
+    seeds().split_whitespace().for_each(|seed| is_found(&Set::of(seed)));
 }
 
-fn is_found(seed: &str) {
-    let set = Set::of(seed);
+#[test]
+fn every_forgery_of_version_4_is_found_and_nothing_else() {
+    for seed in seeds().split_whitespace() {
+        let set = Set::version_4(seed);
+        is_found(&set);
+        for copy in &set.copies {
+            let report = audited(&copy.files, &set.genesis.parse().unwrap()).unwrap();
+            assert_eq!((report.findings.len(), copy.leaf.is_some()), (1, true), "{}", copy.error.name);
+        }
+    }
+}
+
+/// More seeds by hand: TAMGA_PLANTED_SEEDS="1 2 3".
+fn seeds() -> String {
+    std::env::var("TAMGA_PLANTED_SEEDS").unwrap_or_else(|_| "7".to_owned())
+}
+
+fn is_found(set: &Set) {
     let genesis: ElectionId = set.genesis.parse().unwrap();
     let honest = audited(&set.honest, &genesis).unwrap();
     assert!(honest.ok && honest.verdicts_not_rederived == 0, "{:#?}", honest.findings);
@@ -108,7 +122,7 @@ fn manual() -> BTreeMap<String, Vec<String>> {
 #[test]
 fn the_manual_lists_every_error() {
     let manual = manual();
-    for error in &ERRORS {
+    for error in ERRORS.iter().chain(&ERRORS_V4) {
         let row = &manual.get(error.name).unwrap_or_else(|| panic!("docs/AUDITORS.md lacks {}", error.name))[1..];
         match error.due {
             Due::Found(check) => assert_eq!(row[..2], [error.class, &check.number().to_string()], "{}", error.name),
