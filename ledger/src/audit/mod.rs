@@ -143,7 +143,7 @@ struct Checked {
 }
 
 impl Checked {
-    /// Returns the record if it is a CellProof whose stated verdict depends on its proof. If the stated verdict is false,
+    /// Returns the record if it is a CellProof whose stated verdict depends on its proof. If that verdict is false,
     /// judging verifies the proof itself, so this only affects speed.
     fn proof_to_verify(&self) -> Option<&Authentic> {
         let authentic = self.authentic.as_ref()?.as_ref().ok()?;

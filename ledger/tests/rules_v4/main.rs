@@ -8,6 +8,7 @@ mod admissions;
 mod capacity;
 mod cell_proofs;
 mod clock;
+mod court;
 mod embargo;
 mod holders;
 mod protocols;

@@ -42,23 +42,23 @@ pub(crate) struct RemoteTotals {
     holders: RecordedHolders,
     /// Every accepted proof of each unit, oldest first. A release may still refer to one that was replaced.
     #[n(1)]
-    proofs: BTreeMap<UnitId, Shared<Vec<RecordedProof>>>,
+    proofs: BTreeMap<UnitId, CopyOnWrite<Vec<RecordedProof>>>,
     /// Proposals and releases by constituency.
     #[n(2)]
-    totals: BTreeMap<u32, Shared<releases::Total>>,
+    totals: BTreeMap<u32, CopyOnWrite<releases::Total>>,
 }
 
-/// A value that clones of the state share until one of them changes it. A country's proofs and sets take about 20 MB.
+/// A value that clones of the state share until one of them changes it. A country has 80,000 proven cells.
 #[derive(Debug, Clone, Default)]
-struct Shared<T>(Arc<T>);
+struct CopyOnWrite<T>(Arc<T>);
 
-impl<T: Clone> Shared<T> {
+impl<T: Clone> CopyOnWrite<T> {
     fn make_mut(&mut self) -> &mut T {
         Arc::make_mut(&mut self.0)
     }
 }
 
-impl<C, T: Encode<C>> Encode<C> for Shared<T> {
+impl<C, T: Encode<C>> Encode<C> for CopyOnWrite<T> {
     fn encode<W: minicbor::encode::Write>(
         &self,
         encoder: &mut minicbor::Encoder<W>,
@@ -68,7 +68,7 @@ impl<C, T: Encode<C>> Encode<C> for Shared<T> {
     }
 }
 
-impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for Shared<T> {
+impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for CopyOnWrite<T> {
     fn decode(decoder: &mut minicbor::Decoder<'b>, context: &mut C) -> Result<Self, minicbor::decode::Error> {
         packed::arc::decode(decoder, context).map(Self)
     }

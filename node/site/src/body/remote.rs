@@ -1,4 +1,4 @@
-//! Renders the bodies of the records about remote totals. Proofs and shares are left out: they mean nothing to a reader.
+//! Renders the bodies of the records about remote totals. The bytes of proofs and shares are left out.
 
 use serde_json::{Value, json};
 use tamga_ledger::hidden::ProvenCell;
@@ -17,7 +17,13 @@ pub(super) fn holders(body: &Holders) -> Value {
 }
 
 pub(super) fn cell_proof(body: &CellProof) -> Value {
-    let cell = |cell: &ProvenCell| json!({ "constituency": cell.constituency, "ballots": cell.ballots, "commitment": cell.commitment.to_string() });
+    let cell = |cell: &ProvenCell| {
+        json!({
+            "constituency": cell.constituency,
+            "ballots": cell.ballots,
+            "commitment": cell.commitment.to_string(),
+        })
+    };
     json!({
         "holders": body.holders,
         "cells": body.proof.cells.iter().map(cell).collect::<Vec<_>>(),

@@ -7,8 +7,8 @@
 //! | `counting` | protocols, capacities, cell proofs, complaints about shares, a territorial table |
 //! | `releasing` | both releases, and the last two seals |
 //!
-//! Stations 1 and 2 belong to constituency 1, and station 3 to constituency 2. Station 1 has a mobile box, and station 2
-//! has no scanner. Stations 4 to 13 are remote, and the last of them never opens.
+//! Stations 1 and 2 belong to constituency 1, and station 3 to constituency 2. Station 1 has a mobile box, and
+//! station 2 has no scanner. Stations 4 to 13 are remote, and the last of them never opens.
 
 mod counting;
 mod founding;

@@ -1,0 +1,70 @@
+//! A court bundle can prove a station's proof and a holder's complaint, but never carries encrypted shares.
+
+use super::cell_proofs::{CELLS, evening};
+use super::kit::audited::publish;
+use super::kit::remote::holder_key;
+use super::kit::version_4::protocol_4;
+use super::kit::{World, sign_genesis, unit};
+use tamga_ledger::court::{CourtBundle, CourtError, Item, Link, Subject};
+use tamga_ledger::history::History;
+use tamga_ledger::judge::NewLeaf;
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::record::Scope;
+use tamga_ledger::tree::{ConsistencyProof, Frontier, Hash, LeafIndex, MultiProof, TreeHash, TwinConsistencyProof};
+use tamga_ledger::trust::Trust;
+
+fn prove_leaves<H: TreeHash>(world: &World, leaves: &[LeafIndex]) -> MultiProof<H> {
+    let mut subtree_root = |level: u8, index: u64| -> Result<Hash, ()> {
+        let mut frontier = Frontier::<H>::new();
+        for leaf in world.leaves.iter().skip((index << level) as usize).take(1 << level) {
+            frontier.push(H::leaf(&leaf.entry)).unwrap();
+        }
+        Ok(frontier.root())
+    };
+    MultiProof::prove(&mut subtree_root, leaves, world.state.size()).unwrap()
+}
+
+/// Returns a bundle about all proofs and complaints, with the keys that signed them and no confidential bodies.
+fn bundle(world: &World) -> CourtBundle {
+    let is_asked = |leaf: &NewLeaf| matches!(leaf.kind, Kind::CellProof | Kind::ShareComplaint);
+    let is_included =
+        |leaf: &&NewLeaf| is_asked(leaf) || matches!(leaf.kind, Kind::Election | Kind::Key | Kind::Holders);
+    let item =
+        |leaf: &NewLeaf| Item { leaf: leaf.index, asked: is_asked(leaf), entry: leaf.entry.clone(), body: Vec::new() };
+    let items: Vec<Item> = world.leaves.iter().filter(is_included).map(item).collect();
+    let leaves: Vec<LeafIndex> = items.iter().map(|item| item.leaf).collect();
+    let mut ids: Vec<_> = world.leaves.iter().filter(|leaf| is_asked(leaf)).map(|leaf| leaf.id).collect();
+    ids.sort_unstable();
+    let trust = Trust::from_submission(sign_genesis(world.state.election().unwrap()), None).unwrap();
+    let proof = TwinConsistencyProof {
+        sha256: ConsistencyProof::new(Vec::new()).unwrap(),
+        blake3: ConsistencyProof::new(Vec::new()).unwrap(),
+    };
+    CourtBundle {
+        tool: "test".to_owned(),
+        subject: Subject::Records(ids),
+        order: "order 1".to_owned(),
+        history: History { steps: Vec::new() },
+        checkpoints: vec![Link { note: publish(&trust, world, 3), proof }],
+        items,
+        sha256: prove_leaves(world, &leaves),
+        blake3: prove_leaves(world, &leaves),
+    }
+}
+
+#[test]
+fn not_even_a_court_order_lets_a_bundle_carry_shares() {
+    let mut world = evening(1);
+    assert!(world.file_protocol(4, &protocol_4(4, &[], &CELLS)).is_accepted());
+    let proven = world.prove_with_bad_share(unit(4), &CELLS, 3);
+    assert!(world.file_proof(4, &proven).is_accepted());
+    let proof_leaf = world.leaves.last().unwrap().index;
+    let complaint = world.complaint(3, unit(4));
+    assert!(world.record(Scope::Unit(unit(4)), &[&holder_key(3)], &complaint).is_accepted());
+
+    let election = world.state.election_id();
+    let mut bundle = bundle(&world);
+    assert_eq!(bundle.verify(&election).unwrap().items.iter().filter(|item| item.asked).count(), 2);
+    bundle.items.iter_mut().find(|item| item.leaf == proof_leaf).unwrap().body = proven.ciphertexts;
+    assert_eq!(bundle.verify(&election).err(), Some(CourtError::NoPlace(proof_leaf.get())));
+}
