@@ -321,7 +321,7 @@ async fn check_grpc(node: &Running, cluster: &Cluster) {
     assert!(alone.metadata().contains_key("x-request-id"), "{alone:?}");
     let Some(submit_reply::Answer::Refusal(same)) = &alone.get_ref().answer else { panic!("{alone:?}") };
     assert_eq!((alone.get_ref().correlation, NodeRefusal::verify(same, key_of).unwrap().code), (7, refusal.code));
-    let too_long = SubmitRequest { correlation: 1, submission: vec![0; 200_000].into(), wait_ms: 0 };
+    let too_long = SubmitRequest { correlation: 1, submission: vec![0; 300_000].into(), wait_ms: 0 };
     let status = submission.submit(too_long).await.unwrap_err();
     assert_eq!(status.code(), tonic::Code::OutOfRange);
 }
