@@ -30,7 +30,7 @@ use tamga_keys::Key;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, Case, Governance as Decision, KeyRevocation, Kind, LegalAct, Stage, VotingSeal};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
+use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::Disk;
 
 /// The extension of a signature file, stored next to its draft.
@@ -244,7 +244,7 @@ fn show(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
         return record_sets::show(&set, output);
     }
     let language = output.language();
-    let bytes = read(disk, path, SUBMISSION_BYTES_MAX as u64)?;
+    let bytes = read(disk, path, LARGE_SUBMISSION_BYTES_MAX as u64)?;
     let (draft, signed) = match Submission::from_bytes(&bytes) {
         Ok(submission) => (unsigned(&submission)?, true),
         Err(_) => (Draft::from_bytes(&bytes).map_err(failed)?, false),

@@ -31,7 +31,7 @@ use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::promise::Promise;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
+use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Refusal;
@@ -169,7 +169,7 @@ pub(crate) fn submit(family: Family, arguments: &Submit, disk: &Arc<dyn Disk>, o
     if let Some(set) = read_set(&arguments.record, disk)? {
         return record_sets::submit(family, set, arguments, disk, output);
     }
-    let bytes = read(disk, &arguments.record, SUBMISSION_BYTES_MAX as u64)?;
+    let bytes = read(disk, &arguments.record, LARGE_SUBMISSION_BYTES_MAX as u64)?;
     let submission = if arguments.keys.is_empty() {
         Submission::from_bytes(&bytes).map_err(|error| not_signed(&bytes, error))?
     } else {
@@ -478,7 +478,7 @@ fn read_all(path: &Path, disk: &dyn Disk) -> Result<Option<Vec<Submission>>, Fai
         let mut length = [0; 4];
         reader.read_exact(&mut length).map_err(|error| unread(path, error))?;
         let length = u32::from_be_bytes(length) as usize;
-        if length > SUBMISSION_BYTES_MAX {
+        if length > LARGE_SUBMISSION_BYTES_MAX {
             let path = path.display();
             return Err(said!("{path}: this is no file of signed records", path));
         }
