@@ -6,9 +6,11 @@ use tamga_test_election as kit;
 
 mod admissions;
 mod capacity;
+mod carry_over;
 mod cell_proofs;
 mod clock;
 mod court;
+mod definitions;
 mod embargo;
 mod holders;
 mod protocols;
@@ -16,6 +18,7 @@ mod releases;
 mod scanners;
 mod signatures;
 mod stubs;
+mod territories;
 mod visitors;
 
 use kit::World;

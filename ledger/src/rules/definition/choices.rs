@@ -96,7 +96,7 @@ choice! {
 }
 
 choice! {
-    /// What happens in a constituency whose candidates all have one sex, if the seat rule limits each sex.
+    /// The rule for a constituency whose candidates all have one sex, if the seat rule limits each sex.
     OneSexRule {
         /// It votes, and some seats stay empty.
         #[default]
@@ -118,7 +118,7 @@ choice! {
 }
 
 choice! {
-    /// What it takes to win the second round.
+    /// The condition for winning the second round.
     WinningRule {
         /// More votes than any other candidate.
         #[default]
@@ -261,7 +261,7 @@ pub struct SecondRoundRule {
     /// How many candidates advance; at least 2.
     #[n(0)]
     pub candidates: u32,
-    /// What it takes to win.
+    /// The condition for winning.
     #[n(1)]
     pub winning_rule: WinningRule,
     /// Whether the ballot offers "against all".
@@ -349,7 +349,7 @@ pub struct LegalChoices {
     /// For each constituency, the ballot positions in order of registration. Empty if ties are decided by lot.
     #[n(9)]
     pub registration_order: Vec<Vec<u32>>,
-    /// What happens in a constituency whose candidates all have one sex.
+    /// The rule for a constituency whose candidates all have one sex.
     #[n(10)]
     pub one_sex: OneSexRule,
     /// Which round this is.

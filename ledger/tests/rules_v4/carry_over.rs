@@ -1,0 +1,126 @@
+//! A second round takes over the first round's keys, and no revocation is lost on the way.
+
+use super::kit::audited::publish;
+use super::kit::version_4::Plan4;
+use super::kit::*;
+use super::{check_story, clean, refused};
+use ed25519_dalek::SigningKey;
+use tamga_ledger::history::History;
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::*;
+use tamga_ledger::receipt::Receipt;
+use tamga_ledger::record::Scope;
+use tamga_ledger::tree::{
+    Blake3Tree, Frontier, Hash, LeafIndex, Sha256Tree, TreeHash, TwinInclusionProof, prove_inclusion,
+};
+use tamga_ledger::trust::Trust;
+use tamga_ledger::verdict::{Refusal, Verdict};
+
+fn revocation(key: &SigningKey) -> KeyRevocation {
+    KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0] as u8 }
+}
+
+/// Returns a first round that revoked the second member of station 1, and a second round founded after that.
+fn two_rounds() -> (World, World) {
+    let mut first = World::open_4(&Plan4::new(), &[]);
+    assert_eq!(first.by_organisations(&[1], Scope::Election, &revocation(&member_key(1, 2))), clean());
+    let mut plan = Plan4::new();
+    plan.extra.carried_keys = Some(first.state.keys_to_carry(first.state.definition()));
+    let second = World::defined_4(&plan);
+    (first, second)
+}
+
+/// Returns the verdict on a record that only this member of station 1 signs.
+fn complain(world: &mut World, member: &SigningKey) -> Verdict {
+    let case = Case {
+        category: 1,
+        state: CaseState::Filed as u8,
+        opened_by: Maybe(None),
+        deadline_ms: 0,
+        target: Maybe(None),
+        act: Maybe(None),
+        document: Digest([6; 32]),
+    };
+    world.record(Scope::Station(1), &[member], &case)
+}
+
+/// Returns a function that computes the hash of any complete subtree over these entries.
+fn reader<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Hash, ()> {
+    move |level, index| {
+        let mut frontier = Frontier::<H>::new();
+        for entry in entries.chunks(1 << level).nth(index as usize).unwrap() {
+            frontier.push(H::leaf(entry)).unwrap();
+        }
+        Ok(frontier.root())
+    }
+}
+
+/// Copies the world's last entry as a revocation of `key`, under a checkpoint with this many cosigners.
+fn copy_last_entry(world: &World, key: &SigningKey, cosigners: u32) -> CarriedRevocation {
+    let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
+    let trust = Trust::from_entry(&entries[0], &world.state.election_id()).unwrap();
+    let size = world.state.size();
+    let leaf = LeafIndex::new(size.get() - 1).unwrap();
+    let proof = TwinInclusionProof {
+        sha256: prove_inclusion::<Sha256Tree, _>(&mut reader::<Sha256Tree>(&entries), leaf, size).unwrap(),
+        blake3: prove_inclusion::<Blake3Tree, _>(&mut reader::<Blake3Tree>(&entries), leaf, size).unwrap(),
+    };
+    let receipt =
+        Receipt { leaf, entry: entries.last().unwrap().clone(), proof, checkpoint: publish(&trust, world, cosigners) };
+    CarriedRevocation {
+        revocation: revocation(key),
+        genesis: entries[0].clone(),
+        history: History::default().to_bytes(),
+        receipt: receipt.to_bytes(),
+    }
+}
+
+#[test]
+fn valid_keys_work_without_a_request_and_revoked_ones_never_again() {
+    let (_, mut second) = two_rounds();
+    assert_eq!(complain(&mut second, &member_key(1, 1)), clean());
+    assert_eq!(second.roll(1), clean());
+    assert!(second.state.key(&id(&member_key(1, 2))).is_none());
+    let grant = second.grant(&member_key(1, 2), HolderClass::Member, Scope::Station(1), &[Kind::Case]);
+    let verdict = second.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants: vec![grant] });
+    assert_eq!(verdict, refused(Refusal::RevokedInFirstRound));
+    assert!(second.state.keys().all(|(id, _)| second.state.key(id).unwrap().class != HolderClass::ShareHolder));
+    check_story(&second);
+}
+
+#[test]
+fn any_organisation_copies_a_revocation_made_after_the_founding() {
+    let (mut first, mut second) = two_rounds();
+    let stolen = member_key(1, 1);
+    assert_eq!(first.by_organisations(&[1], Scope::Election, &revocation(&stolen)), clean());
+    assert_eq!(second.state.uncopied_revocations(&first.state), [(id(&stolen), first.state.size().get() - 1)]);
+    let copy = copy_last_entry(&first, &stolen, 3);
+    assert_eq!(KeyRevocation::from_any_version(&copy.to_bytes()), Ok(revocation(&stolen)));
+    assert_eq!(second.by_organisations(&[4], Scope::Election, &copy), clean());
+    assert_eq!(complain(&mut second, &stolen), refused(Refusal::KeyRevoked));
+    assert_eq!(second.state.uncopied_revocations(&first.state), []);
+    check_story(&second);
+}
+
+#[test]
+fn one_organisation_cannot_invent_a_revocation() {
+    let (mut first, mut second) = two_rounds();
+    let victim = member_key(1, 1);
+    let unproven = Refusal::FirstRoundReceiptInvalid;
+    let mut attempts = vec![(copy_last_entry(&first, &victim, 3), Refusal::ContentInvalid)];
+    // Its own attempt in the first round is in that ledger, but as a rejected record.
+    assert!(!first.by_organisations(&[4], Scope::Election, &revocation(&victim)).is_accepted());
+    attempts.push((copy_last_entry(&first, &victim, 3), unproven));
+    // A history that no quorum has published.
+    assert_eq!(first.by_organisations(&[1], Scope::Election, &revocation(&victim)), clean());
+    attempts.push((copy_last_entry(&first, &victim, 2), unproven));
+    // Another election with the same organisations and keys.
+    let mut other = World::enrolled_4(&Plan4 { mobile_boxes: vec![1], ..Plan4::new() });
+    assert_eq!(other.by_organisations(&[1], Scope::Election, &revocation(&victim)), clean());
+    attempts.push((copy_last_entry(&other, &victim, 3), unproven));
+    for (copy, refusal) in attempts {
+        assert_eq!(second.by_organisations(&[4], Scope::Election, &copy), refused(refusal));
+    }
+    assert_eq!(complain(&mut second, &victim), clean());
+    check_story(&second);
+}
