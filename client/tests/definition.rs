@@ -51,7 +51,7 @@ fn the_election_of_2025_has_its_structure() {
 
 #[test]
 fn all_that_ships_is_sound_and_is_a_rehearsal() {
-    assert_eq!(shipped_elections().len(), 4);
+    assert_eq!(shipped_elections().len(), 7);
     for shipped in shipped_elections() {
         let election = ElectionFile::shipped(shipped.code).unwrap_or_else(|problems| panic!("{problems}"));
         assert!(election.rehearsal, "{}", shipped.code);
@@ -61,7 +61,7 @@ fn all_that_ships_is_sound_and_is_a_rehearsal() {
         let (code, same) = json_of(&["check", &format!("{DATA}{}/election.toml", shipped.code)]);
         assert_eq!((code, same), (0, answer));
         let text = String::from_utf8(tamga(&["election", "show", shipped.code]).stdout).unwrap();
-        assert!(text.starts_with("REHEARSAL") && text.contains("Form kg-2025-rehearsal"), "{text}");
+        assert!(text.starts_with("REHEARSAL") && text.contains("-rehearsal version 1"), "{text}");
     }
 }
 

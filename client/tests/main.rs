@@ -22,6 +22,7 @@ mod fuzz;
 mod governance;
 mod keys;
 mod languages;
+mod legal_choices;
 mod mirror;
 mod monitor;
 mod nist;

@@ -18,15 +18,25 @@ pub use error::CeremonyError;
 
 use super::definition;
 use super::error::AuthorError;
-use super::genesis::{GenesisDraft, GenesisPlan, policy_text};
+use super::genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, policy_text};
 use crate::election::Stated;
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
-use tamga_ledger::definition::{Definition, DefinitionError};
+use tamga_ledger::definition::{CHOICES_PART_KIND, Definition, DefinitionError};
 use tamga_ledger::kinds::{DefinitionPart, Election, Organisation};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
+
+/// The fewest organisations that may found a real election under rules version 4. With three, the quorum is all three,
+/// so any one of them could stop publication and with it the result.
+const REAL_ORGANISATIONS_MIN: usize = 4;
+
+/// Returns the rules version for a new election with these parts: 4 if any part needs it, otherwise the default.
+#[must_use]
+pub fn default_rules(parts: &[DefinitionPart]) -> u32 {
+    if parts.iter().any(|part| part.part_kind >= CHOICES_PART_KIND) { 4 } else { NEW_ELECTIONS_RULES }
+}
 
 /// Verifies the cards and returns their organisations in the same order. The first is the commission.
 ///
@@ -70,6 +80,7 @@ pub fn assemble_under(
     let plan = GenesisPlan { organisations: organisations(cards)?, ..plan };
     let definition = definition_of(parts)?;
     check(rules_version, plan.embargo_ms, &definition)?;
+    check_rules_4(rules_version, plan.real, plan.organisations.len(), parts)?;
     Ok(GenesisDraft::under(rules_version, plan, parts, entropy)?)
 }
 
@@ -97,6 +108,22 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
         }),
         _ => Ok(()),
     }
+}
+
+/// Checks that the parts of version 4 are only used under it, and that such an election has enough organisations.
+fn check_rules_4(
+    rules_version: u32,
+    is_real: bool,
+    organisations: usize,
+    parts: &[DefinitionPart],
+) -> Result<(), CeremonyError> {
+    if rules_version < 4 && default_rules(parts) >= 4 {
+        return Err(CeremonyError::NeedsRules4(rules_version));
+    }
+    if rules_version >= 4 && is_real && organisations < REAL_ORGANISATIONS_MIN {
+        return Err(CeremonyError::TooFewOrganisations(organisations));
+    }
+    Ok(())
 }
 
 /// A summary of a draft that has been checked against the reviewer's cards and definition parts.
@@ -156,6 +183,7 @@ pub fn review(
     }
     let definition = definition_of(parts)?;
     check(election.rules_version, election.embargo_ms, &definition)?;
+    check_rules_4(election.rules_version, election.real != 0, election.organisations.len(), parts)?;
     let quorum = quorum_of(election).ok_or(CeremonyError::OtherPolicy)?;
     let id = draft.election_id().to_string();
     let fingerprint = |organisation: &Organisation| {

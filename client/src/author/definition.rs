@@ -5,7 +5,7 @@ use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 use tamga_ledger::codec;
-use tamga_ledger::definition::{Definition, DefinitionError, MAJORITY_PART_KIND, part_digest};
+use tamga_ledger::definition::{Definition, DefinitionError, ExtraParts, MAJORITY_PART_KIND, part_digest};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Body as _, Constituency, DefinitionPart, Form, MajorityRule, SeatRule, Station};
 use tamga_ledger::record::Scope;
@@ -47,6 +47,18 @@ impl DefinitionPlan {
         self,
         majority: Option<MajorityRule>,
     ) -> Result<(Vec<DefinitionPart>, Definition), AuthorError> {
+        self.into_all_parts(majority, &ExtraParts::default())
+    }
+
+    /// Like [`into_parts_with`](Self::into_parts_with), followed by the parts of rules version 4.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`into_parts`](Self::into_parts).
+    pub fn into_all_parts(
+        self,
+        majority: Option<MajorityRule>,
+        extra: &ExtraParts,
+    ) -> Result<(Vec<DefinitionPart>, Definition), AuthorError> {
         let mut contents: Vec<(u8, Vec<u8>)> = Vec::new();
         let mut add = |kind: u8, lists: Vec<Vec<u8>>| contents.extend(lists.into_iter().map(|bytes| (kind, bytes)));
         add(1, split("constituency", self.constituencies)?);
@@ -54,6 +66,7 @@ impl DefinitionPlan {
         add(3, split("form", self.forms)?);
         add(4, vec![codec::encode(&self.seat_rule)]);
         add(MAJORITY_PART_KIND, majority.iter().map(codec::encode).collect());
+        contents.extend(extra.to_parts(0).into_iter().map(|part| (part.part_kind, part.content)));
         let mut definition = Definition::default();
         let mut parts = Vec::with_capacity(contents.len());
         for ((part_kind, content), number) in contents.into_iter().zip(0..) {

@@ -42,7 +42,7 @@ fn check_rules(head: &Head, constituencies: &[Placed<Constituency>], problems: &
         let what = format!("a majority is for one seat, and constituency {number} has {seats} ({})", several.at);
         problems.add(at.problem(&what));
     }
-    if head.follows.is_some() {
+    if head.follows.is_some() && !head.needs_majority() {
         problems.add(at.problem("a second round needs no majority: who has more votes is elected"));
     }
 }

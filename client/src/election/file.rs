@@ -14,8 +14,8 @@ pub const REHEARSAL_TITLES: [&str; 3] = ["Машыгуу:", "Учения:", "Re
 
 /// A validated election definition, as written by a commission.
 ///
-/// Only [`ElectionPlan`] records whether a seat needs a majority and which election this one follows, so use that to
-/// create an election.
+/// Only [`ElectionPlan`] records whether a seat needs a majority, which election this one follows, and the parts of
+/// rules version 4, so use that to create an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ElectionFile {
     /// Whether this is a rehearsal rather than a real election.

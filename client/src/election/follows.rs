@@ -6,6 +6,7 @@
 //! size = 31415                  # entries of the checkpoint whose result it is
 //! sha256 = "…"                  # its root
 //! tally = "…"                   # digest of the result, as the Results seal carries it
+//! keys = "carried-keys.cbor"    # rules version 4: the keys that are carried over
 //! ```
 //! The origin must also name the first round, so that every checkpoint and receipt of the second round refers to it.
 
@@ -27,7 +28,7 @@ pub struct Follows {
     pub size: u64,
     /// The SHA-256 root at that size.
     pub sha256: Digest,
-    /// [`tamga_ledger::tally::Tally::digest`] of the result.
+    /// The digest of the result, as a Results seal would carry it.
     pub tally: Digest,
 }
 
@@ -58,7 +59,6 @@ impl Follows {
     pub(super) fn write(&self, text: &mut String) {
         let Self { election, size, sha256, tally } = self;
         let _ = writeln!(text, "[follows]   # the first round, and the result from which this election follows");
-        let _ =
-            writeln!(text, "election = \"{election}\"\nsize = {size}\nsha256 = \"{sha256}\"\ntally = \"{tally}\"\n");
+        let _ = writeln!(text, "election = \"{election}\"\nsize = {size}\nsha256 = \"{sha256}\"\ntally = \"{tally}\"");
     }
 }

@@ -5,12 +5,15 @@ use super::follows::Follows;
 use super::form::{FormFile, TITLE_BYTES_MAX};
 use super::hours::Hours;
 use super::instant::{instant_ms, time_of_day};
+use super::law::{Circumstances, Law};
 use super::lists::Placed;
 use super::shipped::shipped_form;
 use super::sources::{Files, text_of};
+use crate::author::NEW_ELECTIONS_RULES;
 use crate::document::{Problems, Section, Where};
 use sha2::Digest as _;
 use tamga_ledger::ids::Digest;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Decree, OfficialHour, SeatRule, Title};
 use tamga_ledger::note::KeyName;
 use tamga_ledger::record::SIGNERS_MAX;
@@ -37,6 +40,11 @@ pub(super) struct Head {
     pub(super) majority: Option<Where>,
     /// The first round, if this election is a second round.
     pub(super) follows: Option<Follows>,
+    /// The file with the keys that a second round takes over.
+    pub(super) carried_keys: Option<(String, Where)>,
+    /// The rules version that the file asks for, or the default for new elections.
+    pub(super) version: u32,
+    pub(super) law: Law,
     pub(super) forms: Vec<(String, Where)>,
     pub(super) includes: Vec<(String, Where)>,
     pub(super) start: Where,
@@ -51,7 +59,15 @@ impl Head {
         let rehearsal = rehearsal.map(|flag| flag.value);
         let ruled = file.section_due("rules").map(|section| read_rules(&section)).unwrap_or_default();
         let origin_prefix = read_origin(file, rehearsal);
-        let follows = file.section("follows").and_then(|section| Follows::read(&section, origin_prefix.as_deref()));
+        let first_round = file.section("follows");
+        let keys = first_round.as_ref().and_then(|section| section.text("keys"));
+        let follows = first_round.and_then(|section| Follows::read(&section, origin_prefix.as_deref()));
+        let version = ruled.version.unwrap_or(NEW_ELECTIONS_RULES);
+        let circumstances = Circumstances {
+            must_state_all: version >= 4 && rehearsal == Some(false),
+            needs_majority: ruled.majority.is_some(),
+            is_second_round: file.has("follows"),
+        };
         let named = |key: &str| {
             let texts = file.texts(key);
             if let Some(one) = texts.get(FILES_MAX) {
@@ -70,11 +86,22 @@ impl Head {
             same_sex_max: ruled.same_sex_max,
             majority: ruled.majority,
             follows,
+            carried_keys: keys.map(|name| (name.value, file.at(&name.span))),
+            version,
+            law: Law::read(file, circumstances),
             forms: named("forms"),
             includes: named("include"),
             start: file.at(&file.span()),
             rehearsal,
         }
+    }
+
+    pub(super) const fn has_rules_4(&self) -> bool {
+        self.version >= 4
+    }
+
+    pub(super) fn needs_majority(&self) -> bool {
+        self.law.needs_majority(self.majority.is_some())
     }
 
     pub(super) fn forms(&self, files: &dyn Files, problems: &mut Problems) -> Vec<FormFile> {
@@ -212,6 +239,7 @@ fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
 /// The parsed `[rules]` section.
 #[derive(Default)]
 struct Ruled {
+    version: Option<u32>,
     rules: Rules,
     seat_rule: Option<SeatRule>,
     same_sex_max: Option<Where>,
@@ -232,11 +260,15 @@ fn read_rules(section: &Section<'_, '_>) -> Ruled {
     let same_sex_max = section.number_due("same_sex_max", 0..=62);
     let design = section.text_due("ballot_design");
     let majority = section.flag("majority").filter(|flag| flag.value).map(|flag| section.at(&flag.span));
+    let versions = u64::from(NEW_ELECTIONS_RULES)..=u64::from(RULES_VERSION);
+    let version = section.number("version", versions).map(|version| version.value as u32);
+    // An invalid version has been reported. Assume the newest, so that its keys are not reported as well.
+    let version = version.or(section.has("version").then_some(RULES_VERSION));
     section.finish();
     let place = same_sex_max.as_ref().map(|number| section.at(&number.span));
     let seat_rule = same_sex_max.zip(design).map(|(number, design)| SeatRule {
         same_sex_max: number.value as u32,
         ballot_design: Digest(*blake3::hash(design.value.as_bytes()).as_bytes()),
     });
-    Ruled { rules, seat_rule, same_sex_max: place, majority }
+    Ruled { version, rules, seat_rule, same_sex_max: place, majority }
 }

@@ -1,5 +1,6 @@
 //! Parses a definition's lists of constituencies, candidates and stations, which may be in separate files.
 
+use super::extras::Extras;
 use super::form::TITLE_BYTES_MAX;
 use super::hours::{Hours, Voting};
 use super::numbers::numbers;
@@ -49,11 +50,13 @@ pub(super) struct Lists {
     pub(super) lacks_constituencies: bool,
     /// The same for stations, or for the constituencies that they belong to.
     pub(super) lacks_stations: bool,
+    pub(super) extras: Extras,
 }
 
 impl Lists {
-    /// Adds a file's constituencies and stations.
+    /// Adds a file's constituencies, stations and territories.
     pub(super) fn read(&mut self, file: &Section<'_, '_>, hours: &Hours) {
+        self.extras.read_territories(file);
         for section in file.sections("constituency") {
             let before = self.constituencies.len();
             self.constituency(&section);
@@ -111,6 +114,7 @@ impl Lists {
         // With an unknown status, only the position shows whether the candidate is meant to be on the ballot.
         let is_off_ballot = stated.is_none() && section.has("status") && !section.has("position");
         let status = stated.and_then(|status| status.value);
+        self.extras.read_registration(section, constituency, status.is_none() && !is_off_ballot);
         let name = section.section_due("name").and_then(|name| {
             let text = |key| {
                 let text = name.text_due(key)?;
@@ -158,6 +162,7 @@ impl Lists {
         let units = section.number("units", 1..=UNITS_MAX).map_or(1, |units| units.value);
         let mobile = section.number("mobile_units", 0..=UNITS_MAX).map_or(0, |units| units.value);
         let here = self.station_numbers(section);
+        self.extras.read_group(section, &here, units as u32, mobile as u32);
         let constituencies = constituencies_of(section, kind.as_ref().map(|kind| kind.value));
         self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);
         let voting = hours.of(section);
@@ -214,7 +219,7 @@ pub(super) fn has_lost_letters(name: &str) -> bool {
         || letters.windows(2).any(|pair| matches!(pair, ['?', other] | [other, '?'] if other.is_alphabetic()))
 }
 
-fn check_letters(section: &Section<'_, '_>, span: &Range<usize>, texts: &[&str]) {
+pub(super) fn check_letters(section: &Section<'_, '_>, span: &Range<usize>, texts: &[&str]) {
     for text in texts.iter().filter(|text| has_lost_letters(text)) {
         let what = format!(
             "{text:?} has a question mark between letters: the table that it came from was saved without ң, ө, ү"

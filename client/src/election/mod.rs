@@ -10,6 +10,10 @@
 //! | `plan` | [`ElectionPlan`]: settings, lists and forms combined, ready for the ledger |
 //! | `file` | [`ElectionFile`]: the contents of the files |
 //! | `head` | the main file's settings, without the lists |
+//! | `law`, `law_values` | the legal choices of rules version 4, and their spelling |
+//! | `extras` | territories, units without a scanner, and the order of registration |
+//! | `version_4` | assembles those into definition parts; warnings about legal choices |
+//! | `law_words` | [`describe_choices`], [`describe_extras`]: the same in plain language |
 //! | `checks` | consistency checks between the settings and the lists |
 //! | `trial` | a dry run against the ledger's rules, before anyone signs |
 //! | `follows` | [`Follows`]: a second round's link to the first |
@@ -26,6 +30,7 @@
 
 mod another_day;
 mod checks;
+mod extras;
 mod file;
 mod follows;
 mod form;
@@ -33,6 +38,9 @@ mod head;
 mod hours;
 pub mod import;
 mod instant;
+mod law;
+mod law_values;
+mod law_words;
 mod lists;
 mod numbers;
 mod plan;
@@ -41,15 +49,20 @@ mod shipped;
 mod sources;
 mod stated;
 mod trial;
+mod version_4;
 
 pub use another_day::{AnotherDay, on_another_day};
 pub use file::{ElectionFile, REHEARSAL_TITLES, Rules};
 pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
 pub use hours::Voting;
+pub use law_words::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
 pub use plan::ElectionPlan;
-pub use second_round::{Appointed, SecondRound, SecondRoundError, SecondRoundFile, second_round};
+pub use second_round::{
+    Appointed, Discrepancy, SecondRound, SecondRoundError, SecondRoundFile, discrepancies, second_round,
+};
 pub use shipped::{Shipped, ShippedElection, shipped_election, shipped_elections, shipped_form, shipped_forms};
 pub use sources::{Files, Folder};
 pub use stated::{Contradiction, Figure, Stated};
+pub(crate) use version_4::is_rehearsal_form;

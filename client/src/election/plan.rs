@@ -11,15 +11,14 @@ use super::lists::Lists;
 use super::shipped::{ELECTION_FILE, shipped_election};
 use super::sources::{Files, text_of};
 use super::trial::refusal;
-use crate::author::{DefinitionPlan, NEW_ELECTIONS_RULES};
+use super::version_4::{extra_parts, legal_notices};
+use crate::author::DefinitionPlan;
 use crate::document::{Document, Problem, Problems, Section, Where};
-use tamga_ledger::definition::Definition;
+use tamga_ledger::definition::{Definition, ExtraParts};
 use tamga_ledger::kinds::{DefinitionPart, MajorityRule, SeatRule};
 
 /// The maximum number of definition parts that a genesis record can list.
 const PARTS_MAX: usize = 256;
-/// The first rules version that supports a majority requirement.
-const MAJORITY_RULES: u32 = 2;
 
 /// Everything needed to create an election except the organisations' keys. It has been read from files, validated, and
 /// checked against the ledger's own rules.
@@ -31,6 +30,7 @@ pub struct ElectionPlan {
     follows: Option<Follows>,
     notices: Vec<Problem>,
     voting: Vec<Voting>,
+    rules_version: u32,
 }
 
 impl ElectionPlan {
@@ -58,6 +58,7 @@ impl ElectionPlan {
         for (include, at) in &head.includes {
             let Some(text) = text_of(files, include, at, &mut problems) else {
                 (lists.lacks_constituencies, lists.lacks_stations) = (true, true);
+                lists.extras.lacks_territories = true;
                 continue;
             };
             let (_, found) = Document::new(include, &text).read(|file| lists.read(file, &hours));
@@ -70,7 +71,8 @@ impl ElectionPlan {
         }
         let forms = head.forms(files, &mut problems);
         check(&head, &mut lists, &mut problems);
-        match finish(head, lists, forms, &mut problems) {
+        let extra = extra_parts(&head, &lists, &forms, files, &mut problems);
+        match finish(head, lists, forms, &extra, &mut problems) {
             Some(plan) if problems.is_empty() => Ok(plan),
             _ => Err(problems.sorted()),
         }
@@ -132,22 +134,27 @@ impl ElectionPlan {
         &self.notices
     }
 
-    /// Returns the lowest rules version that supports this definition, but no lower than the default for new elections.
+    /// Returns the rules version that the definition asks for, or else the default for new elections.
     #[must_use]
-    pub fn rules_version(&self) -> u32 {
-        rules_version(&self.definition)
+    pub const fn rules_version(&self) -> u32 {
+        self.rules_version
     }
-}
-
-fn rules_version(definition: &Definition) -> u32 {
-    if definition.needs_majority() { NEW_ELECTIONS_RULES.max(MAJORITY_RULES) } else { NEW_ELECTIONS_RULES }
 }
 
 /// Builds the plan and checks it against the ledger's rules. Returns `None` if something is missing, in which case
 /// `problems` already says what.
-fn finish(head: Head, lists: Lists, forms: Vec<FormFile>, problems: &mut Problems) -> Option<ElectionPlan> {
+fn finish(
+    head: Head,
+    lists: Lists,
+    forms: Vec<FormFile>,
+    extra: &ExtraParts,
+    problems: &mut Problems,
+) -> Option<ElectionPlan> {
     let start = head.start.clone();
-    let (notices, voting) = (notices(&lists), lists.voting);
+    let notices = [legal_notices(&head, &lists, &forms), notices(&lists)].concat();
+    let voting = lists.voting;
+    let rules_version = head.version;
+    let majority = head.needs_majority().then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
     let values = |seat_rule: SeatRule| DefinitionPlan {
         constituencies: lists.constituencies.into_iter().map(|one| one.value).collect(),
         stations: lists.stations.into_iter().map(|one| one.value).collect(),
@@ -155,8 +162,7 @@ fn finish(head: Head, lists: Lists, forms: Vec<FormFile>, problems: &mut Problem
         seat_rule,
     };
     let definition = head.seat_rule.filter(|_| problems.is_empty()).map(values)?;
-    let majority = head.majority.is_some().then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
-    let made = definition.clone().into_parts_with(majority);
+    let made = definition.clone().into_all_parts(majority, extra);
     let (parts, whole) = made.map_err(|error| problems.add(start.problem(&error.to_string()))).ok()?;
     if parts.len() > PARTS_MAX {
         let count = parts.len();
@@ -178,8 +184,8 @@ fn finish(head: Head, lists: Lists, forms: Vec<FormFile>, problems: &mut Problem
         mobile_units: lists.mobile,
         parts: parts.len(),
     };
-    if let Some(what) = refusal(&file, &parts, rules_version(&whole)) {
+    if let Some(what) = refusal(&file, &parts, rules_version) {
         problems.add(start.problem(&format!("the ledger would refuse this: {what}")));
     }
-    Some(ElectionPlan { file, parts, definition: whole, follows: head.follows, notices, voting })
+    Some(ElectionPlan { file, parts, definition: whole, follows: head.follows, notices, voting, rules_version })
 }

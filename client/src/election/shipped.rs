@@ -42,13 +42,16 @@ macro_rules! elections {
     };
 }
 
-const FORMS: &[Shipped] = forms!["ru-20fz-12", "kg-2025-rehearsal"];
+const FORMS: &[Shipped] = forms!["ru-20fz-12", "kg-2025-rehearsal", "kg-president-rehearsal"];
 
 const ELECTIONS: &[ShippedElection] = elections![
     "kg-2025-11-30": ["election.toml", "constituencies.toml", "stations.toml", "decree.txt"],
     "example-small": ["election.toml"],
     "example-president": ["election.toml"],
     "example-local": ["election.toml"],
+    "example-small-v4": ["election.toml"],
+    "example-president-small": ["election.toml"],
+    "kg-2027-president": ["election.toml", "territories.toml", "stations.toml"],
 ];
 
 /// Returns all built-in protocol forms.

@@ -29,19 +29,23 @@ pub struct StoreSource {
 
 impl StoreSource {
     pub fn of(world: &World, note: String) -> Self {
+        let source = Self::from_entries(&world.entries, note);
+        assert_eq!(source.store.head(), world.state.head());
+        source
+    }
+
+    /// Serves these entries, each with its confidential body.
+    pub fn from_entries(entries: &[(Vec<u8>, Vec<u8>)], note: String) -> Self {
         let disk = Arc::new(MemDisk::default());
         let (store, _) = Store::open(disk, Path::new("/ledger"), Options::default()).unwrap();
-        let entries: Vec<NewEntry<'_>> = world
-            .entries
+        let entries: Vec<NewEntry<'_>> = entries
             .iter()
             .map(|(entry, confidential)| NewEntry { entry, confidential, class: u8::from(!confidential.is_empty()) })
             .collect();
         // A benchmark's ledger is longer than one append may be, and its chunks of the roll have 54 KB each.
-        let mut head = None;
         for (index, entries) in (1..).zip(entries.chunks(1 << 10)) {
-            head = Some(store.append(LogPosition { term: 1, leader: 1, index }, entries).unwrap());
+            store.append(LogPosition { term: 1, leader: 1, index }, entries).unwrap();
         }
-        assert_eq!(head, Some(world.state.head()));
         Self { store, note, confidential_public: true, archive: None, history: None }
     }
 

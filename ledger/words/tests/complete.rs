@@ -333,18 +333,21 @@ const OPERATOR: [&str; 9] = [
 ];
 
 /// Parts of the client that say what is wrong in files that people write, in finished sentences as well.
-const WRITTEN: [&str; 13] = [
+const WRITTEN: [&str; 16] = [
     "counting/file.rs",
     "document/section.rs",
     "election/checks.rs",
+    "election/extras.rs",
     "election/form.rs",
     "election/head.rs",
     "election/hours.rs",
+    "election/law.rs",
     "election/lists.rs",
     "election/numbers.rs",
     "election/plan.rs",
     "election/sources.rs",
     "election/trial.rs",
+    "election/version_4.rs",
     "protocols/columns.rs",
     "protocols/mapping.rs",
 ];

@@ -61,6 +61,15 @@ pub enum CeremonyError {
         "DO NOT SIGN: a seat needs a majority, which version {0} of the rules does not know: found it with --rules 2"
     )]
     MajorityUnknown(u32),
+    /// The definition has parts that this rules version does not support.
+    #[error("DO NOT SIGN: the definition needs rules version 4, but the draft has version {0}")]
+    NeedsRules4(u32),
+    /// A real election under rules version 4 has fewer than four organisations.
+    #[error(
+        "DO NOT SIGN: a real election needs at least 4 organisations, and this one has {0}. With fewer, a quorum needs \
+         all of them, so any one organisation could stop publication and block the result"
+    )]
+    TooFewOrganisations(usize),
 }
 
 impl CeremonyError {

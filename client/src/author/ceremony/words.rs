@@ -1,7 +1,9 @@
 //! Describes a genesis draft in plain language.
 
-use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Election;
+use crate::author::time_in_words;
+use crate::election::{describe_choices, describe_extras, is_rehearsal_form};
+use tamga_ledger::definition::{Definition, EmbargoRule};
+use tamga_ledger::kinds::{Candidate, Election};
 use tamga_platform::calendar::iso_utc;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
@@ -49,30 +51,30 @@ pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usi
             lines.push(format!("  {what} {}: {cosigner} {} {}", node.id, node.cosigner_name, node.cosigner_key));
         }
     }
-    let seats: u64 = definition.constituencies().iter().map(|one| u64::from(one.seats)).sum();
-    let (constituencies, stations) = (definition.constituencies().len(), definition.stations().len());
-    lines.push(say!(
-        language,
-        "{constituencies} constituencies, {seats} seats, {stations} stations",
-        constituencies,
-        seats,
-        stations
-    ));
-    if definition.needs_majority() {
+    lines.extend(describe_ballots(definition, language));
+    if definition.needs_majority() && !definition.has_choices() {
         lines.push(
             language
                 .say("a seat needs more than half of all who take part; otherwise two go on to a second round")
                 .to_owned(),
         );
     }
+    // Earlier versions keep the UTC time in front, which scripts compare.
+    let format_time = |ms: u64| match election.rules_version {
+        ..=3 => format!("{} = {}", iso_utc(ms), time_in_words(ms)),
+        _ => time_in_words(ms),
+    };
     let stations = || definition.stations().values();
-    let opens = stations().map(|station| station.opens_ms).min().map_or_else(String::new, iso_utc);
-    let closes = stations().map(|station| station.closes_ms).max().map_or_else(String::new, iso_utc);
+    let opens = stations().map(|station| station.opens_ms).min().map_or_else(String::new, format_time);
+    let closes = stations().map(|station| station.closes_ms).max().map_or_else(String::new, format_time);
     lines.push(say!(language, "the first polling place opens {opens}, the last one closes {closes}", opens, closes));
     let hours = election.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
     lines.push(say!(language, "turnout is announced at {hours}", hours));
-    let embargo = iso_utc(election.embargo_ms);
-    lines.push(say!(language, "no counts before {embargo}", embargo));
+    let embargo = format_time(election.embargo_ms);
+    lines.push(match definition.choices().embargo {
+        EmbargoRule::LastStation => say!(language, "no counts before {embargo}", embargo),
+        EmbargoRule::OwnStation => say!(language, "no totals of hidden counts before {embargo}", embargo),
+    });
     let (interval, cell) = (election.checkpoint_interval_ms, election.cell_papers_min);
     let (validity, members) = (election.attestation_validity_ms, election.member_quorum);
     let (offline, months) = (election.offline_identifications_max, election.retention_months);
@@ -89,5 +91,70 @@ pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usi
     ));
     let (rules, epoch) = (election.rules_version, election.cluster_epoch);
     lines.push(say!(language, "rules version {rules}, cluster epoch {epoch}", rules, epoch));
+    lines.extend(describe_extras(definition, language));
+    lines.extend(describe_choices(definition, language));
+    lines.extend(warnings(election, definition, quorum, language));
+    lines
+}
+
+/// Describes the constituencies and names every candidate, in ballot order.
+fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> {
+    let seats: u64 = definition.constituencies().iter().map(|one| u64::from(one.seats)).sum();
+    let constituencies = definition.constituencies().len();
+    let stations = definition.stations().len();
+    let mut lines = vec![if definition.has_choices() && seats == 1 {
+        say!(language, "one winner; stations: {stations}; candidates:", stations)
+    } else {
+        say!(
+            language,
+            "{constituencies} constituencies, {seats} seats, {stations} stations",
+            constituencies,
+            seats,
+            stations
+        )
+    }];
+    for constituency in definition.constituencies() {
+        let title = &constituency.title;
+        if constituencies > 1 {
+            lines.push(format!("  {}:", language.of(&title.ky, &title.ru, &title.en)));
+        }
+        let registered = definition.registration_order(constituency.number).unwrap_or_default();
+        for Candidate { position, name_ky, name_ru, .. } in &constituency.candidates {
+            let mut name = if name_ky == name_ru { name_ky.clone() } else { format!("{name_ky} / {name_ru}") };
+            if let Some(index) = registered.iter().position(|other| other == position) {
+                name = say!(language, "{name} (order of registration: {place})", name, place = index + 1);
+            }
+            lines.push(format!("  {position:>3}. {name}"));
+        }
+    }
+    lines
+}
+
+/// Returns what a founder must know or do before signing.
+fn warnings(election: &Election, definition: &Definition, quorum: usize, language: Language) -> Vec<String> {
+    let mut lines = Vec::new();
+    for form in definition.forms().values().filter(|form| election.real != 0 && is_rehearsal_form(form)) {
+        lines.push(say!(
+            language,
+            "WARNING: form {code} was invented for rehearsals. A real election needs the official protocol form",
+            code = form.code
+        ));
+    }
+    if election.rules_version < 4 {
+        return lines;
+    }
+    let organisations = election.organisations.len();
+    if organisations < 3 {
+        let warning = language.say("WARNING: voting cannot start without holders of shares from 3 organisations");
+        lines.push(warning.to_owned());
+    } else if quorum == organisations {
+        let warning =
+            language.say("WARNING: a quorum needs every organisation, so any one of them can stop publication");
+        lines.push(warning.to_owned());
+    }
+    if definition.carried_keys().is_some() {
+        let advice = language.say("Before you sign, check the carried keys: tamga election verify-second-round");
+        lines.push(advice.to_owned());
+    }
     lines
 }

@@ -20,7 +20,7 @@ use plan::Held;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::ceremony::{CeremonyError, Review, assemble_under};
+use tamga_client::author::ceremony::{CeremonyError, Review, assemble_under, default_rules};
 use tamga_client::author::{GenesisDraft, Share};
 use tamga_client::evidence::Language;
 use tamga_keys::{NodeCard, OrganisationCard, Purpose, check_mode, grouped, read_key};
@@ -101,7 +101,8 @@ fn draft(arguments: &CeremonyDraft, disk: &Arc<dyn Disk>, output: &Output) -> Do
     let plan = held.plan(disk, arguments.plan.as_deref())?;
     let language = output.language();
     let unsound = |error: CeremonyError| failed(error.in_words(language));
-    let draft = assemble_under(arguments.rules, plan, &held.cards, &held.parts, &OsEntropy).map_err(unsound)?;
+    let rules = arguments.rules.unwrap_or_else(|| default_rules(&held.parts));
+    let draft = assemble_under(rules, plan, &held.cards, &held.parts, &OsEntropy).map_err(unsound)?;
     // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
     let founded = folder.is_some_and(|folder| folder.is_founded());
     let earlier = disk.read(&papers.draft, RECORD_BYTES_MAX as u64).ok().filter(|_| !founded);

@@ -1,8 +1,10 @@
-//! `tamga election`: works with the files that define an election. Only `submit` needs a ledger.
+//! `tamga election`: works with the files that define an election. Only `submit` and the commands about
+//! a second round need a ledger.
 
 mod copy;
 mod import;
 mod omitted;
+mod rounds;
 mod second_round;
 mod show;
 
@@ -54,6 +56,9 @@ pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Ou
         ElectionCommand::Parts { place, out } => parts(place, out, disk, output),
         ElectionCommand::Submit(arguments) => submit(arguments, disk, output),
         ElectionCommand::SecondRound(arguments) => second_round::run(arguments, disk, output),
+        ElectionCommand::VerifySecondRound(arguments) => rounds::verify(arguments, disk, output),
+        ElectionCommand::Revocations(arguments) => rounds::list_revocations(arguments, disk, output),
+        ElectionCommand::CopyRevocations(arguments) => rounds::copy_revocations(arguments, disk, output),
         ElectionCommand::List => {
             let codes: Vec<&str> = shipped_elections().iter().map(|election| election.code).collect();
             #[derive(Serialize)]

@@ -1,6 +1,6 @@
 //! Converts a table of candidates into a definition's constituencies.
 
-use super::{CONSTITUENCY_NAMES, ImportError, RowFault, RowFaults, number_in, says, take_from_above};
+use super::{CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, number_in, says, take_from_above};
 use crate::election::lists::has_lost_letters;
 use crate::election::second_round::write::{quoted, title as written};
 use serde::Serialize;
@@ -22,9 +22,11 @@ const SEX: usize = 7;
 const STATUS: usize = 8;
 const SEATS: usize = 9;
 const TITLE: usize = 10;
+/// This column and any later ones are only read under rules version 4.
+const REGISTRATION: usize = 11;
 
 /// In the order of the constants above.
-const COLUMNS: [Column<'static>; 11] = [
+const COLUMNS: [Column<'static>; 12] = [
     Column::due("constituency", CONSTITUENCY_NAMES),
     Column::optional(
         "place on the ballot",
@@ -108,6 +110,18 @@ const COLUMNS: [Column<'static>; 11] = [
         "title of the constituency",
         &["Название округа", "Наименование округа", "Округдун аталышы", "Title of the constituency"],
     ),
+    Column::optional(
+        "order of registration",
+        &[
+            "Очередность регистрации",
+            "Очерёдность регистрации",
+            "Порядок регистрации",
+            "Каттоо кезеги",
+            "Каттоо тартиби",
+            "Order of registration",
+            "Registration order",
+        ],
+    ),
 ];
 
 /// Words in the heading of an unread column that could change a ballot's names, order or number of seats.
@@ -160,6 +174,7 @@ struct One {
     /// Whether the name was given in only one language and copied to the other.
     one_language: bool,
     woman: bool,
+    registration: Option<u32>,
     status: Option<&'static str>,
 }
 
@@ -194,14 +209,33 @@ pub fn read_candidates(
     seats: Option<u32>,
     ignored: &[String],
 ) -> Result<(Ballots, Omissions), ImportError> {
-    let mut table = table.screen(&COLUMNS, COLUMNS.len(), ROWS_MAX)?;
+    read_candidates_for(table, known, seats, ignored, &ImportTarget::default())
+}
+
+/// As [`read_candidates`], for a particular definition. With a single constituency the table needs no column for it,
+/// and under rules version 4 the order of registration is read.
+///
+/// # Errors
+/// As [`candidates`].
+pub fn read_candidates_for(
+    mut table: Table<impl Read>,
+    known: &BTreeMap<u32, (u32, Title)>,
+    seats: Option<u32>,
+    ignored: &[String],
+    target: &ImportTarget,
+) -> Result<(Ballots, Omissions), ImportError> {
+    let is_single = target.implies_constituency(&mut table)?;
+    let mut columns = COLUMNS;
+    columns[CONSTITUENCY].due = !is_single;
+    let columns = if target.has_rules_4 { &columns[..] } else { &columns[..REGISTRATION] };
+    let mut table = table.screen(columns, columns.len(), ROWS_MAX)?;
     table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
-    let from_above = take_from_above(&mut table, CONSTITUENCY, |_| true);
+    let from_above = take_from_above(&mut table, CONSTITUENCY, |_| !is_single);
     let mut faults = RowFaults::from_defects(&table);
     let records = table.records;
     let mut all: BTreeMap<u32, Constituency> = BTreeMap::new();
     for row in &records.rows {
-        let Some(number) = number_in(row, Noun::Constituency, CONSTITUENCY) else {
+        let Some(number) = number_in(row, Noun::Constituency, CONSTITUENCY).or(is_single.then_some(1)) else {
             faults.add(row.line, RowFault::Constituency { text: row.text(CONSTITUENCY).to_owned() });
             continue;
         };
@@ -286,8 +320,13 @@ fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
     if place.is_none() && status.is_none() && !row.text(PLACE).is_empty() {
         faults.add(row.line, unread(row, PLACE, "№"));
     }
+    let is_stated = !row.text(REGISTRATION).is_empty();
+    let registration = is_stated.then(|| number_in(row, Noun::Quantity, REGISTRATION)).flatten();
+    if is_stated && registration.is_none() {
+        faults.add(row.line, unread(row, REGISTRATION, "Очередность регистрации"));
+    }
     let one_language = row.text(NAME_KY).is_empty() != (row.text(NAME_RU).is_empty() && parts.is_empty());
-    Some(One { line: row.line, place, ky, ru, one_language, woman, status })
+    Some(One { line: row.line, place, ky, ru, one_language, woman, registration, status })
 }
 
 /// Returns the error for a cell that should be a number but is not.
@@ -384,7 +423,7 @@ impl Constituency {
         let _ = writeln!(file, "\n[[constituency]]\nnumber = {number}\nseats = {seats}\ntitle = {}", written(title));
         *file += "candidate = [\n";
         let mut position = 0;
-        for One { ky, ru, woman, status, .. } in &self.candidates {
+        for One { ky, ru, woman, registration, status, .. } in &self.candidates {
             let place = match status {
                 Some(_) => String::new(),
                 None => {
@@ -394,7 +433,8 @@ impl Constituency {
             };
             let status = status.map_or_else(String::new, |status| format!(", status = \"{status}\""));
             let (ky, ru, sex) = (quoted(ky), quoted(ru), if *woman { "woman" } else { "man" });
-            let _ = writeln!(file, "  {{ {place}name = {{ ky = {ky}, ru = {ru} }}, sex = \"{sex}\"{status} }},");
+            let rest = status + &registration.map_or_else(String::new, |number| format!(", registration = {number}"));
+            let _ = writeln!(file, "  {{ {place}name = {{ ky = {ky}, ru = {ru} }}, sex = \"{sex}\"{rest} }},");
         }
         *file += "]\n";
     }

@@ -36,8 +36,8 @@ pub fn known_constituencies(files: &DefinitionFiles) -> BTreeMap<u32, (u32, Titl
     known
 }
 
-/// Stores a list (`constituency` or `stations`) in its own file, and includes that file from the main one. The list is
-/// removed from the other files, whose remaining content and comments are preserved.
+/// Stores a list (`constituency`, `stations` or `territory`) in its own file, and includes that file from the main
+/// one. The list is removed from the other files, whose remaining content and comments are preserved.
 ///
 /// # Errors
 /// Returns an error if a file is not valid TOML.

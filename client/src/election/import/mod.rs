@@ -11,11 +11,14 @@ mod candidates;
 mod folder;
 mod protocols;
 mod stations;
+mod target;
+mod territories;
 
-pub use candidates::{Ballots, candidates, read_candidates};
+pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
-pub use stations::{StationList, read_stations, stations};
+pub use stations::{StationList, TerritoryImport, read_stations, read_stations_for, stations};
+pub use target::ImportTarget;
 
 use super::lists::has_lost_letters;
 use serde::Serialize;
@@ -28,6 +31,8 @@ use tamga_tables::read::{
 pub const CONSTITUENCIES_FILE: &str = "constituencies.toml";
 /// The name of the file that lists the stations.
 pub const STATIONS_FILE: &str = "stations.toml";
+/// The name of the file that lists the territories.
+pub const TERRITORIES_FILE: &str = "territories.toml";
 
 /// The accepted headings for the column of constituency numbers.
 const CONSTITUENCY_NAMES: &[&str] = &[
@@ -229,6 +234,15 @@ pub enum RowFault {
     /// The list of stations has a column of personal numbers.
     #[error("this table has personal numbers, so it is a voter roll and not a list of stations: use tamga roll import")]
     Roll,
+    /// Other rows name a region or a territorial commission, and this one does not.
+    #[error("the station has no territory, although other rows have one: fill in “Область” and “ТИК” in every row")]
+    NoTerritory,
+    /// The cell does not say whether the station has a scanner.
+    #[error("“{text}” does not say whether there is a scanner: write да or нет")]
+    Scanner {
+        /// The cell's text.
+        text: String,
+    },
 }
 
 impl Serialize for RowFault {

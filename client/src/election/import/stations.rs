@@ -1,6 +1,7 @@
 //! Converts a table of stations into a definition's station list.
 
-use super::{CONSTITUENCY_NAMES, ImportError, RowFault, RowFaults, number_in, says, take_from_above};
+use super::territories::TerritoryList;
+use super::{CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, number_in, says, take_from_above};
 use crate::election::instant::{offset_minutes, time_of_day};
 use crate::election::lists::STATIONS_MAX;
 use crate::election::second_round::write::quoted;
@@ -19,9 +20,13 @@ const CLOSES: usize = 5;
 const OFFSET: usize = 6;
 const UNITS: usize = 7;
 const MOBILE: usize = 8;
+/// This column and the later ones are only read under rules version 4.
+const REGION: usize = 9;
+const DISTRICT: usize = 10;
+const SCANNER: usize = 11;
 
 /// In the order of the constants above.
-const COLUMNS: [Column<'static>; 9] = [
+const COLUMNS: [Column<'static>; 12] = [
     Column::due(
         "station",
         &[
@@ -109,6 +114,12 @@ const COLUMNS: [Column<'static>; 9] = [
             "Көчмө урналардын саны",
         ],
     ),
+    Column::optional("region", &["Область", "Регион", "Облус", "Облусу", "Region"]),
+    Column::optional(
+        "territorial commission",
+        &["ТИК", "Наименование ТИК", "Территориальная*комиссия", "АШК", "Аймактык*комиссия*", "Territorial commission"],
+    ),
+    Column::optional("scanner", &["АСУ", "Наличие АСУ", "Сканер", "АЭУ", "Scanner"]),
 ];
 
 /// Words in the heading of an unread column that could change a station's constituency, kind, hours or units.
@@ -165,6 +176,19 @@ pub struct StationList {
     pub file: String,
 }
 
+/// The territories imported from a table of stations.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct TerritoryImport {
+    /// The number of regions.
+    pub regions: usize,
+    /// The number of districts.
+    pub districts: usize,
+    /// The generated TOML file for the definition.
+    #[serde(skip)]
+    pub file: String,
+}
+
 /// Reads a table of stations.
 ///
 /// # Errors
@@ -177,20 +201,41 @@ pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
 ///
 /// # Errors
 /// As [`stations`].
-pub fn read_stations(mut table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omissions), ImportError> {
+pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omissions), ImportError> {
+    read_stations_for(table, ignored, &ImportTarget::default()).map(|(list, _, omitted)| (list, omitted))
+}
+
+/// As [`read_stations`], for a particular definition. With a single constituency the table needs no column for it.
+///
+/// Under rules version 4, the regions, territorial commissions and scanners are read too. The territories are returned
+/// if they replace those of the definition, which is also the case when only the definition has any.
+///
+/// # Errors
+/// As [`stations`].
+pub fn read_stations_for(
+    mut table: Table<impl Read>,
+    ignored: &[String],
+    target: &ImportTarget,
+) -> Result<(StationList, Option<TerritoryImport>, Omissions), ImportError> {
     let mut faults = RowFaults::default();
     if let Some(line) = first_voter(&mut table)? {
         faults.add(line, RowFault::Roll);
         return Err(ImportError::Rows(faults));
     }
-    let mut table = table.screen(&COLUMNS, COLUMNS.len(), STATIONS_MAX)?;
+    let implied = target.implies_constituency(&mut table)?.then_some(1);
+    let columns = if target.has_rules_4 { &COLUMNS[..] } else { &COLUMNS[..REGION] };
+    let mut table = table.screen(columns, columns.len(), STATIONS_MAX)?;
     table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
     // Only ordinary stations have a constituency.
-    let from_above = take_from_above(&mut table, CONSTITUENCY, |row| kind_of(row) == Some("ordinary"));
+    let from_above =
+        take_from_above(&mut table, CONSTITUENCY, |row| implied.is_none() && kind_of(row) == Some("ordinary"));
     faults = RowFaults::from_defects(&table);
     let records = table.records;
     let mut lines: BTreeMap<u32, u64> = BTreeMap::new();
     let mut file = String::from("# From a table: `tamga election import` writes this file anew.\n");
+    let mut territories = TerritoryList::new(&target.territories);
+    let is_used = |column: usize| records.rows.iter().any(|row| !row.text(column).is_empty());
+    let outermost = [REGION, DISTRICT].into_iter().find(|column| is_used(*column));
     for row in &records.rows {
         let Some(number) = number_in(row, Noun::Station, NUMBER) else {
             faults.add(row.line, RowFault::Station { text: row.text(NUMBER).to_owned() });
@@ -199,13 +244,49 @@ pub fn read_stations(mut table: Table<impl Read>, ignored: &[String]) -> Result<
         if let Some(line) = lines.insert(number, row.line) {
             faults.add(row.line, RowFault::Again { number, line });
         }
-        station(number, row, &mut faults, &mut file);
+        station(number, row, implied, &mut faults, &mut file);
+        write_scanner(row, &mut faults, &mut file);
+        if let Some(outermost) = outermost {
+            write_territory_number(row, outermost, &mut territories, &mut faults, &mut file);
+        }
     }
-    faults.check_letters(records.rows.iter().map(|row| (row.line, row.text(TITLE))));
+    faults.check_letters(
+        records.rows.iter().flat_map(|row| [TITLE, REGION, DISTRICT].map(|column| (row.line, row.text(column)))),
+    );
     let numbers = lines.first_key_value().zip(lines.last_key_value());
     let first_and_last = numbers.map(|((first, _), (last, _))| (*first, *last));
     let list = StationList { stations: lines.len(), first_and_last, totals: records.totals, from_above, file };
-    faults.end((list, table.omitted))
+    let (regions, districts) = territories.counts();
+    let replaces_territories = regions > 0 || !target.territories.is_empty();
+    let territories = replaces_territories.then(|| TerritoryImport { regions, districts, file: territories.to_file() });
+    faults.end((list, territories, table.omitted))
+}
+
+/// Writes a station's territory. `outermost` is the column that every row must fill, except for stations abroad.
+fn write_territory_number(
+    row: &Record,
+    outermost: usize,
+    territories: &mut TerritoryList<'_>,
+    faults: &mut RowFaults,
+    file: &mut String,
+) {
+    let number = if !row.text(outermost).is_empty() {
+        territories.find_or_add(row.text(REGION), row.text(DISTRICT))
+    } else if kind_of(row) == Some("abroad") && row.text(DISTRICT).is_empty() {
+        territories.abroad()
+    } else {
+        return faults.add(row.line, RowFault::NoTerritory);
+    };
+    let _ = writeln!(file, "territory = {number}");
+}
+
+fn write_scanner(row: &Record, faults: &mut RowFaults, file: &mut String) {
+    let text = row.text(SCANNER);
+    if text == "0" || says(text, &["нет", "жок", "no"], &[]) {
+        file.push_str("scanner = false\n");
+    } else if text != "1" && !says(text, &["", "да", "есть", "ооба", "бар", "yes"], &[]) {
+        faults.add(row.line, RowFault::Scanner { text: text.to_owned() });
+    }
 }
 
 /// Returns the first line with a personal number, if the table starts like a voter roll.
@@ -243,11 +324,12 @@ fn kind_of(row: &Record) -> Option<&'static str> {
     known.into_iter().find(|(_, words)| says(row.text(KIND), words, FILLER)).map(|(name, _)| name)
 }
 
-fn station(number: u32, row: &Record, faults: &mut RowFaults, file: &mut String) {
+/// Writes one station. `implied` is the constituency of all ordinary stations, if the table has no column for it.
+fn station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaults, file: &mut String) {
     let _ = writeln!(file, "\n[[stations]]\nnumber = {number}");
     let (kind, read) = (row.text(KIND), kind_of(row));
     let home = row.text(CONSTITUENCY);
-    match (read, number_in(row, Noun::Constituency, CONSTITUENCY)) {
+    match (read, number_in(row, Noun::Constituency, CONSTITUENCY).or(implied)) {
         (Some("ordinary"), Some(constituency)) => {
             let _ = writeln!(file, "kind = \"ordinary\"\nconstituency = {constituency}");
         }

@@ -1,5 +1,5 @@
-//! Lists the first round's key holders. A registration is tied to one election, so each holder must request a new one
-//! for their existing key.
+//! Lists the first round's key holders. Before rules version 4 no key carries over, so each holder must request a new
+//! registration for their existing key.
 
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{HolderClass, Station};

@@ -5,11 +5,18 @@
 //! |---|---|
 //! | `clock` | converts the ledger's timestamps to local times on the new day |
 //! | `write` | formats the definition as text |
-//! | `keys` | lists the keys that must be registered again |
+//! | `version_4` | formats the legal choices and territories |
+//! | `keys` | before rules version 4, lists the keys that must be registered again |
+//! | `verify` | compares a second round's definition with the first round's ledger |
 
 mod clock;
 mod keys;
+mod verify;
+mod version_4;
 pub(super) mod write;
+
+pub use verify::{Discrepancy, discrepancies};
+pub(super) use version_4::write_territory;
 
 use super::follows::Follows;
 use super::plan::ElectionPlan;
@@ -20,15 +27,19 @@ use clock::Clock;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use tamga_ledger::codec;
+use tamga_ledger::definition::{CarriedKeys, Definition};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Stage, Station};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, tally};
+use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest, tally};
 use tamga_verify::evidence::Language;
 use toml::value::Date;
 
 /// The list of keys.
 const KEYS_FILE: &str = "keys.csv";
+/// The keys that are carried over under rules version 4.
+const CARRIED_KEYS_FILE: &str = "carried-keys.cbor";
 /// A human-readable summary of the first round's result.
 const RESULT_FILE: &str = "first-round.txt";
 
@@ -74,7 +85,7 @@ pub struct SecondRound {
     pub voters: u64,
     /// Whether some first-round stations do not vote again. Their voters must not be on any roll.
     pub fewer_stations: bool,
-    /// The number of keys that must be registered again.
+    /// The number of keys that are carried over or, before rules version 4, must be registered again.
     pub keys: usize,
 }
 
@@ -141,33 +152,36 @@ pub fn second_round(
     act: Option<Vec<u8>>,
 ) -> Result<SecondRound, SecondRoundError> {
     let (definition, tally) = (state.definition(), tally(state));
-    let going_on = going_on(definition.constituencies(), &tally)?;
+    let going_on = going_on(definition, &tally)?;
     let clock = Clock::new(definition.stations(), appointed.day)
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;
-    let head = state.head();
-    let follows = Follows {
-        election: state.election_id(),
-        size: head.size.get(),
-        sha256: Digest(head.roots.sha256.to_bytes()),
-        tally: tally.digest(),
-    };
+    let follows = follows_of(state);
     let renumbered: BTreeMap<u32, u32> = going_on.iter().map(|(known, _)| known.number).zip(1..).collect();
     let stations = again(definition.stations().values(), &renumbered);
     let (names, mut files) = write::forms(definition.forms().values());
     let result = first_round(&follows, &tally, &going_on);
     let appointed =
         Appointed { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| appointed.file.clone()), ..appointed };
-    let mut text = write::head(election, &names, &follows, &appointed, &clock)?;
+    let mut text = write::head(election, definition, &names, &follows, &appointed, &clock)?;
     for ((known, candidates), number) in going_on.iter().zip(1..) {
-        write::constituency(&mut text, number, known, candidates);
+        let registered = definition.registration_order(known.number).unwrap_or_default();
+        write::constituency(&mut text, number, known, candidates, registered);
     }
-    write::stations(&mut text, &stations, &clock)?;
-    let (keys, list) = keys::list(state, &renumbered, &stations);
+    let has_rules_4 = election.rules_version >= 4;
+    let territories = version_4::remaining_territories(definition, &stations);
+    territories.iter().for_each(|territory| write_territory(&mut text, territory));
+    write::stations(&mut text, &stations, &territories, definition, has_rules_4, &clock)?;
     files.push(SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });
     files.push(SecondRoundFile { name: RESULT_FILE.to_owned(), bytes: result.into_bytes() });
-    files.push(SecondRoundFile { name: KEYS_FILE.to_owned(), bytes: list });
     files.extend(act.map(|bytes| SecondRoundFile { name: appointed.file, bytes }));
-    ElectionPlan::read(&Made(&files), ELECTION_FILE).map_err(SecondRoundError::Unsound)?;
+    let keys = if has_rules_4 {
+        add_carried_keys(state, &follows, &mut files)?
+    } else {
+        let (keys, list) = keys::list(state, &renumbered, &stations);
+        files.push(SecondRoundFile { name: KEYS_FILE.to_owned(), bytes: list });
+        keys
+    };
+    read_plan(&files)?;
     let voters = stations.iter().filter_map(|station| state.roll(station.number));
     let names = going_on.iter().flat_map(|(_, candidates)| candidates);
     Ok(SecondRound {
@@ -183,19 +197,49 @@ pub fn second_round(
     })
 }
 
+/// Returns the reference to the first round at the state's size.
+fn follows_of(state: &State) -> Follows {
+    let head = state.head();
+    Follows {
+        election: state.election_id(),
+        size: head.size.get(),
+        sha256: Digest(head.roots.sha256.to_bytes()),
+        tally: results_digest(state, state.time_ms()),
+    }
+}
+
+fn read_plan(files: &[SecondRoundFile]) -> Result<ElectionPlan, SecondRoundError> {
+    ElectionPlan::read(&Made(files), ELECTION_FILE).map_err(SecondRoundError::Unsound)
+}
+
+/// Adds the file of carried keys and returns their number. Which keys carry over depends on the new definition, so that
+/// is first read with an empty list.
+fn add_carried_keys(
+    state: &State,
+    follows: &Follows,
+    files: &mut Vec<SecondRoundFile>,
+) -> Result<usize, SecondRoundError> {
+    let file = |keys: &CarriedKeys| SecondRoundFile { name: CARRIED_KEYS_FILE.to_owned(), bytes: codec::encode(keys) };
+    files.push(file(&CarriedKeys::new(follows.election, follows.size, Digest([0; 32]))));
+    let carried = state.keys_to_carry(read_plan(files)?.definition());
+    files.pop();
+    files.push(file(&carried));
+    Ok(carried.keys.len())
+}
+
 /// The constituencies that vote again, each with its advancing candidates in first-round ballot order.
 type GoingOn<'a> = Vec<(&'a Constituency, Vec<&'a Candidate>)>;
 
-fn going_on<'a>(constituencies: &'a [Constituency], tally: &Tally) -> Result<GoingOn<'a>, SecondRoundError> {
+fn going_on<'a>(definition: &'a Definition, tally: &Tally) -> Result<GoingOn<'a>, SecondRoundError> {
     let mut found = Vec::new();
-    for (known, row) in constituencies.iter().zip(&tally.constituencies) {
+    for (known, row) in definition.constituencies().iter().zip(&tally.constituencies) {
         let constituency = known.number;
         if matches!(row.seats, Seats::Incomplete | Seats::Uncertain { .. }) {
             return Err(SecondRoundError::Open { constituency });
         }
         let Some(due) = &row.standing.second_round else { continue };
         let positions = due.positions().ok_or(SecondRoundError::Lot { constituency })?;
-        if positions.len() != 2 {
+        if positions.len() < 2 {
             return Err(SecondRoundError::TooFew { constituency, count: positions.len() });
         }
         let goes_on = |candidate: &&Candidate| positions.contains(&candidate.position);

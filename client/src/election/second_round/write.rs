@@ -1,15 +1,18 @@
 //! The files of a second round, as text.
 
 use super::clock::{Clock, Voting, offset, time_of_day};
-use super::{Appointed, SecondRoundError, SecondRoundFile};
+use super::version_4::write_law;
+use super::{Appointed, CARRIED_KEYS_FILE, SecondRoundError, SecondRoundFile};
 use crate::election::file::REHEARSAL_TITLES;
 use crate::election::follows::Follows;
 use crate::election::form::FormFile;
 use crate::election::shipped::shipped_forms;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Form, Station, Title};
+use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
 /// Maximum number of polling-room units in a definition. Any further units are written as mobile boxes.
@@ -27,6 +30,7 @@ pub(in crate::election) fn title(title: &Title) -> String {
 /// Formats the main file's settings.
 pub(super) fn head(
     election: &Election,
+    definition: &Definition,
     forms: &[String],
     follows: &Follows,
     appointed: &Appointed,
@@ -52,10 +56,17 @@ pub(super) fn head(
     let _ = writeln!(text, "official_hours = [{}]", hours.join(", "));
     let _ = writeln!(text, "embargo = {}\n", clock.later(election.embargo_ms));
     follows.write(&mut text);
+    if election.rules_version >= 4 {
+        let _ = writeln!(text, "keys = {}", quoted(CARRIED_KEYS_FILE));
+    }
+    text.push('\n');
     let Appointed { number, date, file, .. } = appointed;
     let _ = writeln!(text, "[decree]\nnumber = {}\ndate = {}", quoted(number), quoted(date));
     let _ = writeln!(text, "file = {}\n", quoted(file));
     rules(&mut text, election, follows);
+    if election.rules_version >= 4 {
+        write_law(&mut text, definition.choices());
+    }
     Ok(text)
 }
 
@@ -73,9 +84,12 @@ fn named(first: &Title, rehearsal: bool) -> Title {
     }
 }
 
-/// Writes the first round's rules, without the majority requirement: the candidate with more votes wins.
+/// Writes the first round's rules, without `majority`: the second round has a winning rule of its own.
 fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
+    if election.rules_version >= 4 {
+        let _ = writeln!(text, "version = {}", election.rules_version);
+    }
     let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.named())));
     let _ = writeln!(text, "cell_papers_min = {}", election.cell_papers_min);
     let _ = writeln!(text, "attestation_validity_s = {}", election.attestation_validity_ms.div_ceil(1_000));
@@ -84,14 +98,24 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "retention_months = {}\n", election.retention_months);
 }
 
-/// Writes a constituency with its new number and its advancing candidates.
-pub(super) fn constituency(text: &mut String, number: u32, known: &Constituency, going_on: &[&Candidate]) {
+/// Writes a constituency with its new number and its advancing candidates. `registered` has the first round's ballot
+/// positions in order of registration, if that order decides ties.
+pub(super) fn constituency(
+    text: &mut String,
+    number: u32,
+    known: &Constituency,
+    going_on: &[&Candidate],
+    registered: &[u32],
+) {
     let _ = writeln!(text, "[[constituency]]\nnumber = {number}\nseats = 1\ntitle = {}", title(&known.title));
     let _ = writeln!(text, "candidate = [");
     for (candidate, position) in going_on.iter().zip(1..) {
         let (ky, ru) = (quoted(&candidate.name_ky), quoted(&candidate.name_ru));
         let sex = if candidate.sex == 1 { "woman" } else { "man" };
-        let _ = writeln!(text, "  {{ position = {position}, name = {{ ky = {ky}, ru = {ru} }}, sex = \"{sex}\" }},");
+        let index = registered.iter().position(|other| *other == candidate.position);
+        let registration = index.map_or_else(String::new, |index| format!(", registration = {}", index + 1));
+        let name = format!("{{ ky = {ky}, ru = {ru} }}");
+        let _ = writeln!(text, "  {{ position = {position}, name = {name}, sex = \"{sex}\"{registration} }},");
     }
     let _ = writeln!(text, "]\n");
 }
@@ -101,26 +125,78 @@ pub(super) fn constituency(text: &mut String, number: u32, known: &Constituency,
 struct Group {
     kind: u8,
     constituency: u32,
-    units: usize,
+    territory: Option<u32>,
+    units: Units,
     voting: Voting,
     title: String,
 }
 
-/// Writes the stations, grouping those that differ only by number. Their constituencies must already be renumbered.
-pub(super) fn stations(text: &mut String, stations: &[Station], clock: &Clock) -> Result<(), SecondRoundError> {
+/// A station's rooms and mobile boxes, and which of them have scanners.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Units {
+    rooms: usize,
+    boxes: usize,
+    /// Whether the rooms and the boxes have scanners, or `None` before rules version 4.
+    scanners: Option<(bool, bool)>,
+}
+
+impl Units {
+    /// Splits a station's units into rooms and boxes. The ledger does not tell them apart, so under version 4 the boxes
+    /// begin where the presence of scanners changes.
+    fn of_station(station: &Station, definition: &Definition, has_rules_4: bool) -> Result<Self, SecondRoundError> {
+        let count = station.units.len();
+        if count > 2 * HALL_UNITS_MAX || !station.units.iter().copied().eq(1..=count as u32) {
+            return Err(SecondRoundError::Unwritable("the units of a station are not numbered from 1 without gaps"));
+        }
+        let has_scanner = |unit: &u32| definition.has_scanner(UnitId { station: station.number, unit: *unit });
+        let rooms_scan = has_scanner(&1);
+        let rooms =
+            station.units.iter().take(HALL_UNITS_MAX).take_while(|unit| has_scanner(unit) == rooms_scan).count();
+        let boxes = &station.units[rooms..];
+        let boxes_scan = boxes.iter().any(has_scanner);
+        if boxes.iter().any(|unit| has_scanner(unit) != boxes_scan) {
+            return Err(SecondRoundError::Unwritable("only some mobile boxes of a station have scanners"));
+        }
+        Ok(Self { rooms, boxes: boxes.len(), scanners: has_rules_4.then_some((rooms_scan, boxes_scan)) })
+    }
+
+    fn write(&self, text: &mut String) {
+        let _ = writeln!(text, "units = {}", self.rooms);
+        if self.boxes > 0 {
+            let _ = writeln!(text, "mobile_units = {}", self.boxes);
+        }
+        let Some((rooms_scan, boxes_scan)) = self.scanners else { return };
+        if !rooms_scan {
+            text.push_str("scanner = false\n");
+        }
+        if boxes_scan {
+            text.push_str("mobile_scanner = true\n");
+        }
+    }
+}
+
+/// Writes the stations, grouping those that differ only by number. Their constituencies and `territories` must already
+/// be renumbered. `definition` is that of the first round.
+pub(super) fn stations(
+    text: &mut String,
+    stations: &[Station],
+    territories: &[Territory],
+    definition: &Definition,
+    has_rules_4: bool,
+    clock: &Clock,
+) -> Result<(), SecondRoundError> {
     let mut groups: BTreeMap<Group, Vec<u32>> = BTreeMap::new();
     for station in stations {
         let number = station.number;
         let voting = clock.voting(station).ok_or(SecondRoundError::Hours { station: number })?;
-        let units = station.units.len();
-        if units > 2 * HALL_UNITS_MAX || !station.units.iter().copied().eq(1..=units as u32) {
-            return Err(SecondRoundError::Unwritable("the units of a station are not numbered from 1 without gaps"));
-        }
+        let units = Units::of_station(station, definition, has_rules_4)?;
+        let territory = territories.iter().find(|territory| territory.stations.binary_search(&number).is_ok());
+        let territory = territory.map(|territory| territory.number);
         let title = station.title.replace(&number.to_string(), "{number}");
         let (kind, constituency) = (station.station_kind, station.constituency);
-        groups.entry(Group { kind, constituency, units, voting, title }).or_default().push(number);
+        groups.entry(Group { kind, constituency, territory, units, voting, title }).or_default().push(number);
     }
-    for (Group { kind, constituency, units, voting, title }, numbers) in groups {
+    for (Group { kind, constituency, territory, units, voting, title }, numbers) in groups {
         let alone = !title.contains("{number}");
         for numbers in numbers.chunks(if alone { 1 } else { usize::MAX }) {
             let _ = writeln!(text, "[[stations]]\nnumbers = \"{}\"", ranges(numbers));
@@ -133,10 +209,10 @@ pub(super) fn stations(text: &mut String, stations: &[Station], clock: &Clock) -
                 let _ = writeln!(text, "constituency = {constituency}");
             }
             let _ = writeln!(text, "title = {}", quoted(&title));
-            let _ = writeln!(text, "units = {}", units.min(HALL_UNITS_MAX));
-            if units > HALL_UNITS_MAX {
-                let _ = writeln!(text, "mobile_units = {}", units - HALL_UNITS_MAX);
+            if let Some(territory) = territory {
+                let _ = writeln!(text, "territory = {territory}");
             }
+            units.write(text);
             if voting != clock.home {
                 let (opens, closes) = (time_of_day(voting.opens), time_of_day(voting.closes));
                 let _ = writeln!(

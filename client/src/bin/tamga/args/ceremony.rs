@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use tamga_client::author::NEW_ELECTIONS_RULES;
 use tamga_ledger::ids::ElectionId;
 
 use super::PassphraseArguments;
@@ -88,9 +87,9 @@ pub(crate) struct CeremonyDraft {
     /// What the definition does not say: `quorum`, `cluster_epoch`. Without --election it has to say everything (docs/CEREMONY.md).
     #[arg(long, value_name = "TOML")]
     pub(crate) plan: Option<PathBuf>,
-    /// The version of the rules under which the ledger will judge, for ever (docs/RULES.md).
-    #[arg(long, value_name = "VERSION", default_value_t = NEW_ELECTIONS_RULES)]
-    pub(crate) rules: u32,
+    /// The rules version, which can never change (docs/RULES.md). Default: the version in the definition, or else 3.
+    #[arg(long, value_name = "VERSION")]
+    pub(crate) rules: Option<u32>,
 }
 
 #[derive(Debug, Args)]

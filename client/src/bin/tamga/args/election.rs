@@ -35,6 +35,40 @@ pub(crate) enum ElectionCommand {
     /// Write the definition of a second round from the ledger of the first: the two candidates of each constituency in which nobody
     /// had a majority, its stations, units, forms and hours on another day, and the keys that are to be registered again.
     SecondRound(SecondRoundArguments),
+    /// Before you sign a second round, compare its candidates and carried keys with your own audit of the first round.
+    /// Exit codes: 0 they agree, 1 they differ, 2 could not check.
+    VerifySecondRound(VerifySecondRound),
+    /// Audit both rounds and list the keys that are revoked in the first but valid in the second. Exit codes: 0 none,
+    /// 1 some, 2 could not check.
+    Revocations(BothRounds),
+    /// Revoke in the second round every key that the first round has revoked. Any one organisation can do this.
+    CopyRevocations(CopyRevocations),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct VerifySecondRound {
+    #[command(flatten)]
+    pub(crate) place: Place,
+    /// The definition of the second round: its folder or its main file.
+    #[arg(value_name = "DIR|FILE")]
+    pub(crate) definition: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct BothRounds {
+    #[command(flatten)]
+    pub(crate) place: Place,
+    /// The address, folder or pinned name of the first round. Its digest is taken from the second round.
+    #[arg(value_name = "FIRST-ROUND")]
+    pub(crate) first_round: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CopyRevocations {
+    #[command(flatten)]
+    pub(crate) rounds: BothRounds,
+    #[command(flatten)]
+    pub(crate) submit: SubmitAll,
 }
 
 #[derive(Debug, Args)]

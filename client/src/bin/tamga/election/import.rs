@@ -12,8 +12,9 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::document::{DOCUMENT_BYTES_MAX, Problems};
 use tamga_client::election::import::{
-    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportError, RowFault, RowFaults, STATIONS_FILE, StationList,
-    includes, known_constituencies, read_candidates, read_stations, with_list,
+    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportError, ImportTarget, RowFault, RowFaults, STATIONS_FILE,
+    StationList, TERRITORIES_FILE, TerritoryImport, includes, known_constituencies, read_candidates_for,
+    read_stations_for, with_list,
 };
 use tamga_client::evidence::Language;
 use tamga_client::streams::FileReader;
@@ -42,6 +43,8 @@ struct Taken {
     candidates: Option<ImportedList<Ballots>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     stations: Option<ImportedList<StationList>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    territories: Option<TerritoryImport>,
     #[serde(flatten)]
     problems: Problems,
 }
@@ -69,24 +72,36 @@ pub(super) fn run(arguments: &ElectionImport, disk: &Arc<dyn Disk>, output: &Out
         files.insert(name, text);
     }
     let before = files.clone();
-    let mut taken = Taken { files: Vec::new(), candidates: None, stations: None, problems: Problems::default() };
-    let mut put =
-        |list, file, text| with_list(&mut files, &main, (list, file, text)).map_err(|error| unfit(&path, error));
+    let mut taken =
+        Taken { files: Vec::new(), candidates: None, stations: None, territories: None, problems: Problems::default() };
+    let put = |files: &mut DefinitionFiles, list, file, text| {
+        with_list(files, &main, (list, file, text)).map_err(|error| unfit(&path, error))
+    };
     let open = |table: &Path| {
         let file = FileReader::open(&**disk, table).map_err(|error| unread(table, error))?;
         Table::open(file, &format).map_err(|error| unfit(table, error))
     };
     if let Some(table) = &arguments.candidates {
         let known = known_constituencies(&before);
-        let made = read_candidates(open(table)?, &known, arguments.seats, &arguments.ignore_column);
+        let made = read_candidates_for(
+            open(table)?,
+            &known,
+            arguments.seats,
+            &arguments.ignore_column,
+            &ImportTarget::from_files(&files),
+        );
         let (list, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
-        put("constituency", CONSTITUENCIES_FILE, list.file.clone())?;
+        put(&mut files, "constituency", CONSTITUENCIES_FILE, list.file.clone())?;
         taken.candidates = Some(ImportedList { list, omitted: omitted.into() });
     }
     if let Some(table) = &arguments.stations {
-        let made = read_stations(open(table)?, &arguments.ignore_column);
-        let (list, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
-        put("stations", STATIONS_FILE, list.file.clone())?;
+        let made = read_stations_for(open(table)?, &arguments.ignore_column, &ImportTarget::from_files(&files));
+        let (list, territories, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
+        put(&mut files, "stations", STATIONS_FILE, list.file.clone())?;
+        if let Some(territories) = &territories {
+            put(&mut files, "territory", TERRITORIES_FILE, territories.file.clone())?;
+        }
+        taken.territories = territories;
         taken.stations = Some(ImportedList { list, omitted: omitted.into() });
     }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
@@ -140,16 +155,28 @@ impl Taken {
                 ..
             } = list;
             let (first, last) = first_and_last.clone().unwrap_or_default();
-            text += &say!(
-                language,
-                "{constituencies} constituencies, {candidates} candidates on the ballots, {not_on_ballot} names on none; \
-                 from {first} to {last}\n",
-                constituencies,
-                candidates,
-                not_on_ballot,
-                first,
-                last
-            );
+            text += &if *constituencies == 1 {
+                say!(
+                    language,
+                    "Candidates on the ballot: {candidates}, from {first} to {last}; not on the ballot: \
+                     {not_on_ballot}\n",
+                    candidates,
+                    first,
+                    last,
+                    not_on_ballot
+                )
+            } else {
+                say!(
+                    language,
+                    "{constituencies} constituencies, {candidates} candidates on the ballots, {not_on_ballot} names \
+                     on none; from {first} to {last}\n",
+                    constituencies,
+                    candidates,
+                    not_on_ballot,
+                    first,
+                    last
+                )
+            };
             if *one_language > 0 {
                 text += &say!(
                     language,
@@ -168,6 +195,19 @@ impl Taken {
             text += &omitted.text(language);
             text += &left_out(totals, language);
             text += &taken_from_above(from_above, language);
+        }
+        match &self.territories {
+            Some(TerritoryImport { regions: 0, .. }) => {
+                text += language.say("The table names no territories, so those of the definition were removed.\n");
+            }
+            Some(TerritoryImport { regions, districts, .. }) => {
+                let _ = writeln!(
+                    text,
+                    "{}",
+                    say!(language, "Regions: {regions}; districts: {districts}", regions, districts)
+                );
+            }
+            None => {}
         }
         if self.files.is_empty() {
             text += language.say("the definition said the same already\n");

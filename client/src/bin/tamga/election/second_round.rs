@@ -45,11 +45,11 @@ pub(super) fn run(arguments: &SecondRoundArguments, disk: &Arc<dyn Disk>, output
     for file in &made.files {
         write(disk, &arguments.out.join(&file.name), &file.bytes)?;
     }
-    output.print(NAME, "written", &made, || text(&made, arguments, language));
+    output.print(NAME, "written", &made, || text(&made, arguments, election.rules_version, language));
     Ok(())
 }
 
-fn text(made: &SecondRound, arguments: &SecondRoundArguments, language: Language) -> String {
+fn text(made: &SecondRound, arguments: &SecondRoundArguments, rules_version: u32, language: Language) -> String {
     let SecondRound { stations, voters, keys, .. } = made;
     let (out, candidates) = (arguments.out.display(), made.candidates.join(", "));
     let mut text = say!(
@@ -72,6 +72,16 @@ fn text(made: &SecondRound, arguments: &SecondRoundArguments, language: Language
          import voters.csv --genesis NEW-ID --registry-key registry.hex --commission-key commission.hex --definition \
          {out}/{MAIN_FILE} --out roll.tamga"
     );
+    if rules_version >= 4 {
+        return text
+            + &say!(
+                language,
+                "\n\nKeys carried over: {keys}. Before signing, each founder runs:\n  tamga election \
+                 verify-second-round FIRST-ROUND {out}",
+                keys,
+                out
+            );
+    }
     text += &say!(language, "\n  {out}/keys.csv: the holders of {keys} keys ask for registration again", out, keys);
     text
 }

@@ -4,8 +4,9 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_client::document::Problem;
-use tamga_client::election::{ElectionPlan, Follows, NotOnBallot, Rules, Voting};
+use tamga_client::election::{ElectionPlan, Follows, NotOnBallot, Rules, Voting, describe_choices, describe_extras};
 use tamga_client::evidence::Language;
+use tamga_ledger::definition::{Definition, LegalChoices, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
 use tamga_platform::calendar::iso_utc;
@@ -16,7 +17,10 @@ const BISHKEK_MINUTES: i64 = 6 * 60;
 
 /// Summary statistics of a definition.
 #[derive(Serialize)]
-pub(super) struct Summary {
+pub(super) struct Summary<'a> {
+    #[serde(skip)]
+    definition: &'a Definition,
+    rules_version: u32,
     rehearsal: bool,
     title: Title,
     origin: String,
@@ -38,18 +42,36 @@ pub(super) struct Summary {
     /// The first round, where this is a second one.
     #[serde(skip_serializing_if = "Option::is_none")]
     follows: Option<Follows>,
+    regions: usize,
+    districts: usize,
+    units_without_scanner: usize,
+    /// The number of keys that a second round takes over from the first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    carried_keys: Option<usize>,
+    /// The legal choices, under rules version 4.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    law: Option<&'a LegalChoices>,
     /// Warnings about things that are valid but probably unintended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notices: Vec<Problem>,
 }
 
-impl Summary {
-    pub(super) fn of(plan: &ElectionPlan) -> Self {
+impl<'a> Summary<'a> {
+    pub(super) fn of(plan: &'a ElectionPlan) -> Self {
         let election = plan.file();
         let definition = &election.definition;
         let of_kind = |kind: u8| definition.stations.iter().filter(|station| station.station_kind == kind).count();
         let candidates = || definition.constituencies.iter().flat_map(|one| &one.candidates);
+        let whole = plan.definition();
+        let regions = whole.territories().iter().filter(|territory| territory.is_region()).count();
         Self {
+            definition: whole,
+            rules_version: plan.rules_version(),
+            regions,
+            districts: whole.territories().len() - regions,
+            units_without_scanner: whole.units_without_scanner().len(),
+            carried_keys: whole.carried_keys().map(|carried| carried.keys.len()),
+            law: whole.has_choices().then(|| whole.choices()),
             rehearsal: election.rehearsal,
             title: election.title.clone(),
             origin: election.origin_prefix.clone(),
@@ -77,16 +99,24 @@ impl Summary {
         let Self { title, origin, constituencies, seats, candidates, women, stations, .. } = self;
         let Self { stations_ordinary: ordinary, stations_remote: remote, stations_abroad: abroad, .. } = self;
         let Self { units, mobile_units: mobile, forms, parts, .. } = self;
+        let ballots = if self.law.is_some() && *seats == 1 {
+            say!(language, "one winner; candidates: {candidates} (women: {women})", candidates, women)
+        } else {
+            say!(
+                language,
+                "{constituencies} constituencies, {seats} seats, {candidates} candidates ({women} women)",
+                constituencies,
+                seats,
+                candidates,
+                women
+            )
+        };
         let numbers = say!(
             language,
-            "  origin {origin}\n  {constituencies} constituencies, {seats} seats, {candidates} candidates ({women} \
-             women)\n  {stations} stations: {ordinary} ordinary, {remote} remote, {abroad} abroad; {units} units, \
-             {mobile} of them mobile\n  {forms} forms; {parts} definition records",
+            "  origin {origin}\n  {ballots}\n  {stations} stations: {ordinary} ordinary, {remote} remote, {abroad} \
+             abroad; {units} units, {mobile} of them mobile\n  {forms} forms; {parts} definition records",
             origin,
-            constituencies,
-            seats,
-            candidates,
-            women,
+            ballots,
             stations,
             ordinary,
             remote,
@@ -97,12 +127,20 @@ impl Summary {
             parts
         );
         let mut text = format!("{standing}\n{}\n{}\n{}\n{numbers}", title.ky, title.ru, title.en);
-        if self.majority {
+        if self.law.is_some() {
+            text += &say!(language, "\n  rules version {version}", version = self.rules_version);
+        } else if self.majority {
             text += language.say("\n  a seat needs more than half of the votes of all who take part");
         }
         if let Some(Follows { election, .. }) = &self.follows {
             let what = language.say("a second round; the first one is");
             let _ = write!(text, "\n  {what} {election}");
+        }
+        for line in describe_extras(self.definition, language) {
+            let _ = write!(text, "\n  {line}");
+        }
+        for line in describe_choices(self.definition, language) {
+            let _ = write!(text, "\n{line}");
         }
         for notice in &self.notices {
             let _ = write!(text, "\n{}: {}", language.say("notice"), language.fault(&notice.to_string()));
@@ -115,7 +153,7 @@ impl Summary {
 #[derive(Serialize)]
 pub(super) struct Shown<'a> {
     #[serde(flatten)]
-    summary: Summary,
+    summary: Summary<'a>,
     decree: &'a Decree,
     embargo_ms: u64,
     official_hours: &'a [OfficialHour],
@@ -128,6 +166,8 @@ pub(super) struct Shown<'a> {
     constituency_list: &'a [tamga_ledger::kinds::Constituency],
     not_on_ballot: &'a [NotOnBallot],
     form_list: Vec<FormShown<'a>>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    territory_list: &'a [Territory],
 }
 
 #[derive(Serialize)]
@@ -169,6 +209,7 @@ impl<'a> Shown<'a> {
             constituency_list: &election.definition.constituencies,
             not_on_ballot: &election.not_on_ballot,
             form_list: forms.collect(),
+            territory_list: plan.definition().territories(),
         }
     }
 
@@ -238,6 +279,7 @@ impl<'a> Shown<'a> {
                 let _ = writeln!(text, "    –    {} ({})", other.name_ru, other.status);
             }
         }
+        text += &list_territories(self.summary.definition, language);
         for FormShown { code, version, source, lines, relations } in &self.form_list {
             let _ = writeln!(
                 text,
@@ -251,6 +293,26 @@ impl<'a> Shown<'a> {
         }
         text
     }
+}
+
+/// Lists the regions, each followed by its districts, with their numbers of stations.
+fn list_territories(definition: &Definition, language: Language) -> String {
+    let line = |territory: &Territory, indent: &str| {
+        let Title { ky, ru, en } = &territory.title;
+        let title = in_all([language.of(ky, ru, en), ky, ru, en]);
+        let stations = definition.stations_in(territory.number).len();
+        format!(
+            "{indent}{:>3}  {}\n",
+            territory.number,
+            say!(language, "{title} (stations: {stations})", title, stations)
+        )
+    };
+    let mut text = String::new();
+    for region in definition.territories().iter().filter(|territory| territory.is_region()) {
+        text += &line(region, "\n  ");
+        text.extend(definition.districts_of(region.number).map(|district| line(district, "      ")));
+    }
+    text
 }
 
 fn name(candidate: &Candidate, language: Language) -> String {

@@ -1,0 +1,176 @@
+//! Commands that compare the two rounds of an election: `verify-second-round`, `revocations` and `copy-revocations`.
+
+use super::{NAME, read_plan};
+use crate::args::{BothRounds, CopyRevocations, ElectionPlace, Going, VerifySecondRound};
+use crate::failure::{Done, Failure, failed, said};
+use crate::memory::go_on_to;
+use crate::output::{Output, open_source, scratch};
+use crate::report::{audited, refused};
+use crate::submit::submit_all;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tamga_client::author::Scribe;
+use tamga_client::election::discrepancies;
+use tamga_client::verify::{Opened, prove};
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::{CarriedRevocation, KeyRevocation};
+use tamga_ledger::record::Scope;
+use tamga_ledger::submission::record_of;
+use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+/// The maximum number of discrepancies printed as text. JSON output has all of them.
+const SHOWN_MAX: usize = 20;
+
+#[derive(Serialize)]
+struct Comparison {
+    /// The size of the first round's checkpoint that the definition names.
+    size: u64,
+    carried_keys: usize,
+    discrepancies: Vec<String>,
+    /// Carried keys that the first round has revoked since that checkpoint.
+    revoked_since: Vec<KeyId>,
+}
+
+/// Audits the first round and compares a second round's definition with it.
+pub(super) fn verify(arguments: &VerifySecondRound, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    let plan = read_plan(NAME, &ElectionPlace { definition: arguments.definition.clone() }, &**disk, output)?;
+    let size = plan.follows().ok_or_else(|| said!("this definition is not a second round: it has no [follows]"))?.size;
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
+    let language = output.language();
+    let earlier = Some(TreeSize::new(size).map_err(failed)?).filter(|size| *size < opened.size());
+    let (audit, checkpoint) = go_on_to(&opened, &Going::default(), earlier, output)?;
+    if !audit.report.ok {
+        return Err(refused(NAME, checkpoint, audit.report, language, output));
+    }
+    if audit.state.size().get() < size {
+        return Err(said!("this source has not reached size {size} of the first round: try another node", size));
+    }
+    let carried = plan.definition().carried_keys().map_or(&[][..], |carried| &carried.keys);
+    let is_revoked = |id: &KeyId| audit.state.key(id).is_some_and(|key| key.revoked.is_some_and(|leaf| leaf >= size));
+    let found = discrepancies(&plan, audit.earlier.as_ref().unwrap_or(&audit.state));
+    let content = Comparison {
+        size,
+        carried_keys: carried.len(),
+        discrepancies: found.iter().map(ToString::to_string).collect(),
+        revoked_since: carried.iter().map(|key| key.key.id()).filter(is_revoked).collect(),
+    };
+    if !found.is_empty() {
+        return Err(output.refutation(NAME, &content, || {
+            let lines: Vec<String> =
+                content.discrepancies.iter().take(SHOWN_MAX).map(|one| language.fault(one)).collect();
+            say!(
+                language,
+                "{lines}\nDO NOT SIGN. Discrepancies: {total}",
+                lines = lines.join("\n"),
+                total = found.len()
+            )
+        }));
+    }
+    output.answer(NAME, &content, || {
+        let keys = carried.len();
+        let mut text =
+            say!(language, "The definition agrees with your audit of the first round. Keys carried over: {keys}", keys);
+        if !content.revoked_since.is_empty() {
+            text += &say!(
+                language,
+                "\nCarried keys revoked since then: {keys}. After the founding, run tamga election copy-revocations",
+                keys = content.revoked_since.len()
+            );
+        }
+        text
+    });
+    Ok(())
+}
+
+/// A key that is revoked in the first round but not in the second.
+#[derive(Serialize)]
+struct UncopiedRevocation {
+    key: KeyId,
+    /// The leaf of the revocation in the first round.
+    leaf: u64,
+}
+
+/// Audits both rounds, then calls `then` with the first round, the second round and the uncopied revocations.
+fn with_uncopied(
+    arguments: &BothRounds,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+    then: impl FnOnce(&Opened<'_>, &Opened<'_>, Vec<UncopiedRevocation>) -> Done,
+) -> Done {
+    let second_source = open_source(&arguments.place.source, disk)?;
+    let second = Opened::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
+    let (_, second_state) = audited(NAME, &second, output.language(), output)?;
+    let carried = second_state.definition().carried_keys();
+    let carried = carried.ok_or_else(|| said!("this election carries no keys over: name the second round first"))?;
+    let first_source = open_source(&arguments.first_round, disk)?;
+    let first = Opened::open(&*first_source, &carried.election)?.with_scratch(scratch(disk));
+    let (_, first_state) = audited(NAME, &first, output.language(), output)?;
+    let uncopied = second_state.uncopied_revocations(&first_state);
+    then(&first, &second, uncopied.into_iter().map(|(key, leaf)| UncopiedRevocation { key, leaf }).collect())
+}
+
+/// Lists the revocations of the first round that the second round lacks.
+pub(super) fn list_revocations(arguments: &BothRounds, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    with_uncopied(arguments, disk, output, |_, _, uncopied| report(&uncopied, output))
+}
+
+fn report(uncopied: &[UncopiedRevocation], output: &Output) -> Done {
+    #[derive(Serialize)]
+    struct Report<'a> {
+        uncopied: &'a [UncopiedRevocation],
+    }
+    let language = output.language();
+    let content = Report { uncopied };
+    if uncopied.is_empty() {
+        output.answer(NAME, &content, || {
+            language.say("No key revoked in the first round is valid in the second.").to_owned()
+        });
+        return Ok(());
+    }
+    Err(output.refutation(NAME, &content, || {
+        let line = |UncopiedRevocation { key, leaf }: &UncopiedRevocation| {
+            say!(
+                language,
+                "Key {key} was revoked at leaf {leaf} of the first round but is valid in the second.\n",
+                key,
+                leaf
+            )
+        };
+        uncopied.iter().map(line).collect::<String>()
+            + language.say("Any organisation can fix this with tamga election copy-revocations.")
+    }))
+}
+
+/// Submits a copy of each revocation that the second round lacks.
+pub(super) fn copy_revocations(arguments: &CopyRevocations, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+    with_uncopied(&arguments.rounds, disk, output, |first, second, uncopied| {
+        if uncopied.is_empty() {
+            return report(&uncopied, output);
+        }
+        let mut by_leaf: BTreeMap<u64, Vec<KeyId>> = BTreeMap::new();
+        uncopied.iter().for_each(|one| by_leaf.entry(one.leaf).or_default().push(one.key));
+        let copies = by_leaf.into_iter().map(|(leaf, keys)| copy_of(first, leaf, keys));
+        let copies = copies.collect::<Result<Vec<_>, _>>()?;
+        let draft = |scribe: &Scribe, organisation: PublicKey| {
+            copies.iter().map(|copy| scribe.draft(Scope::Election, &[organisation], copy)).collect()
+        };
+        submit_all(NAME, second, &arguments.submit, draft, disk, output)
+    })
+}
+
+/// Builds the record that repeats the first round's revocation at `leaf` for these keys, which must be ascending.
+fn copy_of(first: &Opened<'_>, leaf: u64, keys: Vec<KeyId>) -> Result<CarriedRevocation, Failure> {
+    let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(failed)?)?;
+    let body = record_of(verified.entry()).map(|record| record.body).unwrap_or_default();
+    let reason = KeyRevocation::from_any_version(&body).map_err(failed)?.reason;
+    Ok(CarriedRevocation {
+        revocation: KeyRevocation { keys, reason },
+        genesis: first.genesis.clone(),
+        history: first.history.to_bytes(),
+        receipt: receipt.to_bytes(),
+    })
+}

@@ -1,0 +1,58 @@
+//! The facts about a definition that decide how a table is imported into it.
+
+use super::folder::{DefinitionFiles, known_constituencies};
+use super::{CONSTITUENCY_NAMES, ImportError};
+use std::io::Read;
+use tamga_ledger::definition::Territory;
+use tamga_ledger::kinds::Title;
+use tamga_tables::read::{Table, places_of};
+
+/// The definition that a table is imported into. The default has several constituencies and rules version 3.
+#[derive(Debug, Clone, Default)]
+pub struct ImportTarget {
+    pub(super) has_rules_4: bool,
+    pub(super) has_one_constituency: bool,
+    /// The territories that it already has. An import keeps their translations and tiles.
+    pub(super) territories: Vec<Territory>,
+}
+
+impl ImportTarget {
+    /// Reads these facts from a definition's files. Unreadable entries are skipped.
+    #[must_use]
+    pub fn from_files(files: &DefinitionFiles) -> Self {
+        let tables: Vec<toml::Table> = files.values().filter_map(|text| text.parse().ok()).collect();
+        let version = tables.iter().find_map(|table| table.get("rules")?.get("version")?.as_integer());
+        let territories = tables.iter().filter_map(|table| table.get("territory")?.as_array()).flatten();
+        Self {
+            has_rules_4: version.is_some_and(|version| version >= 4),
+            has_one_constituency: known_constituencies(files).into_keys().eq([1]),
+            territories: territories.filter_map(read_territory).collect(),
+        }
+    }
+
+    /// Returns whether all rows of this table belong to constituency 1, because the definition has no other and the
+    /// table has no column for it.
+    pub(super) fn implies_constituency(&self, table: &mut Table<impl Read>) -> Result<bool, ImportError> {
+        const HEADING_ROWS_MAX: usize = 50;
+        if !self.has_one_constituency {
+            return Ok(false);
+        }
+        let mut has_column = false;
+        let mut rows = 0;
+        table.look(|row| {
+            let cells: Vec<String> = (0..row.width()).map(|place| row.text(place).to_string()).collect();
+            has_column = !places_of(&cells, CONSTITUENCY_NAMES).is_empty();
+            rows += 1;
+            !has_column && rows < HEADING_ROWS_MAX
+        })?;
+        Ok(!has_column)
+    }
+}
+
+fn read_territory(entry: &toml::Value) -> Option<Territory> {
+    let number = |key: &str| u32::try_from(entry.get(key)?.as_integer()?).ok();
+    let title: Title = entry.get("title")?.clone().try_into().ok()?;
+    let mut territory = Territory::new(number("number")?, number("region").unwrap_or(0), title, Vec::new());
+    territory.tile = entry.get("tile").and_then(|tile| tile.clone().try_into().ok()).unwrap_or_default();
+    Some(territory)
+}

@@ -1,0 +1,197 @@
+//! Describes a definition's legal choices, territories, scanners and carried keys in plain language.
+
+use super::law_values::format_fraction;
+use crate::author::time_in_words;
+use tamga_ledger::definition::{
+    AgainstAllOption, AgainstAllRule, Base, Choice, Confirmation, Definition, EmbargoRule, LegalChoices, OneSexRule,
+    StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
+};
+use tamga_verify::evidence::Language;
+use tamga_words::say;
+
+/// Returns one line for each legal choice that applies, with its article and whether it is confirmed, followed by the
+/// limits. Returns nothing for a definition without legal choices.
+#[must_use]
+pub fn describe_choices(definition: &Definition, language: Language) -> Vec<String> {
+    if !definition.has_choices() {
+        return Vec::new();
+    }
+    let choices = definition.choices();
+    let mut lines = vec![language.say("Legal choices:").to_owned()];
+    for choice in Choice::ALL {
+        let Some(rule) = describe_rule(definition, choice, language) else { continue };
+        lines.push(format!("  {rule} [{}]", describe_basis(choices, choice, language)));
+    }
+    let tolerance = choices.wrong_ballots_max;
+    if definition.constituencies().len() > 1 {
+        lines.push(say!(
+            language,
+            "  Wrongly issued ballots tolerated per unit and constituency: {tolerance}",
+            tolerance
+        ));
+    }
+    let grace = describe_duration(choices.closing_grace_ms, language);
+    lines.push(say!(language, "  Time after closing before a quorum can act without the commission: {grace}", grace));
+    lines
+}
+
+/// Returns a line each for the territories, the units without a scanner and the carried keys, if there are any.
+#[must_use]
+pub fn describe_extras(definition: &Definition, language: Language) -> Vec<String> {
+    let mut lines = Vec::new();
+    let regions = definition.territories().iter().filter(|territory| territory.is_region()).count();
+    if regions > 0 {
+        let districts = definition.territories().len() - regions;
+        lines.push(say!(language, "Regions: {regions}; districts: {districts}", regions, districts));
+    }
+    let units = definition.units_without_scanner().len();
+    if units > 0 {
+        lines.push(say!(language, "Units without a scanner: {units}", units));
+    }
+    if let Some(carried) = definition.carried_keys() {
+        lines.push(say!(
+            language,
+            "Keys carried over from election {election} at size {size}: {keys}; revoked there: {revoked}",
+            election = carried.election,
+            size = carried.size,
+            keys = carried.keys.len(),
+            revoked = carried.revoked.len()
+        ));
+    }
+    lines
+}
+
+fn describe_basis(choices: &LegalChoices, choice: Choice, language: Language) -> String {
+    let source = choices.source(choice);
+    let status = match source.map(|source| source.confirmation).unwrap_or_default() {
+        Confirmation::Confirmed => language.say("confirmed by a lawyer"),
+        Confirmation::Unconfirmed => language.say("not confirmed"),
+    };
+    match source.map(|source| &source.article).filter(|article| !article.is_empty()) {
+        Some(article) => say!(language, "article {article}, {status}", article, status),
+        None => status.to_owned(),
+    }
+}
+
+/// Returns what a choice means for this election, or `None` if it cannot matter here.
+fn describe_rule(definition: &Definition, choice: Choice, language: Language) -> Option<String> {
+    let choices = definition.choices();
+    let limits_sexes = definition.seat_rule().is_some_and(|rule| rule.same_sex_max > 0);
+    let base = |base: &Base| describe_base(base, language);
+    Some(match choice {
+        Choice::MajorityBase if definition.needs_majority() => {
+            say!(language, "A winner needs more than half of: {base}", base = base(&choices.majority_base))
+        }
+        Choice::ShareBase => say!(language, "Shares are computed from: {base}", base = base(&choices.share_base)),
+        Choice::TurnoutBase => say!(language, "Turnout counts: {base}", base = base(&choices.turnout_base)),
+        Choice::CancelledVotes => describe_cancelled_limit(choices, language),
+        Choice::SecondRound if definition.needs_majority() || definition.is_second_round() => {
+            describe_second_round(choices, language)
+        }
+        Choice::Deadlines => describe_deadlines(definition, language),
+        Choice::OneSex if !limits_sexes => return None,
+        _ => describe_value(choices, choice, language)?.to_owned(),
+    })
+}
+
+/// Describes a choice among fixed values. Returns `None` for the other choices.
+const fn describe_value(choices: &LegalChoices, choice: Choice, language: Language) -> Option<&'static str> {
+    Some(match choice {
+        Choice::Visitors => match choices.visitors {
+            Visitors::Nobody => language.say("Ordinary stations admit only the voters on their own roll"),
+            Visitors::OtherConstituencies => {
+                language.say("Ordinary stations also admit voters of other constituencies")
+            }
+            Visitors::Everybody => language.say("Every voter may vote at any station"),
+        },
+        Choice::VisitorCounts => match choices.visitor_counts {
+            VisitorCounts::Hidden => language.say("A station shows counts only for its own constituency"),
+            VisitorCounts::Joined => language.say("Every station shows the counts of all its ballots, also abroad"),
+        },
+        Choice::Embargo => match choices.embargo {
+            EmbargoRule::LastStation => language.say("All counts wait until the embargo ends"),
+            EmbargoRule::OwnStation => language.say("Each station shows its counts as soon as it has closed"),
+        },
+        Choice::AgainstAll => match choices.against_all {
+            AgainstAllRule::Ignored => language.say("Votes against all cannot make the election fail"),
+            AgainstAllRule::FailsIfAhead => language.say("The election fails if “against all” has the most votes"),
+        },
+        Choice::Ties => match choices.ties {
+            TieRule::Lot => language.say("A tie is decided by lot"),
+            TieRule::EarlierRegistration => language.say("A tie goes to the candidate who was registered first"),
+        },
+        Choice::OneSex => match choices.one_sex {
+            OneSexRule::Votes => language.say("A constituency votes even if all its candidates have the same sex"),
+            OneSexRule::DoesNotVote => {
+                language.say("A constituency does not vote if all its candidates have the same sex")
+            }
+        },
+        _ => return None,
+    })
+}
+
+fn describe_base(base: &Base, language: Language) -> String {
+    match base {
+        Base::ValidBallots => language.say_as("base", "valid ballots").to_owned(),
+        Base::AllBallots => language.say_as("base", "all ballots, including invalid ones").to_owned(),
+        Base::Line(code) => say!(language, "line {code} of the protocols", code),
+        Base::Roll => language.say_as("base", "voters on the roll").to_owned(),
+        Base::IdentifiedVoters => language.say_as("base", "identified voters").to_owned(),
+    }
+}
+
+fn describe_cancelled_limit(choices: &LegalChoices, language: Language) -> String {
+    let fraction = format_fraction(choices.cancelled_limit());
+    match choices.cancelled_limit().map(|limit| limit.struck_votes) {
+        None => language.say("Cancelled votes cannot make the election fail").to_owned(),
+        Some(StruckVotes::Ignored) => {
+            say!(language, "The election fails if more than {fraction} of the votes are annulled", fraction)
+        }
+        Some(StruckVotes::Counted) => {
+            say!(language, "The election fails if more than {fraction} of the votes are annulled or struck", fraction)
+        }
+    }
+}
+
+fn describe_second_round(choices: &LegalChoices, language: Language) -> String {
+    let rule = choices.second_round;
+    let winner = match rule.winning_rule {
+        WinningRule::MostVotes => language.say("the most votes win"),
+        WinningRule::Majority => language.say("the winner needs a majority"),
+    };
+    let against_all = match rule.against_all {
+        AgainstAllOption::OnBallot => language.say("“against all” is on the ballot"),
+        AgainstAllOption::NotOnBallot => language.say("“against all” is not on the ballot"),
+    };
+    say!(
+        language,
+        "Candidates in the second round: {count}; {winner}; {against_all}",
+        count = rule.candidates,
+        winner,
+        against_all
+    )
+}
+
+fn describe_deadlines(definition: &Definition, language: Language) -> String {
+    let deadlines = definition.choices().deadlines;
+    let time = |ms: Option<u64>| ms.map_or_else(|| describe_duration(0, language), time_in_words);
+    say!(
+        language,
+        "Deadlines: result {result}; publication after it {publication}; filing a complaint {filing}; \
+         deciding it {decision}",
+        result = time(definition.result_deadline_ms()),
+        publication = describe_duration(deadlines.publication_ms, language),
+        filing = time(definition.filing_deadline_ms()),
+        decision = describe_duration(deadlines.complaint_decision_ms, language)
+    )
+}
+
+fn describe_duration(ms: u64, language: Language) -> String {
+    const HOUR_MS: u64 = 3_600_000;
+    match ms {
+        0 => language.say_as("duration", "none").to_owned(),
+        _ if ms.is_multiple_of(24 * HOUR_MS) => say!(language, "{days} d", days = ms / (24 * HOUR_MS)),
+        _ if ms.is_multiple_of(HOUR_MS) => say!(language, "{hours} h", hours = ms / HOUR_MS),
+        _ => say!(language, "{minutes} min", minutes = ms.div_ceil(60_000)),
+    }
+}

@@ -1,0 +1,75 @@
+//! Compares a second round's definition with a founder's own audit of the first round.
+
+use super::{follows_of, going_on};
+use crate::election::ElectionPlan;
+use std::collections::BTreeMap;
+use tamga_ledger::definition::{CarriedKey, CarriedKeys};
+use tamga_ledger::ids::KeyId;
+use tamga_ledger::kinds::Candidate;
+use tamga_ledger::state::State;
+use tamga_ledger::tally::tally;
+
+/// A way in which a second round's definition contradicts the first round's ledger.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Discrepancy {
+    /// `[follows]` or the list of keys names another checkpoint or result.
+    #[error("the definition names a checkpoint or a result that the first round does not have")]
+    Checkpoint,
+    /// The ballots do not list exactly the candidates who advance.
+    #[error("the candidates are not those who advance from the first round")]
+    Candidates,
+    /// A key is carried over although it was not valid in the first round, or with other permissions.
+    #[error("key {0} is carried over, but the first round had no such valid key with these permissions")]
+    AddedKey(KeyId),
+    /// A valid key of the first round is missing from the list.
+    #[error("key {0} was valid in the first round but is not carried over")]
+    MissingKey(KeyId),
+    /// The list of revoked keys differs from the first round's.
+    #[error("the list of revoked keys differs from that of the first round")]
+    RevokedKeys,
+}
+
+/// Returns everything in which `plan` contradicts `first_round`, the audited state at the size that `[follows]` names.
+#[must_use]
+pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
+    let definition = plan.definition();
+    let carried = definition.carried_keys().map(|stated| (stated, first_round.keys_to_carry(definition)));
+    let is_same_root = carried.as_ref().is_none_or(|(stated, due)| stated.blake3_root == due.blake3_root);
+    if plan.follows() != Some(&follows_of(first_round)) || !is_same_root {
+        return vec![Discrepancy::Checkpoint];
+    }
+    let mut found = Vec::new();
+    let advancing = going_on(first_round.definition(), &tally(first_round)).unwrap_or_default();
+    let due = advancing.iter().map(|(_, candidates)| sorted_names(candidates.iter().copied()));
+    if !due.eq(definition.constituencies().iter().map(|one| sorted_names(one.candidates.iter()))) {
+        found.push(Discrepancy::Candidates);
+    }
+    if let Some((stated, due)) = carried {
+        found.extend(compare_keys(stated, &due));
+    }
+    found
+}
+
+/// Returns the names in a fixed order, because the second round may draw its ballot positions again.
+fn sorted_names<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> Vec<(&'a str, &'a str)> {
+    let mut names: Vec<_> = candidates.map(|one| (one.name_ky.as_str(), one.name_ru.as_str())).collect();
+    names.sort_unstable();
+    names
+}
+
+fn compare_keys(stated: &CarriedKeys, due: &CarriedKeys) -> Vec<Discrepancy> {
+    let mut unmatched: BTreeMap<KeyId, &CarriedKey> = due.keys.iter().map(|key| (key.key.id(), key)).collect();
+    let mut found = Vec::new();
+    for key in &stated.keys {
+        let id = key.key.id();
+        if unmatched.remove(&id) != Some(key) {
+            found.push(Discrepancy::AddedKey(id));
+        }
+    }
+    found.extend(unmatched.into_keys().map(Discrepancy::MissingKey));
+    if stated.revoked != due.revoked {
+        found.push(Discrepancy::RevokedKeys);
+    }
+    found
+}

@@ -1,0 +1,100 @@
+//! Assembles the definition parts of rules version 4, and warns about choices that a commission may not intend.
+
+use super::form::FormFile;
+use super::head::Head;
+use super::lists::Lists;
+use super::sources::Files;
+use crate::document::{Problem, Problems, Where};
+use tamga_ledger::codec;
+use tamga_ledger::definition::{CarriedKeys, ExtraParts, TieRule, Visitors};
+use tamga_ledger::kinds::Form;
+use tamga_ledger::record::Scope;
+
+/// Checks the entries of version 4 and returns their parts, which are empty under version 3.
+pub(super) fn extra_parts(
+    head: &Head,
+    lists: &Lists,
+    forms: &[FormFile],
+    files: &dyn Files,
+    problems: &mut Problems,
+) -> ExtraParts {
+    let mut parts = ExtraParts::default();
+    if !head.has_rules_4() {
+        // The missing version is one mistake, however many keys need it.
+        let law = head.law.at.as_ref().map(|at| ("[law]", at));
+        let keys = head.carried_keys.as_ref().map(|(_, at)| ("keys", at));
+        let entry = lists.extras.first_use.as_ref().map(|used| (used.value, &used.at));
+        if let Some((key, at)) = law.or(keys).or(entry) {
+            problems.add(at.problem(&format!("{key} needs version = 4 in [rules]")));
+        }
+        return parts;
+    }
+    head.law.check(lists.constituencies.len(), head.needs_majority(), forms, problems);
+    let choices = parts.choices.insert(head.law.choices.clone());
+    if choices.ties == TieRule::EarlierRegistration && !lists.lacks_constituencies {
+        choices.registration_order = lists.extras.registration_order(problems);
+    }
+    parts.territories = lists.extras.territories(lists.lacks_stations, problems);
+    parts.without_scanner = lists.extras.without_scanner();
+    if let Some((name, at)) = &head.carried_keys {
+        parts.carried_keys =
+            read_carried_keys(head, lists, name, files).map_err(|what| problems.add(at.problem(&what))).ok();
+    }
+    parts
+}
+
+/// Reads the first round's keys, leaving out those of stations and units that this round no longer has.
+fn read_carried_keys(head: &Head, lists: &Lists, name: &str, files: &dyn Files) -> Result<CarriedKeys, String> {
+    let bytes = files.read(name)?;
+    let mut carried: CarriedKeys = codec::decode(&bytes, bytes.len())
+        .map_err(|_| format!("{name} is damaged: run tamga election second-round again"))?;
+    if head.follows.is_some_and(|follows| (follows.election, follows.size) != (carried.election, carried.size)) {
+        return Err(format!("{name} belongs to another election or checkpoint than the one in [follows]"));
+    }
+    let units_of = |number: u32| {
+        let index = lists.stations.binary_search_by_key(&number, |station| station.value.number).ok()?;
+        Some(&lists.stations[index].value.units)
+    };
+    carried.keys.retain(|key| match key.scope {
+        Scope::Station(station) => units_of(station).is_some(),
+        Scope::Unit(unit) => units_of(unit.station).is_some_and(|units| units.contains(&unit.unit)),
+        Scope::Election | Scope::Constituency(_) => true,
+    });
+    Ok(carried)
+}
+
+/// Returns whether a form was invented for rehearsals. The codes of such forms end in `-rehearsal`.
+pub(crate) fn is_rehearsal_form(form: &Form) -> bool {
+    form.code.ends_with("-rehearsal")
+}
+
+/// Returns warnings about a real election's forms, and about voters and constituencies that could not vote.
+pub(super) fn legal_notices(head: &Head, lists: &Lists, forms: &[FormFile]) -> Vec<Problem> {
+    let mut notices = Vec::new();
+    for (file, (_, at)) in forms.iter().zip(&head.forms) {
+        let code = &file.form.code;
+        if head.rehearsal == Some(false) && is_rehearsal_form(&file.form) {
+            notices.push(at.problem(&format!(
+                "WARNING: form {code} was invented for rehearsals. A real election needs the official protocol form"
+            )));
+        }
+    }
+    let is_national = lists.constituencies.len() == 1 && (head.majority.is_some() || head.follows.is_some());
+    if is_national && head.law.choices.visitors == Visitors::OtherConstituencies {
+        let at: &Where = head.law.at.as_ref().unwrap_or(&head.start);
+        notices.push(at.problem(
+            "with one constituency, ordinary stations will admit only the voters on their own roll. To admit \
+             everybody, set version = 4 in [rules] and visitors = \"everybody\" in [law]",
+        ));
+    }
+    let same_sex_max = head.seat_rule.as_ref().map_or(0, |rule| rule.same_sex_max);
+    for one in lists.constituencies.iter().filter(|one| (1..one.value.seats).contains(&same_sex_max)) {
+        if one.value.candidates.is_sorted_by(|a, b| a.sex == b.sex) {
+            let number = one.value.number;
+            let what =
+                format!("all candidates of constituency {number} have the same sex, so it cannot fill its seats");
+            notices.push(one.at.problem(&what));
+        }
+    }
+    notices
+}

@@ -1,0 +1,298 @@
+//! Election files of rules version 4: legal choices, territories, imports, the founders' text and the second round.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::cards::{Desk, Ran};
+use crate::common::mirror::StoreSource;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use tamga_client::election::{ElectionPlan, Files, Folder, shipped_election};
+use tamga_client::source::download;
+use tamga_ledger::codec;
+use tamga_ledger::definition::*;
+use tamga_ledger::kinds::{HolderClass, KeyRevocation, Kind, RotationReason};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::submission::Submission;
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::OsDisk;
+use tamga_test_election::version_4::{Plan4, protocol_4};
+use tamga_test_election::{self as kit, World};
+
+const SMALL: &str = "example-president-small";
+
+struct MainFile(String);
+
+impl Files for MainFile {
+    fn read(&self, _: &str) -> Result<Vec<u8>, String> {
+        Ok(self.0.clone().into_bytes())
+    }
+}
+
+fn shipped_text(code: &str) -> String {
+    String::from_utf8(shipped_election(code).unwrap().read("election.toml").unwrap()).unwrap()
+}
+
+fn real(text: &str) -> String {
+    let text = text.replace("rehearsal = true", "rehearsal = false").replace("\"rehearsal.", "\"");
+    ["Машыгуу: ", "Учения: ", "Rehearsal: "].iter().fold(text, |text, mark| text.replace(mark, ""))
+}
+
+fn read_folder(desk: &Desk, folder: &str) -> ElectionPlan {
+    let (files, name) = Folder::of(&OsDisk, &desk.path(folder).join("election.toml"));
+    ElectionPlan::read(&files, &name).unwrap_or_else(|problems| panic!("{problems}"))
+}
+
+/// Replaces `from` with `to`, and expects exactly one error with these words, on the first line that contains `at`.
+#[track_caller]
+fn assert_one_error(text: &str, from: &str, to: &str, at: &str, words: &str) {
+    assert!(text.contains(from), "{from}");
+    let text = text.replacen(from, to, 1);
+    let problems = ElectionPlan::read(&MainFile(text.clone()), "e").unwrap_err();
+    let line = text[..text.find(at).unwrap()].matches('\n').count() + 1;
+    assert!(matches!(&problems.list[..], [one] if one.line == line && one.what.contains(words)), "{line}: {problems}");
+}
+
+#[test]
+fn the_election_of_2027_sets_every_choice_and_confirms_none() {
+    let plan = ElectionPlan::shipped("kg-2027-president").unwrap();
+    let definition = plan.definition();
+    let choices = definition.choices();
+    assert_eq!((plan.rules_version(), plan.notices()), (4, &[][..]));
+    assert!(Choice::ALL.iter().all(|one| choices.source(*one).unwrap().confirmation == Confirmation::Unconfirmed));
+    assert_eq!(choices.majority_base, Base::Line("4".to_owned()));
+    assert_eq!(choices.cancelled_limit(), Some(CancelledLimit::new(1, 3, StruckVotes::Counted)));
+    assert_eq!(definition.registration_order(1), Some(&[3, 1, 2, 5, 4][..]));
+    assert!(definition.admits(1, 2_000) && definition.shown_constituency(2_619) == 1);
+    let regions = definition.territories().iter().filter(|territory| territory.is_region());
+    assert_eq!(regions.map(|region| definition.stations_in(region.number).len()).sum::<usize>(), 2_619);
+    assert_eq!(definition.units_without_scanner().len(), 2_492);
+    for code in ["kg-2025-11-30", "example-small", "example-president", "example-local"] {
+        let old = ElectionPlan::shipped(code).unwrap();
+        assert!(
+            old.rules_version() == 3 && old.parts().iter().all(|part| part.part_kind < CHOICES_PART_KIND),
+            "{code}"
+        );
+    }
+}
+
+#[test]
+fn each_mistake_gives_one_error_on_its_line() {
+    let text = shipped_text(SMALL);
+    let on_own_line = [
+        ("version = 4", "version = 5", "can be 3 to 4"),
+        ("visitors = \"everybody\"", "visitors = \"all\"", "\"other-constituencies\""),
+        ("majority_base = \"line 4\"", "majority_base = \"line 44\"", "has no line 44"),
+        ("majority_base = \"line 4\"", "majority_base = \"signatures\"", "a line such as"),
+        ("turnout_base = \"line 4\"", "turnout_base = \"line 8\"", "hidden in small units"),
+        ("turnout_base = \"line 4\"", "turnout_base = \"roll\"", "identified-voters"),
+        ("share_base = \"line 4\"", "share_base = \"valid-ballots\"", "must equal majority_base"),
+        ("\"1/3\"", "\"3/1\"", "fraction"),
+        ("\"20 days\"", "\"3 weeks\"", "366 days"),
+        ("\"man\", registration = 1", "\"man\",  registration = 2", "position 1 also has"),
+        ("\"woman\", registration = 3", "\"woman\"", "every candidate needs"),
+        ("territory = 5", "territory = 6", "territory 6 does not exist"),
+        ("tile = [0, 1]", "tile = [0, 300]", "a column and a row"),
+        ("\nscanner = false", "\nscanner = \"no\"", "true or false"),
+    ];
+    for (from, to, words) in on_own_line {
+        assert_one_error(&text, from, to, to.trim_start_matches('\n'), words);
+    }
+    assert_one_error(&text, "version = 4\n", "", "[law]", "needs version = 4");
+    assert_one_error(&text, "territory = 5\n", "", "[[stations]]\nnumber = 1002", "need territory = N");
+    assert_one_error(&text, "territory = 5", "territory = 4", "[[territory]]\nnumber = 5", "no station belongs");
+    assert_one_error(
+        &text,
+        "number = 5\nregion = 1",
+        "number = 5\nregion = 4",
+        "[[territory]]\nnumber = 5",
+        "not a region",
+    );
+    assert_one_error(&text, "tile = [0, 1]", "tile = [1, 0]", "[[territory]]\nnumber = 2", "already taken");
+    assert_one_error(&real(&text), "ties = \"earlier-registration\"\n", "", "[law]", "law.ties is missing");
+    let joined = "visitor_counts = \"joined\"";
+    assert_one_error(&shipped_text("example-small-v4"), "visitor_counts = \"hidden\"", joined, joined, "single");
+}
+
+#[track_caller]
+fn assert_prints(ran: &Ran, code: i32, words: &[&str]) {
+    let has = |words: &&str| ran.out.contains(*words) || ran.err.contains(*words);
+    assert!(ran.code == code && words.iter().all(has), "{}\n{}", ran.out, ran.err);
+}
+
+#[test]
+fn founders_read_names_local_times_and_choices() {
+    let desk = Desk::new();
+    let words = [
+        "2. Бекова Айгүл / Бекова Айгуль (order of registration: 3)",
+        "the last one closes 2027-01-24 21:00 (UTC+6)",
+        "Every voter may vote at any station [not confirmed]",
+        "A winner needs more than half of: line 4 of the protocols [article 55(4), 37(3), not confirmed]",
+        "rules version 4",
+        "any one of them can stop publication",
+    ];
+    assert_prints(&desk.ceremony("draft", &["--election", SMALL]), 0, &words);
+    assert_prints(&desk.ceremony("draft", &["--election", SMALL, "--rules", "3"]), 2, &["needs rules version 4"]);
+    assert_prints(&desk.tamga(&["election", "show", SMALL]), 0, &["Regions: 3; districts: 2", "(stations: 3)"]);
+}
+
+#[test]
+fn a_real_election_is_warned_of_the_rehearsal_form_and_needs_four_organisations() {
+    let desk = Desk::new();
+    desk.write("real/election.toml", &real(&shipped_text(SMALL)));
+    assert_prints(&desk.tamga(&["election", "check", "real"]), 0, &["WARNING: form kg-president-rehearsal"]);
+    assert_prints(&desk.ceremony("draft", &["--election", "real"]), 2, &["at least 4 organisations"]);
+    desk.write("old/election.toml", &real(&shipped_text("example-president")));
+    assert_prints(&desk.tamga(&["election", "check", "old"]), 0, &["only the voters on their own roll"]);
+    assert_prints(&desk.ceremony("draft", &["--election", "old"]), 0, &["WARNING: form kg-2025-rehearsal", "Асанов"]);
+}
+
+#[test]
+fn an_import_reads_territories_scanners_and_the_order_of_registration() {
+    let desk = Desk::new();
+    desk.write("election/election.toml", &shipped_text(SMALL));
+    desk.write("candidates.csv", "ФИО;Пол;Очередность регистрации\nПервый;м;7\nВторая;ж;2\n");
+    let stations = "УИК;Область;ТИК;Вид;Часовой пояс;АСУ;Переносных ящиков\n1;город Бишкек;Ленинский район;;;да;1\n\
+                    2;Город Бишкек;Новая;;;нет;\n3;Нарынская;Новая;;;;\n4;;;за рубежом;+05:00;;\n";
+    desk.write("stations.csv", stations);
+    let import = ["election", "import", "election", "--candidates", "candidates.csv", "--stations", "stations.csv"];
+    assert_prints(&desk.tamga(&import), 0, &["Regions: 3; districts: 3"]);
+    let plan = read_folder(&desk, "election");
+    let definition = plan.definition();
+    assert_eq!(definition.registration_order(1), Some(&[2, 1][..]));
+    assert_eq!(definition.units_without_scanner(), [UnitId { station: 1, unit: 2 }, UnitId { station: 2, unit: 1 }]);
+    let bishkek = definition.region_of(2).unwrap();
+    assert_eq!((&bishkek.title.en[..], bishkek.tile_position()), ("Bishkek", Some((1, 0))));
+    assert_eq!(definition.territory_of(1).unwrap().title.en, "Lenin district");
+    assert_ne!(definition.territory_of(2), definition.territory_of(3), "two regions have a district of this name");
+    assert_eq!(definition.region_of(4).unwrap().title.en, "Abroad");
+    assert_prints(&desk.tamga(&import), 0, &["the same already"]);
+
+    desk.write("stations.csv", &stations.replace("Нарынская", "").replace(";нет;", ";сломан;"));
+    assert_prints(&desk.tamga(&import), 1, &["row 3: “сломан”", "row 4: the station has no territory"]);
+    assert_eq!(read_folder(&desk, "election"), plan);
+}
+
+/// Writes a world's ledger into a folder of the desk, as `tamga download` would.
+fn save_ledger(desk: &Desk, world: &World, folder: &str) -> String {
+    let election = world.state.election_id();
+    let trust = Trust::from_entry(&world.leaves[0].entry, &election).unwrap();
+    let entries: Vec<_> = world.leaves.iter().map(|leaf| (leaf.entry.clone(), Vec::new())).collect();
+    let mut source = StoreSource::from_entries(&entries, kit::audited::publish(&trust, world, 3));
+    source.confidential_public = false;
+    download(&source, &trust, &OsDisk, &desk.path(folder), |_, _| {}).unwrap();
+    election.to_string()
+}
+
+fn revoke(world: &mut World, station: u32) {
+    let revocation =
+        KeyRevocation { keys: vec![kit::id(&kit::device_key(station))], reason: RotationReason::ALL[0] as u8 };
+    assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
+}
+
+/// Returns a counted first round without a majority, in which candidates 1 and 3 lead and one key is revoked.
+fn first_round() -> (Plan4, World) {
+    let mut plan = Plan4 { single_constituency: true, majority: true, mobile_boxes: vec![2], ..Plan4::new() };
+    plan.founding.opens_ms = kit::NOON_MS - 60_000;
+    plan.founding.stations.truncate(2);
+    plan.extra.without_scanner = vec![UnitId { station: 2, unit: 2 }];
+    plan.extra.territories = vec![
+        Territory::new(1, 0, kit::title("region"), vec![1]),
+        Territory::new(2, 1, kit::title("district"), vec![2]),
+    ];
+    let choices = plan.choices();
+    choices.visitors = Visitors::Everybody;
+    choices.share_base = Base::AllBallots;
+    choices.ties = TieRule::EarlierRegistration;
+    choices.registration_order = vec![vec![3, 2, 1]];
+    choices.cancelled = CancelledLimit::new(1, 3, StruckVotes::Counted);
+    choices.deadlines.result_ms = 36 * 3_600_000;
+    let mut world = World::open_4(&plan, &[1, 2]);
+    let unused = tamga_ledger::kinds::UnitSetup { setup: tamga_ledger::kinds::Setup::Unused as u8 };
+    [1, 2].into_iter().for_each(|station| world.admit(station, station, 0..12));
+    [1, 2].into_iter().for_each(|station| world.close_4(station, [12, 0]));
+    assert!(world.by_members_of(UnitId { station: 2, unit: 2 }, &unused).is_accepted());
+    assert!(world.seal_voting_4().is_accepted());
+    for station in [1, 2] {
+        assert!(world.file_protocol(station, &protocol_4(station, &[5, 3, 4, 0, 0], &[])).is_accepted());
+    }
+    revoke(&mut world, 1);
+    (plan, world)
+}
+
+/// Writes the first round's ledger to `first` and the second round's definition to `second`. Returns the first's id.
+fn make_second_round(desk: &Desk, first: &World) -> String {
+    let id = save_ledger(desk, first, "first");
+    let make = ["election", "second-round", "first", "--genesis", &id, "--day", "2025-12-14", "--out", "second"];
+    assert_prints(&desk.tamga(&make), 0, &["Keys carried over: 8"]);
+    id
+}
+
+#[test]
+fn the_second_round_keeps_stations_territories_choices_and_keys() {
+    let desk = Desk::new();
+    let (_, world) = first_round();
+    make_second_round(&desk, &world);
+    let plan = read_folder(&desk, "second");
+    let first = world.state.definition();
+    let second = plan.definition();
+    assert!(plan.rules_version() == 4 && second.is_second_round() && !second.needs_majority());
+    assert_eq!(second.territories(), first.territories());
+    assert_eq!(second.units_without_scanner(), first.units_without_scanner());
+    let mut choices = first.choices().clone();
+    choices.round = Round::Second;
+    choices.registration_order = vec![vec![2, 1]];
+    assert_eq!(second.choices(), &choices);
+    assert!(second.carried_keys().unwrap().is_revoked(&kit::id(&kit::device_key(1))));
+    assert_prints(&desk.ceremony("draft", &["--election", "second"]), 0, &["verify-second-round"]);
+}
+
+#[test]
+fn a_founder_finds_a_smuggled_key_and_a_swapped_candidate() {
+    let desk = Desk::new();
+    let (_, mut world) = first_round();
+    let id = make_second_round(&desk, &world);
+    let verify = |ledger| desk.tamga(&["election", "verify-second-round", ledger, "second", "--genesis", &id]);
+    assert_prints(&verify("first"), 0, &["agrees with your audit"]);
+    revoke(&mut world, 2);
+    save_ledger(&desk, &world, "later");
+    assert_prints(&verify("later"), 0, &["Carried keys revoked since then: 1"]);
+
+    let mut carried = read_folder(&desk, "second").definition().carried_keys().unwrap().clone();
+    let smuggled = kit::public(&kit::key(9_999));
+    carried.keys.push(CarriedKey::new(smuggled, HolderClass::Member, Scope::Station(1), vec![Kind::Protocol as u16]));
+    carried.keys.sort_by_key(|key| key.key);
+    carried.revoked.clear();
+    std::fs::write(desk.path("second/carried-keys.cbor"), codec::encode(&carried)).unwrap();
+    let text = std::fs::read_to_string(desk.path("second/election.toml")).unwrap();
+    desk.write("second/election.toml", &text.replacen("ru = \"К\"", "ru = \"Другой\"", 1));
+    let words = [&smuggled.id().to_string()[..], "list of revoked keys", "not those who advance", "DO NOT SIGN"];
+    assert_prints(&verify("later"), 1, &words);
+}
+
+#[test]
+fn an_audit_of_both_rounds_reports_a_revocation_that_was_not_copied() {
+    let desk = Desk::new();
+    let (mut plan, mut first) = first_round();
+    plan.extra.carried_keys = Some(first.state.keys_to_carry(first.state.definition()));
+    let mut second = World::defined_4(&plan);
+    revoke(&mut first, 2);
+    save_ledger(&desk, &first, "first");
+    let id = save_ledger(&desk, &second, "second");
+    let listed = desk.tamga(&["--json", "election", "revocations", "second", "first", "--genesis", &id]);
+    let report: BTreeMap<String, Value> = serde_json::from_str(&listed.out).unwrap();
+    assert_eq!(
+        (listed.code, &report["uncopied"][0]["key"]),
+        (1, &Value::from(kit::id(&kit::device_key(2)).to_string()))
+    );
+
+    // A folder cannot take records, but the command has signed and saved them by then.
+    std::fs::create_dir(desk.path("keys")).unwrap();
+    tamga_keys::write_key(&OsDisk, &desk.path("keys"), tamga_keys::Purpose::Record, &kit::record_key(4), None).unwrap();
+    let copy = ["election", "copy-revocations", "second", "first", "--genesis", &id, "--key", "keys/record.key"];
+    let copied = desk.tamga(&[&copy[..], &["--records", "copies", "--sequence", "500"]].concat());
+    let saved = std::fs::read(desk.path("copies")).unwrap_or_else(|_| panic!("{copied:?}"));
+    let (_length, record) = saved.split_at(4);
+    assert!(second.submit(&Submission::from_bytes(record).unwrap()).is_accepted());
+    save_ledger(&desk, &second, "after");
+    assert_prints(&desk.tamga(&["election", "revocations", "after", "first", "--genesis", &id]), 0, &["No key"]);
+}
