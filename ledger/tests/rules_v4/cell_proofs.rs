@@ -159,7 +159,7 @@ fn a_proof_must_be_for_the_holders_in_force_and_the_whole_ballot() {
     for body in [
         CellProof { holders: RecordId([1; 32]), ..good.clone() },
         CellProof { threshold: 3, ..good.clone() },
-        CellProof { encryption_keys: reversed, ..good.clone() },
+        CellProof { encryption_keys: reversed, ..good },
     ] {
         let submission = world.sign_proof_body(unit(4), &members(4), &body, &proven.ciphertexts);
         assert_eq!(world.submit(&submission), refused(Refusal::ContentInvalid));
@@ -191,7 +191,7 @@ fn a_single_key_cannot_make_a_node_verify_a_proof() {
     assert_eq!(world.state.review_draft(world.time_ms, &submission.signed.record), Ok(Some(clean())));
     assert_eq!(world.state.review_without_proof(world.time_ms, &record), Some(clean()));
     // The preview must not have stored its assumption.
-    assert_eq!(record.clone().verify_proof(), Some(false));
+    assert_eq!(record.verify_proof(), Some(false));
     assert_eq!(world.state.review_without_proof(world.time_ms, &record), Some(refused(Refusal::ProofInvalid)));
     assert_eq!(world.submit(&submission), refused(Refusal::ProofInvalid));
 }
