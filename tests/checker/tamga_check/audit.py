@@ -8,7 +8,7 @@ from .history import Trust
 from .note import Checkpoint
 from .record import Entry, admit_parts
 from .rules import unseen
-from .rules.state import Judge
+from .rules4 import new_judge, stub_is_possible
 from .times import Times
 from .trees import BOTH, root_of
 
@@ -174,7 +174,7 @@ def audit(folder, pinned):
     archived(report, folder, trust, checkpoint, earlier, times)
     for contradicted in sorted(one for one, roots in earlier.items() if len(roots) > 1):
         report.find(203, contradicted - 1, "two published checkpoints contradict each other")
-    state = Judge()
+    state = new_judge(entries[0])
     for leaf, (data, body) in enumerate(zip(entries, bodies)):
         # Behind an entry that is not the published one nothing is known about what the rules have to say.
         if leaf < min(false, default=size):
@@ -212,7 +212,7 @@ def one_leaf(report, state, leaf, data, body):
         return report.find(104, leaf, f"a record that is leaf {state.ids[entry.record_id[:16]]} already")
     if entry.stub is not None:
         report.stubs += 1
-        if not unseen.stub_is_possible(state, entry):
+        if not stub_is_possible(state, entry):
             report.find(105, leaf, "the rules cannot give this stub")
         return state.take_stub(entry)
     try:

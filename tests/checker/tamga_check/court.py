@@ -1,14 +1,16 @@
 """Courts' bundles (FORMAT.md §18), from the pinned genesis digest on."""
 
 from . import Fault, shapes
+from .class_s import CELL_PROOF
 from .crypto import key_id
 from .history import Trust
 from .record import Entry, admit_parts, shaped
+from .rules4.keys import list_other_keys
 from .trees import BOTH, verify_consistency
 
 
-# Definition parts, keys, revocations, custody, governance, seals.
-CONTEXT = {2, 3, 4, 18, 20, 21}
+# Definition parts, keys, revocations, custody, governance, seals, holders.
+CONTEXT = {2, 3, 4, 18, 20, 21, 25}
 
 
 def verify_court(data, pinned):
@@ -83,8 +85,12 @@ def read(trust, subject, order, items, pinned):
         if entry.signed is not None:
             election = pinned if leaf else bytes(32)
             record = admit_parts(*entry.signed, body, election, keys, trust.rules, withheld=True)
+            if body and record.kind == CELL_PROOF:
+                raise Fault("a body of class S")
             if not entry.code and record.kind == 3:
                 keys.update({key_id(grant[0]): grant[0] for grant in record.body[0]})
+            if not entry.code:
+                keys.update({key_id(key): key for key in list_other_keys(record)})
             if not entry.code and record.kind == 2 and record.body[0] == 2:
                 stations = shaped(record.body[2], shapes.PARTS[2], "body-invalid")
                 homes.update({station[0]: station[2] for station in stations})

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from . import Fault, cbor, shapes
+from . import Fault, cbor, class_s, shapes
 from .crypto import b3, key_id, record_id, verify
 
 RECORD_MAX, SUBMISSION_MAX, ENTRY_MAX, CONFIDENTIAL_MAX = 57_344, 75_872, 65_535, 16_384
@@ -44,7 +44,8 @@ def shaped(data, shape, name, limit=None):
 
 def admit(submission, election, keys, rules: int, withheld=False):
     """Reads a submission as admission does. `keys` are the known public keys by id, `rules` the version in force."""
-    (data, signatures), confidential = shaped(submission, shapes.SUBMISSION, "not-canonical", SUBMISSION_MAX)
+    limit = class_s.SUBMISSION_MAX if rules >= 4 and class_s.is_cell_proof(submission) else SUBMISSION_MAX
+    (data, signatures), confidential = shaped(submission, shapes.SUBMISSION, "not-canonical", limit)
     return admit_parts(data, signatures, confidential, election, keys, rules, withheld)
 
 
@@ -64,6 +65,8 @@ def admit_parts(data, signatures, confidential, election, keys, rules: int, with
     record = Record(data, signatures, confidential, fields)
     check_confidential(record, withheld)
     record.body = body_of(record.kind, record.body_bytes, shape)
+    if record.kind == class_s.CELL_PROOF and confidential:
+        class_s.check_body(record.body, confidential)
     known = {key_id(one[2]): one[2] for one in record.body[6]} if record.kind == 1 else keys
     for signer, signature in zip(signers, signatures):
         if signer not in known:
@@ -82,7 +85,7 @@ def admit_parts(data, signatures, confidential, election, keys, rules: int, with
 
 def check_confidential(record, withheld):
     body, digest = record.confidential, record.digest
-    if record.kind not in shapes.CONFIDENTIAL:
+    if record.kind not in (*shapes.CONFIDENTIAL, class_s.CELL_PROOF):
         fits = not digest and not body
     elif not body:
         fits = withheld and digest
@@ -94,8 +97,8 @@ def check_confidential(record, withheld):
 
 def body_of(kind, data, shape):
     body = shaped(data, shape, "body-invalid")
-    cells = body[1] if kind == 10 else body[5] if kind == 12 else []
-    for _, _, commitment in cells:
+    cells = body[1] if kind == 10 else body[5] if kind == 12 else body[3][0] if kind == 26 else []
+    for _, _, commitment, *_ in cells:
         from . import ristretto
 
         try:
@@ -126,10 +129,9 @@ class Entry:
         return record_id(self.signed[0]) if self.signed else self.stub[0]
 
 
-def entry_bytes(time, code, flags, record):
+def entry_bytes(time, code, flags, record, hidden):
     """An entry as the rules give it: code 0 is accepted, flags are pairs."""
     flags = sorted([list(flag) for flag in flags])
-    hidden = code in (170, 171)
     payload = record.stub() if hidden else record.signed()
     verdict = 2 if code else 1 if flags else 0
     return cbor.encode([1, time, verdict, code, flags, 1 if hidden else 0, payload])

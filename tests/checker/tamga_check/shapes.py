@@ -98,6 +98,20 @@ BODIES = {
     22: fixed(U32, NUM, NUM, many(fixed(MAYBE16, text, NUM))),
 }
 RELEASE = fixed(only(19), fixed(text, many(B32)))
+PROVEN_CELLS = fixed(many(fixed(U32, U32, B32, B, B)), B32, many(B), B, many(B32))
+BODIES_4 = {
+    (4, 2): fixed(BODIES[4], B, B, B),
+    (15, 2): fixed(U32, U32, BODIES[15]),
+    (16, 1): either(BODIES[16], fixed(text, text, U8, U32, fixed(only(11), fixed(U32, U32)), NUM, U8, B32)),
+    (20, 1): either(BODIES[20], RELEASE, fixed(only(20), fixed(NUM))),
+    (25, 1): fixed(U8, many(fixed(text, B32, B32, B64, B64))),
+    (26, 1): fixed(B32, U8, many(B32), PROVEN_CELLS),
+    (27, 1): fixed(B32, fixed(B, B32, B64)),
+    (28, 1): fixed(U8, many(fixed(U32, MAYBE32, B))),
+    (29, 1): fixed(B32),
+    (30, 1): fixed(U8),
+    (33, 1): fixed(many(fixed(UNIT, many(U32)))),
+}
 
 
 def forms(rules: int) -> dict[tuple[int, int], Callable[[object], bool]]:
@@ -108,10 +122,12 @@ def forms(rules: int) -> dict[tuple[int, int], Callable[[object], bool]]:
             (20, 1): either(BODIES[20], RELEASE), (21, 2): fixed(BODIES[21], many(UNIT)), (23, 1): fixed(U8),
             (24, 1): fixed(U8, MAYBE32, text),
         }
+    if rules >= 4:
+        known |= BODIES_4
     return known
 
 
-FORMS = {rules: forms(rules) for rules in (1, 2, 3)}
+FORMS = {rules: forms(rules) for rules in (1, 2, 3, 4)}
 CONFIDENTIAL = {8: fixed(B32, B32, U32, U8, many(ATTESTATION))}
 PARTS = {
     1: many(fixed(U32, TITLE, U32, many(fixed(U32, text, text, U8)))),
@@ -124,6 +140,16 @@ PARTS = {
     ),
     4: fixed(U32, B32),
     5: fixed(U8),
+}
+BASE = fixed(U8, text)
+PARTS_4 = {
+    6: fixed(
+        U8, U8, U8, BASE, BASE, BASE, U8, fixed(U32, U32, U8), U8, many(many(U32)), U8, U8, fixed(U32, U8, U8),
+        fixed(NUM, NUM, NUM, NUM), U32, NUM, many(fixed(U8, text, text, U8)),
+    ),
+    7: many(fixed(U32, U32, TITLE, many(U8), many(U32))),
+    8: many(UNIT),
+    9: fixed(B32, NUM, B32, NUM, NUM, many(fixed(B32, U8, SCOPE, many(U16))), many(B16)),
 }
 RECEIPT = fixed(NUM, NUM, B, many(B32), many(B32), text)
 HISTORY = fixed(NUM, many(B))

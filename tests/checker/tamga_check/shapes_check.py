@@ -6,11 +6,12 @@ import re
 
 from . import cbor
 from .vectors import Run, hex_, ledgers
+from .vectors4 import list_shape_samples
 
 
 DECISIONS = {
     1: "node-add", 2: "node-role", 3: "node-remove", 4: "node-rotate-keys", 5: "organisation-keys", 16: "policy-epoch",
-    18: "new-cluster-epoch", 19: "release",
+    18: "new-cluster-epoch", 19: "release", 20: "clock-correction",
 }
 
 
@@ -47,7 +48,8 @@ def run_all(cddl, folder):
         if header[2] == 20:
             decision = cbor.decode(header[11])
             run.same(f"{what}: decision", fits(DECISIONS[decision[0]], header[11]), True)
-        if confidential:
+        # The body of a CellProof is bare ciphertexts, not CBOR.
+        if confidential and header[2] != 26:
             run.same(f"{what}: confidential", fits(f"confidential-{header[2]}", confidential), True)
         if header[2] == 2 and case["code"] != 111:
             kind, _, content = cbor.decode(header[11])
@@ -56,6 +58,9 @@ def run_all(cddl, folder):
         if case["form"] == 1:
             run.same(f"{what}: stub", fits("stub", cbor.decode(hex_(case["entry"]))[6]), True)
         run.same(f"{what}: a body of another arity", fits(body, cbor.encode([])), False)
+    for rule, data in list_shape_samples(run.load("version4.json")):
+        run.same(rule, fits(rule, data), True)
+        run.same(f"{rule} of another arity", fits(rule, cbor.encode([cbor.decode(data)])), False)
     checkpoints = run.load("checkpoints.json")
     for section, rule in (("receipts", "receipt"), ("histories", "history"), ("bundles", "bundle")):
         for case in checkpoints[section]:

@@ -5,10 +5,13 @@ from pathlib import Path
 
 from . import Fault, archive, cbor, crypto, history, note, ristretto, trees
 from .cell_vectors import check_cells
+from .class_s import CELL_PROOF
 from .court import verify_court
 from .evidence import verify_file
 from .record import Entry, admit, admit_parts
-from .rules import Judge, unseen
+from .rules import unseen
+from .rules4 import Judge4, new_judge, results, stub_is_possible
+from .vectors4 import check_results
 
 hex_ = bytes.fromhex
 
@@ -114,7 +117,7 @@ def both_trees(run):
 
 
 def ledger(run, vectors):
-    state, refused = Judge(), vectors["not_leaves"]
+    state, refused = new_judge(hex_(vectors["entries"][0]["entry"])), vectors["not_leaves"]
     for case in vectors["entries"]:
         for other in (one for one in refused if one["at_size"] == case["leaf"]):
             never_a_leaf(run, state, other)
@@ -122,7 +125,9 @@ def ledger(run, vectors):
         election = state.election_id if state.genesis else bytes(32)
         record = admit(hex_(case["submission"]), election, state.public_keys, state.rules)
         run.same(what, record.id, hex_(case["record_id"]))
-        run.same(what, record.confidential, hex_(case["confidential"]))
+        # The shares of a rejected CellProof are not stored.
+        stored = b"" if record.kind == CELL_PROOF and case["code"] else record.confidential
+        run.same(what, stored, hex_(case["confidential"]))
         made = state.take(case.get("batch_time_ms", case["time_ms"]), record)
         entry = Entry(made)
         run.same(what, (entry.code, entry.flags), (case["code"], case["flags"]))
@@ -139,18 +144,23 @@ def ledger(run, vectors):
     run.same("admitted", state.admitted_root(), hex_(vectors["admitted_root"]))
     from .rules.tally import tally
 
-    found = cbor.encode(tally(state, state.time))
+    if isinstance(state, Judge4):
+        check_results(run, state, vectors)
+        rows = [row[:3] for row in results.list_rows(state, state.time)]
+    else:
+        rows = tally(state, state.time)
+    found = cbor.encode(rows)
     run.same("tally", (found, crypto.b3("tamga 2025 tally v1", found)), (hex_(vectors["tally"]), hex_(vectors["tally_digest"])))
     return state
 
 
 def without_bodies(run: Run, vectors: dict) -> None:
     """Who has no confidential bodies takes the verdicts over that need them, and finds all others again."""
-    state = Judge()
+    state = new_judge(hex_(vectors["entries"][0]["entry"]))
     for case in vectors["entries"]:
         entry = Entry(hex_(case["entry"]))
         if entry.stub is not None:
-            run.same(f"leaf {case['leaf']} is a possible stub", unseen.stub_is_possible(state, entry), True)
+            run.same(f"leaf {case['leaf']} is a possible stub", stub_is_possible(state, entry), True)
             state.take_stub(entry)
         else:
             election = state.election_id if state.genesis else bytes(32)
@@ -165,7 +175,7 @@ def without_bodies(run: Run, vectors: dict) -> None:
 
 def ledgers(run: Run) -> list[dict]:
     """Every ledger of the vectors: of each version of the rules."""
-    names = ("ledger.json", "second.json", "version2.json", "version3.json", "majority.json")
+    names = ("ledger.json", "second.json", "version2.json", "version3.json", "version4.json", "majority.json")
     return [run.load(name) for name in names] + run.load("definitions.json")["ledgers"]
 
 

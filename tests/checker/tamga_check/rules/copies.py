@@ -18,7 +18,7 @@ def countersign(state, record, time):
     forms = [state.forms[name] for name in sorted(state.forms)]
     need(forms, 180)
     form = next((one for one in forms if discloses(one, lines, counts)), forms[0])
-    need(time >= state.genesis[9] or not discloses(form, lines, counts), 170)
+    need(time >= state.embargo_end(record.scope, time) or not discloses(form, lines, counts), 170)
     check_shown(state, form, lines, counts, state.home(record.scope[1]))
     in_force = unit.protocols if unit else {}
     named = next((one for one in in_force.values() if target and one["id"] == target), None)

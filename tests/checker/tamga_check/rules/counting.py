@@ -20,6 +20,7 @@ def batch(state, record, _time):
     state.one_of(record, 4)
     number, cells, last = record.body
     need([cell[0] for cell in cells] == [one[0] for one in state.constituencies] and last <= 1, 160)
+    state.require_scanner(record.scope)
     unit = state.at_work(record.scope)
     need(not unit.complete, 161)
     papers = sum(cell[1] for cell in cells)
@@ -36,7 +37,7 @@ def batch(state, record, _time):
 
 
 def opening(state, record, time):
-    need(time >= state.genesis[9], 170)
+    need(time >= state.embargo_end(record.scope, time), 170)
     basis, number, counts, blinding = record.body
     need(basis in (MACHINE, HAND), 107)
     constituency = state.constituency(number)
@@ -69,6 +70,7 @@ def opening(state, record, time):
 def own_opening(state, record, basis, number, counts, blinding):
     state.member_quorum(record)
     need(basis == MACHINE and state.home(record.scope[1]) == number, 106)
+    state.require_scanner(record.scope)
     unit = state.there(record.scope)
     need(unit is not None, 150)
     need(all_in(state, unit), 172)
@@ -88,22 +90,29 @@ def check_opens(counts, blinding, papers, commitment):
     need(sum(counts) == papers and ristretto.opens(commitment, counts, blinding), 173)
 
 
-def protocol(state, record, time):
+def check_contents(state, record, time):
+    """Checks a protocol's own fields. Returns its form, and whether it is a machine or a hand protocol."""
     code, version, stated, lines, counts, cells, seals, present, dissenting, explanation, scan, _ = record.body
-    need(stated in (MACHINE, HAND, RECOUNT, TRANSCRIBED), 107)
-    if stated != TRANSCRIBED or record.signers != [state.commission()]:
-        state.member_quorum(record)
     basis = MACHINE if stated == MACHINE else HAND
     need((stated != TRANSCRIBED or scan) and explanation <= 7, 107)
     form = state.forms.get((code, version))
     need(form is not None, 180)
     need([line[0] for line in lines] == [line[0] for line in form[2]], 181)
-    need(time >= state.genesis[9] or not discloses(form, lines, counts), 170)
+    need(time >= state.embargo_end(record.scope, time) or not discloses(form, lines, counts), 170)
     need(max(len(seals), len(present), len(dissenting)) <= 64, 107)
     home = state.home(record.scope[1])
     check_shown(state, form, lines, counts, home)
     due = [one[0] for one in state.constituencies if not (counts and one[0] == home)] if basis == HAND else []
     need([cell[0] for cell in cells] == due, 160)
+    return form, basis
+
+
+def protocol(state, record, time):
+    _, _, stated, lines, counts, cells, _, _, dissenting, explanation, _, _ = record.body
+    need(stated in (MACHINE, HAND, RECOUNT, TRANSCRIBED), 107)
+    if stated != TRANSCRIBED or record.signers != [state.commission()]:
+        state.member_quorum(record)
+    form, basis = check_contents(state, record, time)
     unit = state.there(record.scope)
     before = unit.protocols.get(basis) if unit else None
     need(record.supersedes == (before["id"] if before else b""), 109)

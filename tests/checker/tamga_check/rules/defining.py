@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 OPERANDS = {"@valid", "@invalid", "@candidates", "@against_all"}
 
 
-def part(state: Judge, record: Record, _time: int) -> tuple[list[tuple[int, int]], Callable[[int, int], None]]:
+def read_part(state: Judge, record: Record, known: dict[int, Any]) -> tuple[int, Any]:
+    """Checks that this part is the next one and has one of the known shapes. Returns its kind and content."""
     state.commission_alone(record)
     kind, number, content = record.body
     need(state.parts < len(state.genesis[5]) and number == state.parts, 110)
@@ -26,8 +27,13 @@ def part(state: Judge, record: Record, _time: int) -> tuple[list[tuple[int, int]
         value: Any = cbor.decode(content)
     except Fault:
         need(False, 107)
-    known = kind in shapes.PARTS and (kind != 5 or state.rules >= 2)
-    need(len(content) <= 57_344 and known and shapes.PARTS[kind](value), 107)
+    need(len(content) <= 57_344 and kind in known and known[kind](value), 107)
+    return kind, value
+
+
+def part(state: Judge, record: Record, _time: int) -> tuple[list[tuple[int, int]], Callable[[int, int], None]]:
+    kind, value = read_part(state, record, shapes.PARTS)
+    need(kind != 5 or state.rules >= 2, 107)
     check = {1: constituencies, 2: stations, 3: forms, 4: lambda state, _: state.seat_rule is None, 5: majority}[kind]
     need(check(state, value), 107)
     if state.parts + 1 == len(state.genesis[5]):

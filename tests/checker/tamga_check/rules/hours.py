@@ -25,7 +25,12 @@ def outside(state: Judge, scope: list[int], time: int) -> bool:
     """Flag 8 of an opening and of an online identification. Version 1 looks at the closing hour only."""
     opens: int = state.stations[scope[1]][4]
     early = state.rules >= 2 and time < (opens if scope[2] == HALL else opens - DAY_MS)
-    return early or time >= closing_hour(state, scope, time)
+    return early or is_past_closing(state, scope, time)
+
+
+def is_past_closing(state: Judge, scope: list[int], time: int) -> bool:
+    highest = state.highest_time(time)
+    return highest >= closing_hour(state, scope, highest)
 
 
 def closes_early(state: Judge, scope: list[int], time: int) -> bool:

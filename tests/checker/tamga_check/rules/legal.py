@@ -18,6 +18,11 @@ def act(state, record, time):
 
     if record.signers != [state.commission()]:
         quorum(state, record)
+    return judge_act(state, record, time, check_effect, effect_flags)
+
+
+def judge_act(state, record, time, check_effect, effect_flags):
+    """Judges an act whose signers have been checked. Version 4 passes its own rules for the effect."""
     need(len(state.acts) < MOST, 221)
     number, date, issuer, issuer_number, effect, effective, final, document = record.body
     need(1 <= issuer <= 7 and 1 <= len(number.encode()) <= 64, 107)
@@ -212,6 +217,13 @@ def succession_fits(state, number, vacated, named, time):
     seated, _ = seats(state, number, time)
     if seated is None:
         return False
+    counts = counts_of(state, state.constituency(number), HAND, time)
+    lots = [one["body"][4][1][0] for one in of_constituency(state, LOT, number, time)]
+    return is_successor(state, number, vacated, named, seated, counts, lots, time)
+
+
+def is_successor(state, number, vacated, named, seated, counts, lots, time):
+    """Whether the rule of succession picks `named`, given the elected candidates and the counts."""
     passed = [one["body"][4][1] for one in of_constituency(state, SUCCEED, number, time)]
     for left, came in passed:
         if left in seated:
@@ -224,7 +236,6 @@ def succession_fits(state, number, vacated, named, time):
     candidates, most = state.constituency(number)[3], state.seat_rule[0] if state.seat_rule else 0
     sex = {one[0]: one[3] for one in candidates}
     stay = [one for one in seated if one != vacated]
-    counts = counts_of(state, state.constituency(number), HAND, time)
     may = {
         one[0]: votes for one, votes in zip(candidates, counts)
         if votes > 0 and one[0] not in gone and one[0] not in seated and (sex[vacated] == 0 or one[3] == 1)
@@ -232,7 +243,6 @@ def succession_fits(state, number, vacated, named, time):
     }
     tied = [one for one, votes in may.items() if votes == max(may.values())]
     if len(tied) > 1:
-        lots = [one["body"][4][1][0] for one in of_constituency(state, LOT, number, time)]
         lot = next((lot for lot in reversed(lots) if set(tied) <= set(lot)), [])
         tied = [one for one in lot if one in tied][:1]
     return tied == [named]

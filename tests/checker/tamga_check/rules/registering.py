@@ -13,12 +13,17 @@ MAY = {
 }
 # What version 2 adds: everybody may make statements, the commission may close units.
 MORE = {1: {23, 24}, **{holder: {24} for holder in range(2, 9)}}
+# The kinds that version 4 adds for each class, and for organisations other than the commission.
+MORE_4 = {1: {25, 26, 30, 33}, 5: {26, 29, 30}, 6: {33}, 9: {24, 27, 28}, 10: {3, 15, 17, 24, 30}}
+ORGANISATION_KINDS_4 = {3, 12, 21, 23, 25, 26, 33}
 # Why voters may be added after the Roll seal of version 2.
 LEFT_OUT, COURT = 2, 4
 
 
 def may(rules: int, holder: int) -> set[int]:
     """The kinds that keys of this class may sign at most."""
+    if rules >= 4:
+        return MAY.get(holder, set()) | MORE.get(holder, set()) | MORE_4.get(holder, set())
     return MAY[holder] | (MORE[holder] if rules >= 2 else set())
 
 
@@ -36,6 +41,7 @@ def election(state, record, _time):
         state.cluster_epoch = body[8]
         for place, (name, _, key, standby, nodes) in enumerate(body[6]):
             kinds = may(state.rules, 1) if place == 0 else {4, 13, 16, 17, 20} | ({24} if state.rules >= 2 else set())
+            kinds |= ORGANISATION_KINDS_4 if state.rules >= 4 else set()
             state.keys[key_id(key)] = Key(key, 1, [0, 0, 0], sorted(kinds))
             state.organisations[name] = (key, standby, 0)
             state.own_keys_ever |= {key, standby}
@@ -66,7 +72,7 @@ def use_node_keys(state, keys):
 def genesis_holds(body, record):
     real, _, prefix, _, rules, parts, organisations, policy = body[:8]
     hours, interval, smallest, quorum = body[10], body[11], body[12], body[14]
-    if rules not in (1, 2, 3) or real > 1 or not is_key_name(prefix) or prefix.startswith("rehearsal.") != (real == 0):
+    if rules not in (1, 2, 3, 4) or real > 1 or not is_key_name(prefix) or prefix.startswith("rehearsal.") != (real == 0):
         return False
     times = [at for _, at in hours]
     if len(hours) > 64 or any(a >= b for a, b in zip(times, times[1:])):

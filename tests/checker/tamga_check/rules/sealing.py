@@ -26,6 +26,8 @@ CLOSES = {
 }
 KEPT_OPEN = {1: set(), 2: {3, 4, 20, 24}}
 CLOSES[3], KEPT_OPEN[3] = CLOSES[2], KEPT_OPEN[2]
+CLOSES[4] = {ROLL: {2, 5}, VOTING: {6, 7, 8, 9, 10, 23, 30, 33}, RESULTS: {11, 12, 15, 29}}
+KEPT_OPEN[4] = KEPT_OPEN[2]
 SEVERAL_MAX = 65_536
 Flags = list[tuple[int, int]]
 
@@ -35,8 +37,8 @@ def is_closed(state: Judge, kind: int) -> bool:
     return any(kind in closes[stage] if stage in closes else kind not in KEPT_OPEN[state.rules] for stage in state.seals)
 
 
-def seal(state: Judge, record: Record, time: int) -> tuple[Flags, Callable[[int, int], None]]:
-    state.commission_alone(record)
+def check_fields(state: Judge, record: Record) -> tuple[int, list[list[int]], bytes, bytes]:
+    """Runs the checks that all stages share. Returns the stage, the units, the admitted root and the tally digest."""
     body, units = record.body if record.kind_version == 2 else (record.body, [])
     stage, size, sha256_root, blake3_root, admitted, tally_digest = body
     need(1 <= stage <= 4, 107)
@@ -44,14 +46,23 @@ def seal(state: Judge, record: Record, time: int) -> tuple[Flags, Callable[[int,
     need(stage not in state.seals, 105)
     need((size, sha256_root, blake3_root) in state.heads, 190)
     need(bool(admitted) == (stage == VOTING) and bool(tally_digest) == (stage == RESULTS), 107)
+    return stage, units, admitted, tally_digest
+
+
+def check_admitted_root(state: Judge, admitted: bytes) -> None:
+    # Without bodies it is not known who was admitted: what the ledger says is taken over.
+    need(admitted == state.admitted_root() if not state.admitted_unseen else state.stated_code != 192, 192)
+
+
+def seal(state: Judge, record: Record, time: int) -> tuple[Flags, Callable[[int, int], None]]:
+    state.commission_alone(record)
+    stage, units, admitted, tally_digest = check_fields(state, record)
     flags: Flags = []
     if stage == ROLL:
         flags = roll(state)
     elif stage == VOTING:
         flags = voting_1(state) if state.rules == 1 else voting_2(state, units, time)
-        # Without bodies it is not known who was admitted: what the ledger says is taken over.
-        known = admitted == state.admitted_root() if not state.admitted_unseen else state.stated_code != 192
-        need(known, 192)
+        check_admitted_root(state, admitted)
     elif stage == RESULTS:
         need(VOTING in state.seals, 191)
         need(tally_digest == b3("tamga 2025 tally v1", cbor.encode(tally(state, time))), 193)
@@ -76,11 +87,15 @@ def voting_1(state: Judge) -> Flags:
     return []
 
 
+def voting_has_ended(state: Judge, time: int) -> bool:
+    opened = [unit for unit in state.units.values() if unit.has_opened]
+    closed = all(unit.status == "closed" and (unit.complete or unit.closed_by_commission) for unit in opened)
+    return ROLL in state.seals and time >= last_hour(state, time) and closed
+
+
 def voting_2(state: Judge, named: list[list[int]], time: int) -> Flags:
-    need(ROLL in state.seals and time >= last_hour(state, time), 191)
-    opened = {place: unit for place, unit in state.units.items() if unit.has_opened}
-    need(all(unit.status == "closed" for unit in opened.values()), 191)
-    need(all(unit.complete or unit.closed_by_commission for unit in opened.values()), 191)
+    need(voting_has_ended(state, time), 191)
+    opened = {place for place, unit in state.units.items() if unit.has_opened}
     never = sorted([station, unit] for station, one in state.stations.items() for unit in one[6] if (station, unit) not in opened)
     need(named == never, 195)
     return [(50, len(never))] * (len(never) > 0)

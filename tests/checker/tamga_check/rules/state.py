@@ -103,6 +103,34 @@ class Judge:
         """Version 3: a key for the whole election says as much as it leaves room for, another one only a few things."""
         return self.rules < 3 or own < (left if self.keys[author].scope[0] == 0 else few)
 
+    # ---- what version 4 overrides (rules4/judge.py)
+
+    def decide(self, record: Any, time: int) -> Any:
+        return DECIDE[record.kind](self, record, time)
+
+    def key_covers(self, key: Any, record: Any) -> bool:
+        return bool(covers(key.scope, record.scope))
+
+    def embargo_end(self, scope: list[int], time: int) -> int:
+        return int(self.genesis[9])
+
+    def serves(self, station: int, home: int) -> bool:
+        """Whether `station` may identify a voter from the roll of `home` online."""
+        return station == home or not self.home(station) or self.home(station) != self.home(home)
+
+    def require_scanner(self, scope: list[int]) -> None:
+        """Before version 4, every unit has a working scanner."""
+
+    def highest_time(self, time: int) -> int:
+        """The time that is compared with a closing hour."""
+        return time
+
+    def time_flags(self, time: int) -> list[tuple[int, int]]:
+        return []
+
+    def becomes_stub(self, record: Any, code: int) -> bool:
+        return code in (170, 171)
+
     # ---- who has signed
 
     def commission_alone(self, record):
@@ -154,14 +182,15 @@ class Judge:
             try:
                 if record.kind != 1:
                     self.every_record(time, record)
-                flags, effect = DECIDE[record.kind](self, record, time)
+                flags, effect = self.decide(record, time)
+                flags = flags + self.time_flags(time)
             except Refused as refused:
                 code = refused.args[0]
         self._note(record, code)
         self.time, self.ids[record.id[:16]] = time, leaf
         if effect:
             effect(leaf, time)
-        return entry_bytes(time, code, flags, record)
+        return entry_bytes(time, code, flags, record, self.becomes_stub(record, code))
 
     def push(self, entry):
         for frontier in self.frontiers:
@@ -188,7 +217,7 @@ class Judge:
     def every_record(self, time, record):
         for signer in record.signers:
             key = self.keys.get(signer)
-            need(key is not None and covers(key.scope, record.scope) and record.kind in key.kinds, 100)
+            need(key is not None and self.key_covers(key, record) and record.kind in key.kinds, 100)
             need(not key.revoked, 123)
             need(key.since <= time <= key.until, 101)
         author = self.keys[record.author]
@@ -203,7 +232,7 @@ class Judge:
 
     def scope_fits(self, kind, scope):
         level, first, second = scope
-        if kind in (1, 2, 3, 4, 20, 21, 22):
+        if kind in (1, 2, 3, 4, 20, 21, 22, 25, 28, 33):
             return level == 0
         if kind in (5, 6):
             return level == 2 and first in self.stations

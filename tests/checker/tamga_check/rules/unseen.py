@@ -33,6 +33,7 @@ def identification_is_possible(state: Judge, entry: Entry, record: Record) -> bo
     online = record.body[1] == 1
     if entry.code:
         return entry.code in (range(151, 159) if online else (155,))
+    flags += state.time_flags(state.sequenced(entry.time))
     return flags == [(code, detail) for code, detail in entry.flags if online or code not in (10, 11)]
 
 

@@ -33,8 +33,7 @@ def permission(state, record, time, device):
     need(by is None, 156)
     station, home = record.scope[1], record.secret[2]
     remote = home != station
-    here = state.home(station)
-    need(not (remote and here and here == state.home(home)), 157)
+    need(state.serves(station, home), 157)
     need(remote == (record.body[0] == 1), 158)
     flags = [(8, 0)] * outside(state, record.scope, time) + [(12, device.counter)] * (record.body[2] <= device.counter)
 

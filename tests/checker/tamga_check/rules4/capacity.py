@@ -1,0 +1,114 @@
+"""The admission table, and the capacities that follow from it."""
+
+from collections.abc import Callable
+
+from ..hidden.context import UnitId
+from ..record import Record
+from ..rules import voting
+from ..rules.base import need
+from ..rules.legal import in_force
+from ..rules.sealing import VOTING, voting_has_ended
+from .choices import ascends
+from .state import Decision, Protocol, State, unit_of
+
+RAISE_CAPACITY = 11
+
+
+def judge_identification(state: State, record: Record, time: int) -> Decision:
+    """Judges as version 3 does, and notes a visitor's constituency."""
+    flags, admit = voting.identification(state, record, time)
+    assert record.secret is not None
+    home = record.secret[2]
+
+    def effect(leaf: int, _time: int) -> None:
+        admit(leaf, time)
+        if home != record.scope[1] and all(flag != 10 for flag, _ in flags):
+            state.facts[unit_of(record.scope)].seen_visitors[state.home(home)] += 1
+
+    return flags, effect
+
+
+def judge_admission_table(state: State, record: Record, time: int) -> Decision:
+    need(len(record.signers) == 1, 100)
+    need(voting_has_ended(state, time), 263)
+    rows = [((station, unit), visitors) for (station, unit), visitors in record.body[0]]
+    need(rows and ascends(unit for unit, _ in rows), 107)
+    need(all(state.has_unit(*unit) and len(visitors) == len(state.constituencies) for unit, visitors in rows), 107)
+    for unit, visitors in rows:
+        seen = state.facts[unit].seen_visitors
+        need(sum(visitors) == state.get_unit(unit).remote, 264)
+        need(all(count >= seen[constituency] for constituency, count in enumerate(visitors, 1)), 264)
+    need(not state.admitted_unseen or state.stated_code != 264, 264)
+
+    def effect(_leaf: int, _time: int) -> None:
+        for unit, visitors in rows:
+            state.facts[unit].admission_row = visitors
+
+    return [], effect
+
+
+def is_table_complete(state: State) -> bool:
+    rows_add_up = all(sum(state.facts[unit_id].admission_row) == unit.remote for unit_id, unit in state.units.items())
+    return len(state.constituencies) <= 1 or rows_add_up
+
+
+def count_admitted(state: State, unit_id: UnitId, constituency: int) -> int:
+    """The figure a(u, c)."""
+    unit = state.get_unit(unit_id)
+    if len(state.constituencies) == 1:
+        return int(unit.identified)
+    row = state.facts[unit_id].admission_row
+    local: int = unit.local if state.home(unit_id[0]) == constituency else 0
+    return (row[constituency - 1] if row else 0) + local
+
+
+def find_allowance(state: State, unit_id: UnitId, constituency: int) -> int:
+    station = unit_id[0]
+    offline_limit: int = state.genesis[15]
+    if state.is_unused(unit_id):
+        return 0
+    if state.home(station) != constituency:
+        return state.choices.tolerance
+    if state.facts[unit_id].has_final_report:
+        return offline_limit
+    local: int = sum(state.get_unit((station, unit)).local for unit in state.stations[station][6])
+    return max(offline_limit, state.count_roll(station) - local)
+
+
+def find_capacity(state: State, unit_id: UnitId, constituency: int, time: int) -> int:
+    effects = (act["body"][4] for act in in_force(state, time) if act["scope"] == [3, *unit_id])
+    raised: list[int] = [
+        content[1] for action, content in effects if action == RAISE_CAPACITY and content[0] == constituency
+    ]
+    return max([count_admitted(state, unit_id, constituency) + find_allowance(state, unit_id, constituency), *raised])
+
+
+def list_ballots(state: State, unit_id: UnitId, protocol: Protocol) -> dict[int, int]:
+    """A hand protocol's ballots by constituency, shown or hidden."""
+    ballots = {constituency: cell[0] for constituency, cell in protocol["cells"].items()}
+    if protocol["counts"]:
+        ballots[state.home(unit_id[0])] = sum(protocol["counts"])
+    return ballots
+
+
+def find_first(ballots: dict[int, int], condition: Callable[[int, int], bool]) -> int:
+    """The first constituency whose number and ballots meet the condition, or 0."""
+    return min((constituency for constituency, count in ballots.items() if condition(constituency, count)), default=0)
+
+
+def find_above_admitted(state: State, unit_id: UnitId, protocol: Protocol) -> int:
+    ballots = list_ballots(state, unit_id, protocol)
+    return find_first(ballots, lambda constituency, count: count > count_admitted(state, unit_id, constituency))
+
+
+def find_above_capacity(state: State, unit_id: UnitId, protocol: Protocol, time: int) -> int:
+    ballots = list_ballots(state, unit_id, protocol)
+    return find_first(ballots, lambda constituency, count: count > find_capacity(state, unit_id, constituency, time))
+
+
+def get_unblocked_protocol(state: State, unit_id: UnitId, time: int) -> Protocol | None:
+    """The unit's hand protocol, unless it breaks a hard relation or exceeds a capacity."""
+    protocol = state.get_hand_protocol(unit_id)
+    if protocol is None or protocol["breaks_hard_relation"]:
+        return None
+    return None if VOTING in state.seals and find_above_capacity(state, unit_id, protocol, time) else protocol

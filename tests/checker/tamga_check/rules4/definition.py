@@ -1,0 +1,125 @@
+"""Definition parts 6 to 9, and the checks at the end of the definition. Every failure gives code 107."""
+
+import copy
+from typing import Any
+
+from .. import shapes
+from ..crypto import acceptable, key_id
+from ..record import Record
+from ..rules import defining
+from ..rules.base import Key, need
+from ..rules.deciding import used
+from . import choices
+from .choices import Choices, ascends
+from .keys import grant_fits
+from .state import Decision, State, Territory
+
+TERRITORIES_MAX = 1_024
+
+
+def judge_part(state: State, record: Record, time: int) -> Decision:
+    trial = copy_definition(state)
+    add_part(trial, record, time)
+    if trial.defined:
+        need(is_complete(trial), 107)
+
+    def effect(_leaf: int, _time: int) -> None:
+        add_part(state, record, time)
+        if state.defined:
+            register_carried_keys(state)
+
+    return [], effect
+
+
+def copy_definition(state: State) -> State:
+    """Returns a state to which a part can be added without changing the original."""
+    trial = copy.copy(state)
+    trial.constituencies = list(state.constituencies)
+    trial.stations = dict(state.stations)
+    trial.forms = dict(state.forms)
+    trial.definition = copy.deepcopy(state.definition)
+    return trial
+
+
+def add_part(state: State, record: Record, time: int) -> None:
+    """Runs the checks on arrival and applies the part. A rejection can leave `state` partly changed."""
+    if record.body[0] not in shapes.PARTS_4:
+        _, effect = defining.part(state, record, time)
+        effect(state.size, time)
+        return
+    kind, content = defining.read_part(state, record, shapes.PARTS_4)
+    {6: add_choices, 7: add_territories, 8: add_units_without_scanner, 9: add_carried_keys}[kind](state, content)
+    state.parts += 1
+
+
+def add_choices(state: State, content: list[Any]) -> None:
+    need(state.definition.choices is None and Choices(*content).is_valid(), 107)
+    state.definition.choices = Choices(*content)
+
+
+def add_territories(state: State, content: list[Any]) -> None:
+    state.definition.has_territories = True
+    known = state.definition.territories
+    listed = {station for territory in known.values() for station in territory.stations}
+    for territory in map(Territory._make, content):
+        need(territory.number == len(known) + 1 <= TERRITORIES_MAX, 107)
+        need(territory.parent == 0 or territory.parent in known and known[territory.parent].parent == 0, 107)
+        tiles = [other.tile for other in known.values() if other.parent == territory.parent]
+        need(not territory.tile or len(territory.tile) == 2 and territory.tile not in tiles, 107)
+        need(ascends(territory.stations), 107)
+        need(all(station in state.stations and station not in listed for station in territory.stations), 107)
+        known[territory.number] = territory
+        listed.update(territory.stations)
+
+
+def add_units_without_scanner(state: State, content: list[Any]) -> None:
+    state.definition.without_scanner += [(station, unit) for station, unit in content]
+    need(ascends(state.definition.without_scanner) and all(state.has_unit(*unit) for unit in content), 107)
+
+
+def add_carried_keys(state: State, content: list[Any]) -> None:
+    *first_round, keys, revoked = content
+    definition = state.definition
+    need(definition.first_round in ([], first_round) and first_round[3] <= first_round[4], 107)
+    definition.first_round = first_round
+    definition.carried_keys += keys
+    definition.revoked_keys += revoked
+    need(ascends(key[0] for key in definition.carried_keys) and ascends(definition.revoked_keys), 107)
+    need(all(1 <= key_class <= 10 and acceptable(key) for key, key_class, _, _ in keys), 107)
+
+
+def is_complete(state: State) -> bool:
+    """The checks at the end, including those of earlier versions."""
+    single_seats = all(constituency[2] == 1 for constituency in state.constituencies)
+    revoked = set(state.definition.revoked_keys)
+    carried = state.definition.carried_keys
+    keys_fit = all(grant_fits(state, *key[1:]) and key_id(key[0]) not in revoked for key in carried)
+    seats_fit = state.seat_rule is not None and (single_seats or not state.majority)
+    return seats_fit and choices_fit(state) and territories_fit(state) and keys_fit
+
+
+def choices_fit(state: State) -> bool:
+    chosen = state.choices
+    codes = {code for kind, code in chosen.bases if kind == choices.LINE}
+    if (codes or chosen.visitor_counts == choices.JOINED) and len(state.constituencies) != 1:
+        return False
+    if not all(codes <= {line[0] for line in form[2] if line[2] == 0} for form in state.forms.values()):
+        return False
+    ballots = [[candidate[0] for candidate in constituency[3]] for constituency in state.constituencies]
+    if list(map(sorted, chosen.registration_order)) != (ballots if chosen.ties == choices.BY_REGISTRATION else []):
+        return False
+    return chosen.round != choices.SECOND_ROUND or state.majority == (chosen.second_round[1] == choices.MAJORITY)
+
+
+def territories_fit(state: State) -> bool:
+    territories = state.definition.territories.values()
+    listed = {station for territory in territories for station in territory.stations}
+    regions = {territory.parent for territory in territories}
+    none_empty = all(territory.stations or territory.number in regions for territory in territories)
+    return not state.definition.has_territories or listed == set(state.stations) and none_empty
+
+
+def register_carried_keys(state: State) -> None:
+    for key, key_class, scope, kinds in state.definition.carried_keys:
+        if not used(state, key):
+            state.keys[key_id(key)] = Key(key, key_class, scope, kinds, *state.definition.first_round[3:])

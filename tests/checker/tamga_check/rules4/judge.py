@@ -1,0 +1,70 @@
+"""Chooses the function that judges each kind, and tracks steps back in time."""
+
+from collections.abc import Callable
+
+from ..record import Entry, Record
+from ..rules.base import need
+from . import acts, capacity, definition, holders, keys, proofs, protocols, releases, seals, stubs, tables, units
+from .state import Decision, State
+
+CLOCK_CORRECTION = 20
+RULES: dict[int, Callable[[State, Record, int], Decision]] = {
+    2: definition.judge_part,
+    3: keys.judge_grants,
+    4: keys.judge_revocation,
+    7: units.judge_phase,
+    8: capacity.judge_identification,
+    11: units.judge_opening,
+    12: protocols.judge_protocol,
+    15: tables.judge_table,
+    16: acts.judge_act,
+    17: acts.judge_case,
+    21: seals.judge_seal,
+    23: seals.judge_closure,
+    24: holders.judge_statement,
+    25: holders.judge_holders,
+    26: proofs.judge_proof,
+    27: proofs.judge_complaint,
+    28: releases.judge_release,
+    29: units.judge_notice,
+    30: units.judge_setup,
+    33: capacity.judge_admission_table,
+}
+
+
+class Judge4(State):
+    def decide(self, record: Record, time: int) -> Decision:
+        if record.kind == 20 and record.body[0] == CLOCK_CORRECTION:
+            return self._judge_clock_correction(record, time)
+        if record.kind in RULES:
+            return RULES[record.kind](self, record, time)
+        decision: Decision = super().decide(record, time)
+        return decision
+
+    def becomes_stub(self, record: Record, code: int) -> bool:
+        return code != 0 and stubs.has_secret_content(self, record)
+
+    def take(self, time: int, record: Record, stated: Entry | None = None) -> bytes:
+        previous_time = self.time
+        entry: bytes = super().take(time, record, stated)
+        self._track_step_back(previous_time)
+        return entry
+
+    def take_stub(self, entry: Entry) -> None:
+        previous_time = self.time
+        super().take_stub(entry)
+        self._track_step_back(previous_time)
+
+    def _track_step_back(self, previous_time: int) -> None:
+        if self.time < previous_time:
+            self.latest_step_back = self.size
+            self.unconfirmed_time = max(self.unconfirmed_time, previous_time)
+
+    def _judge_clock_correction(self, record: Record, time: int) -> Decision:
+        need(self.has_quorum(record), 200)
+        need(record.body[1][0] == self.latest_step_back, 265)
+
+        def confirm(_leaf: int, _time: int) -> None:
+            self.unconfirmed_time = 0
+
+        return [], None if time < self.time else confirm

@@ -1,0 +1,96 @@
+"""Release: the holders propose a set of cells, approve it, and open its total."""
+
+from collections.abc import Callable, Iterable
+
+from ..hidden.shares import add_sharings, is_good_share, open_total
+from ..record import Record
+from ..rules.base import Refused, need
+from ..rules.sealing import VOTING
+from .choices import ascends
+from .holders import require_holder
+from .sets import digest_set, find_next_set
+from .state import Decision, Proposal, RemoteTotal, State, count_flags
+
+PROPOSE, APPROVE, SUM = 1, 2, 3
+PROPOSALS_MAX = 16
+# Applies one item, once all items of the record have passed.
+Change = Callable[[], None]
+
+
+def judge_release(state: State, record: Record, time: int) -> Decision:
+    context, holder = require_holder(state, record)
+    step, items = record.body
+    need(PROPOSE <= step <= SUM and items and ascends(item[0] for item in items), 107)
+    for constituency, digest, summed in items:
+        need(state.constituency(constituency) is not None, 107)
+        need(bool(digest) == (step != PROPOSE) and bool(summed) == (step == SUM), 107)
+    need(VOTING in state.seals and time >= state.embargo_end(record.scope, time), 248)
+    changes = []
+    second_releases = 0
+    for constituency, digest, summed in items:
+        total = state.remote_totals[constituency]
+        if step == PROPOSE:
+            changes.append(check_proposal(state, constituency, holder, time))
+        elif step == APPROVE:
+            change, releases = check_approval(total, holder, digest, context.threshold)
+            changes.append(change)
+            second_releases += releases and len(total.releases) == 1
+        else:
+            release = require_proposal(total.releases, digest)
+            changes.append(check_sum(release, holder, summed, state.count_positions(constituency), context.threshold))
+
+    def effect(_leaf: int, _time: int) -> None:
+        for change in changes:
+            change()
+
+    return count_flags((52, second_releases)), effect
+
+
+def require_proposal(proposals: Iterable[Proposal], digest: bytes) -> Proposal:
+    for proposal in proposals:
+        if proposal.digest == digest:
+            return proposal
+    raise Refused(252)
+
+
+def check_proposal(state: State, constituency: int, holder: int, time: int) -> Change:
+    total = state.remote_totals[constituency]
+    need(total.proposals_made[holder] < PROPOSALS_MAX, 251)
+    cells = find_next_set(state, constituency, time)
+    digest = digest_set(state, constituency, cells)
+    need(holder not in total.pending or total.pending[holder].digest != digest, 253)
+
+    def change() -> None:
+        same_set = (proposal for proposal in total.pending.values() if proposal.digest == digest)
+        total.pending[holder] = next(same_set, Proposal(digest, cells))
+        total.proposals_made[holder] += 1
+
+    return change
+
+
+def check_approval(total: RemoteTotal, holder: int, digest: bytes, threshold: int) -> tuple[Change, bool]:
+    """Also returns whether this approval turns the proposal into a release."""
+    proposal = require_proposal([*total.releases, *total.pending.values()], digest)
+    need(holder not in proposal.approvals, 253)
+    releases = len(proposal.approvals) + 1 == threshold
+
+    def change() -> None:
+        proposal.approvals.add(holder)
+        if releases:
+            total.releases.append(proposal)
+            total.pending.clear()
+
+    return change, releases
+
+
+def check_sum(release: Proposal, holder: int, summed: bytes, positions: int, threshold: int) -> Change:
+    need(holder not in release.sums, 253)
+    sharing = add_sharings(cell.sharing for cell in release.cells.values())
+    need(is_good_share(summed, holder, positions, sharing), 254)
+
+    def change() -> None:
+        release.sums[holder] = summed
+        if len(release.sums) == threshold:
+            release.counts, _ = open_total(release.sums, sharing)
+
+    return change

@@ -1,0 +1,246 @@
+"""What version 4 adds to the state, and the terms that several of its rules use."""
+
+from collections import Counter, defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from ..hidden.cells import ProvenCells
+from ..hidden.context import Context, UnitId
+from ..record import Record
+from ..rules import Judge
+from ..rules.base import Key, Unit, need
+from ..rules.coverage import HAND
+from ..rules.hours import closing_hour, last_hour
+from ..rules.sealing import VOTING
+from . import choices
+from .choices import Choices
+
+ORGANISATION, MEMBER, NODE, OBSERVER, CUSTODIAN, HOLDER, TERRITORIAL = 1, 5, 6, 7, 8, 9, 10
+ELECTION_SCOPE = [0, 0, 0]
+
+Flags = list[tuple[int, int]]
+# Applies an accepted record. Its arguments are the leaf and the time.
+Effect = Callable[[int, int], None]
+Decision = tuple[Flags, Effect | None]
+# A protocol in force, as `rules.counting` stores it.
+Protocol = dict[str, Any]
+
+
+class Territory(NamedTuple):
+    number: int
+    parent: int
+    title: list[str]
+    tile: list[int]
+    stations: list[int]
+
+
+@dataclass
+class Definition:
+    """Definition parts 6 to 9."""
+
+    choices: Choices | None = None
+    has_territories: bool = False
+    territories: dict[int, Territory] = field(default_factory=dict)
+    without_scanner: list[UnitId] = field(default_factory=list)
+    # The first round's election id, size and root, and the carried keys' period of validity.
+    first_round: list[Any] = field(default_factory=list)
+    carried_keys: list[list[Any]] = field(default_factory=list)
+    revoked_keys: list[bytes] = field(default_factory=list)
+
+
+@dataclass
+class AcceptedProof:
+    id: bytes
+    leaf: int
+    proof: ProvenCells
+    has_complaint: bool = False
+
+
+@dataclass
+class UnitFacts:
+    """What version 4 records about a unit beyond `rules.base.Unit`."""
+
+    declared_scanner: bool | None = None
+    scanner_failed: bool = False
+    declared_unused: bool = False
+    has_final_report: bool = False
+    has_shown_counts: bool = False
+    was_transcribed: bool = False
+    own_protocols: int = 0
+    notices: set[bytes] = field(default_factory=set)
+    # Visitors by constituency, as far as confidential bodies show them. Only code 264 may depend on this.
+    seen_visitors: Counter[int] = field(default_factory=Counter)
+    admission_row: list[int] = field(default_factory=list)
+    proofs: list[AcceptedProof] = field(default_factory=list)
+
+
+class SetCell(NamedTuple):
+    ballots: int
+    commitment: bytes
+    proof_leaf: int
+    sharing: bytes
+
+
+CellSet = dict[UnitId, SetCell]
+
+
+@dataclass
+class Proposal:
+    """A set of cells, pending or released. Holders are given by their numbers."""
+
+    digest: bytes
+    cells: CellSet
+    approvals: set[int] = field(default_factory=set)
+    sums: dict[int, bytes] = field(default_factory=dict)
+    counts: list[int] | None = None
+
+
+@dataclass
+class RemoteTotal:
+    """One constituency's proposals and releases. Holders with the same pending set share one `Proposal`."""
+
+    proposals_made: Counter[int] = field(default_factory=Counter)
+    pending: dict[int, Proposal] = field(default_factory=dict)
+    releases: list[Proposal] = field(default_factory=list)
+
+
+@dataclass
+class Holders:
+    context: Context
+    organisations: list[str]
+    key_ids: list[bytes]
+
+
+class State(Judge):
+    def __init__(self) -> None:
+        super().__init__()
+        self.definition = Definition()
+        self.facts: dict[UnitId, UnitFacts] = defaultdict(UnitFacts)
+        self.holders: Holders | None = None
+        # The subject and text of each key's latest Statement with topic 2.
+        self.key_tests: dict[bytes, tuple[bytes, str]] = {}
+        self.remote_totals: dict[int, RemoteTotal] = defaultdict(RemoteTotal)
+        self.territorial_tables: dict[bytes, dict[str, Any]] = {}
+        self.latest_step_back: int | None = None
+        self.unconfirmed_time = 0
+
+    # ---- the definition
+
+    @property
+    def choices(self) -> Choices:
+        return self.definition.choices or Choices()
+
+    def home(self, station: int) -> int:
+        """The station's shown constituency, or 0."""
+        return 1 if self.choices.visitor_counts == choices.JOINED else int(super().home(station))
+
+    def serves(self, station: int, home: int) -> bool:
+        here = super().home(station)
+        if station == home or not here or self.choices.visitors == choices.EVERYBODY:
+            return True
+        return self.choices.visitors == choices.OTHER_CONSTITUENCIES and here != super().home(home)
+
+    def list_units(self) -> list[UnitId]:
+        return sorted((number, unit) for number, station in self.stations.items() for unit in station[6])
+
+    def count_positions(self, constituency: int) -> int:
+        return len(self.constituency(constituency)[3]) + 2
+
+    def includes(self, territory: int, other: int) -> bool:
+        found = self.definition.territories.get(other)
+        return found is not None and territory in (found.number, found.parent)
+
+    def list_stations(self, territory: int) -> set[int]:
+        """The stations that a territory contains."""
+        included = (one for one in self.definition.territories.values() if self.includes(territory, one.number))
+        return {station for one in included for station in one.stations}
+
+    # ---- units
+
+    def get_unit(self, unit: UnitId) -> Unit:
+        """The unit's recorded state, or a blank one that is not stored."""
+        found: Unit = self.units.get(unit) or Unit(len(self.constituencies))
+        return found
+
+    def get_hand_protocol(self, unit: UnitId) -> Protocol | None:
+        protocol: Protocol | None = self.get_unit(unit).protocols.get(HAND)
+        return protocol
+
+    def has_scanner(self, unit: UnitId) -> bool:
+        declared = self.facts[unit].declared_scanner
+        return unit not in self.definition.without_scanner if declared is None else declared
+
+    def has_working_scanner(self, unit: UnitId) -> bool:
+        return self.has_scanner(unit) and not self.facts[unit].scanner_failed
+
+    def require_scanner(self, scope: list[int]) -> None:
+        need(self.has_working_scanner(unit_of(scope)), 261)
+
+    def is_unused(self, unit: UnitId) -> bool:
+        return self.facts[unit].declared_unused and not self.get_unit(unit).has_opened
+
+    def count_roll(self, station: int) -> int:
+        return int(self.rolls[station]["total"]) if station in self.rolls else 0
+
+    # ---- signers
+
+    def key_covers(self, key: Key, record: Record) -> bool:
+        if key.holder != TERRITORIAL:
+            return super().key_covers(key, record)
+        if record.scope == ELECTION_SCOPE:
+            return record.kind in (3, 15, 24)
+        return self.contains_scope(key.scope[1], record.scope)
+
+    def contains_scope(self, territory: int, scope: list[int]) -> bool:
+        return scope[0] in (2, 3) and scope[1] in self.list_stations(territory)
+
+    def list_classes(self, record: Record) -> list[int]:
+        return [self.keys[signer].holder for signer in record.signers]
+
+    def has_quorum(self, record: Record) -> bool:
+        return bool(self.policy().satisfied_by_organisations(self.signed_organisations(record)))
+
+    def require_two_organisations(self, record: Record) -> None:
+        need(set(self.list_classes(record)) == {ORGANISATION}, 100)
+        need(self.commission() in record.signers or self.has_quorum(record), 100)
+        need(len(record.signers) >= 2, 280)
+
+    # ---- time
+
+    def find_scheduled_close(self) -> int:
+        return max((int(station[5]) for station in self.stations.values()), default=0)
+
+    def find_last_closing_hour(self, time: int) -> int:
+        return self.find_scheduled_close() if VOTING in self.seals or not self.stations else last_hour(self, time)
+
+    def find_deadline(self, index: int) -> int | None:
+        duration = self.choices.deadlines[index]
+        return self.find_scheduled_close() + duration if duration else None
+
+    def flag_if_late(self, flag: int, index: int, time: int) -> Flags:
+        deadline = self.find_deadline(index)
+        return [(flag, deadline)] if deadline is not None and time > deadline else []
+
+    def embargo_end(self, scope: list[int], time: int) -> int:
+        if self.choices.embargo != choices.OWN_STATION or scope[0] not in (2, 3):
+            return max(super().embargo_end(scope, time), self.find_last_closing_hour(time))
+        station = self.stations[scope[1]]
+        if VOTING in self.seals:
+            return int(station[5])
+        return max(closing_hour(self, [3, scope[1], unit], time) for unit in station[6])
+
+    def highest_time(self, time: int) -> int:
+        return max(time, int(self.time), self.unconfirmed_time)
+
+    def time_flags(self, time: int) -> Flags:
+        return [(64, self.time)] if time < self.time else []
+
+
+def unit_of(scope: list[int]) -> UnitId:
+    return scope[1], scope[2]
+
+
+def count_flags(*counts: tuple[int, int]) -> Flags:
+    """Keeps the flags whose count is above 0."""
+    return [(flag, count) for flag, count in counts if count]
