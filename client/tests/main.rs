@@ -32,6 +32,7 @@ mod receipts;
 mod registry;
 mod registry_service;
 mod second_round;
+mod share_holders;
 mod station;
 mod tables;
 mod tampering;

@@ -18,6 +18,8 @@ mod registry;
 mod sealing;
 #[path = "station/town.rs"]
 mod town;
+#[path = "station/version_4.rs"]
+mod version_4;
 
 use common::{EMBARGO_MS, ORGANISATIONS, ROLL, World, genesis_plan, key, unit};
 use node::Manner;

@@ -25,8 +25,8 @@ use tamga_client::registry::{
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId, RollLeaf};
 use tamga_ledger::judge::Integrated;
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, Form, FormLine, HolderClass,
-    KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
+    Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, DefinitionPart, Form, FormLine,
+    HolderClass, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
 };
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::record::Scope;
@@ -88,7 +88,7 @@ pub fn form() -> Form {
     }
 }
 
-fn definition(setting: Setting) -> DefinitionPlan {
+pub fn definition(setting: Setting) -> DefinitionPlan {
     let seats = if setting.majority { 1 } else { 2 };
     let constituency =
         |number| Constituency { number, title: title(&format!("No {number}")), seats, candidates: candidates() };
@@ -201,10 +201,15 @@ impl World {
 
     /// Founds an election with this plan and the voters of `table`.
     pub fn from_plan(plan: GenesisPlan, table: &str, more: usize, setting: Setting) -> Self {
-        let entropy = Arc::new(SeededEntropy::new(1));
         let majority = setting.majority.then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
         let (parts, _) = definition(setting).into_parts_with(majority).unwrap();
-        let draft = GenesisDraft::under(setting.rules, plan, &parts, &*entropy).unwrap();
+        Self::from_parts(plan, table, more, setting, &parts)
+    }
+
+    /// Like [`from_plan`](Self::from_plan), with any definition that has the same stations.
+    pub fn from_parts(plan: GenesisPlan, table: &str, more: usize, setting: Setting, parts: &[DefinitionPart]) -> Self {
+        let entropy = Arc::new(SeededEntropy::new(1));
+        let draft = GenesisDraft::under(setting.rules, plan, parts, &*entropy).unwrap();
         let election = draft.election_id();
         let shares: Vec<_> =
             ORGANISATIONS.iter().map(|name| draft.share(&key(&format!("{name}/record"))).unwrap()).collect();
@@ -225,12 +230,10 @@ impl World {
             base_ms: setting.base_ms,
         };
         world.accept(genesis);
-        for part in world.scribe.definition(&key("cec/record"), &parts).unwrap() {
+        for part in world.scribe.definition(&key("cec/record"), parts).unwrap() {
             world.accept(part);
         }
-        for registration in world.scribe.register_keys(&key("cec/record"), &world.grants()).unwrap() {
-            world.accept(registration);
-        }
+        world.register(&world.grants());
         let rolls = world.voters.rolls().unwrap();
         for station in 1..=4 {
             let mut leaves = rolls.get(&station).cloned().unwrap_or_default();
@@ -245,6 +248,17 @@ impl World {
             }
         }
         world
+    }
+
+    /// Registers keys, with a second organisation's signature if the rules need one.
+    pub fn register(&mut self, grants: &[KeyGrant]) {
+        let registrations = match self.state.rules() >= 4 {
+            true => self.scribe.register_keys_jointly(&[&key("cec/record"), &key("university/record")], grants),
+            false => self.scribe.register_keys(&key("cec/record"), grants),
+        };
+        for registration in registrations.unwrap() {
+            self.accept(registration);
+        }
     }
 
     fn grants(&self) -> Vec<KeyGrant> {

@@ -5,6 +5,7 @@
 use super::mirror::StoreSource;
 use super::{ORGANISATIONS, World, key};
 use bytes::Bytes;
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -13,10 +14,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_device::proto::submit_reply::Answer;
 use tamga_device::proto::{SubmitReply, SubmitRequest, Unavailable};
+use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::inquiry::Inquiry;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
-use tamga_ledger::submission::{Submission, submission_digest};
+use tamga_ledger::record::Record;
+use tamga_ledger::submission::{Submission, record_of, submission_digest};
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Verdict;
 use tokio::io::DuplexStream;
@@ -318,6 +322,36 @@ impl Service {
     }
 }
 
+/// Answers the queries that a desk of station 1 makes under rules version 4.
+fn document(world: &World, address: &str) -> Option<serde_json::Value> {
+    let (path, query) = address.split_once('?').unwrap_or((address, ""));
+    let parameter = |name: &str| query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
+    let list = |is_listed: &dyn Fn(&Record) -> bool| {
+        let records = world.entries.iter().map(|(entry, _)| record_of(&Entry::from_bytes(entry).unwrap()));
+        let from = parameter("from").map_or(0, |from| from.parse().unwrap());
+        let listed = records.enumerate().skip(from).filter(|(_, record)| record.as_ref().is_some_and(is_listed));
+        json!({ "items": listed.map(|(leaf, _)| json!({ "leaf": leaf })).collect::<Vec<_>>() })
+    };
+    match path {
+        _ if world.state.rules() < 4 => None,
+        "/api/v1/records" => Some(list(&|record| json!(Kind::from_number(record.kind)) == json!(parameter("kind")))),
+        "/api/v1/stations/1/records" => Some(list(&|record| record.scope.station() == Some(1))),
+        "/api/v1/stations/1" => {
+            let units = world.state.units().iter().map(|(unit, recorded)| {
+                json!({
+                    "unit": unit,
+                    "identified_local": recorded.identified_local,
+                    "identified_remote": recorded.identified_remote,
+                    "batches_complete": recorded.batches_complete,
+                })
+            });
+            let checkpoint = json!({ "size": world.entries.len(), "sequenced_ms": world.time_ms });
+            Some(json!({ "checkpoint": checkpoint, "units": units.collect::<Vec<_>>() }))
+        }
+        _ => None,
+    }
+}
+
 fn promise_key(node: u32) -> ed25519_dalek::SigningKey {
     key(&format!("{}/promise", ORGANISATIONS[node as usize - 1]))
 }
@@ -457,9 +491,12 @@ impl generated::reading_server::Reading for Service {
 
     async fn get_document(
         &self,
-        _: Request<generated::GetDocumentRequest>,
+        request: Request<generated::GetDocumentRequest>,
     ) -> Result<Response<generated::GetDocumentReply>, Status> {
-        Err(Status::unimplemented("not played"))
+        let world = self.0.world.lock().unwrap().clone();
+        let document = world.and_then(|world| document(&world.lock().unwrap(), &request.get_ref().address));
+        let body = document.ok_or_else(|| Status::unimplemented("not played"))?.to_string().into_bytes().into();
+        Ok(Response::new(generated::GetDocumentReply { body, ..Default::default() }))
     }
 
     type StreamEntriesStream = Answers<generated::EntryBundle>;

@@ -68,11 +68,13 @@ pub(crate) struct Town {
 
 impl Town {
     pub(crate) async fn new() -> Self {
-        let mut world = World::prepared();
+        Self::from_world(World::prepared()).await
+    }
+
+    /// Seals the roll of a prepared world, and starts its node and its registry.
+    pub(crate) async fn from_world(mut world: World) -> Self {
         let spare = Grant::new(HolderClass::Device, Scope::Unit(unit(1))).possess(world.scribe.election(), &key(SPARE));
-        for registration in world.scribe.register_keys(&key("cec/record"), &[spare]).unwrap() {
-            world.accept(registration);
-        }
+        world.register(&[spare]);
         world.seal_roll();
         world.time_ms = OPENS_MS;
         let election = *world.scribe.election();

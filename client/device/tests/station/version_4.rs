@@ -1,0 +1,269 @@
+//! A station that follows its pages under rules version 4.
+
+use crate::common::{
+    CLOSES_MS, EMBARGO_MS, OPENS_MS, ORGANISATIONS, ROLL, Setting, World, definition, genesis_plan, key, unit,
+};
+use crate::town::{Town, ask, report};
+use crate::{Browser, FIGURES, PROTOCOL, pages, signatures};
+use std::path::Path;
+use std::time::Duration;
+use tamga_client::author::open_phase;
+use tamga_client::holder::HolderKeys;
+use tamga_client::station::{Answer, Desk, Field, Figures, ProofStatus};
+use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, VisitorCounts, Visitors};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign::{Signer, public_key};
+use tamga_ledger::state::State;
+use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_platform::disk::{Disk as _, MemDisk};
+use tamga_platform::entropy::SeededEntropy;
+
+const BOX: UnitId = UnitId { station: 1, unit: 2 };
+const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+const COUNTERS: &str = "phase=7&printed_own=3&printed_other=1&spoiled=0&slips=4&signatures=4";
+const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "20000000000001"];
+
+/// Returns a town whose station 1 has a mobile box. With [`VisitorCounts::Joined`] there is only one constituency.
+async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
+    let setting = Setting { rules: 4, ..Setting::default() };
+    let mut plan = definition(setting);
+    plan.stations[0].units.push(BOX.unit);
+    if choices.visitor_counts == VisitorCounts::Joined {
+        plan.constituencies.truncate(1);
+        plan.stations.iter_mut().for_each(|station| station.constituency = station.constituency.min(1));
+    }
+    let mut extra = ExtraParts::default();
+    extra.choices = Some(choices);
+    extra.without_scanner = if has_scanner { vec![BOX] } else { vec![unit(1), BOX] };
+    let (mut parts, _) = plan.into_parts().unwrap();
+    parts.extend(extra.to_parts(parts.len() as u32));
+    let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
+    appoint_holders(&mut world);
+    Town::from_world(world).await
+}
+
+fn appoint_holders(world: &mut World) {
+    let entropy = SeededEntropy::new(9);
+    let keys = ORGANISATIONS.map(|_| HolderKeys::generate(&entropy));
+    let cards = keys.iter().zip(ORGANISATIONS).map(|(keys, name)| keys.card(world.scribe.election(), name).unwrap());
+    let signers = ORGANISATIONS.map(|name| key(&format!("{name}/record")));
+    let draft = world.scribe.draft_holders(&signers.each_ref().map(public_key), 2, &cards.collect::<Vec<_>>());
+    world.accept(draft.unwrap().sign(&signers.each_ref()).unwrap());
+    for keys in keys {
+        let disk = std::sync::Arc::new(MemDisk::default());
+        let holder = tamga_client::holder::Holder::open(keys, &world.state, disk, Path::new("/holder")).unwrap();
+        world.accept(holder.key_test(&world.scribe, &world.state).unwrap());
+    }
+}
+
+fn set_time(town: &Town, time_ms: u64) {
+    town.clock.set(time_ms);
+    town.world.lock().unwrap().time_ms = time_ms;
+}
+
+fn state(town: &Town) -> State {
+    town.world.lock().unwrap().state.clone()
+}
+
+/// Returns the verdicts since the polls opened that are not clean acceptances.
+fn irregular(town: &Town) -> Vec<Verdict> {
+    let entries = town.world.lock().unwrap().entries.clone();
+    let entries = entries.iter().map(|(entry, _)| Entry::from_bytes(entry).unwrap());
+    let verdicts = entries.filter(|entry| entry.time_ms >= OPENS_MS).map(|entry| entry.verdict);
+    verdicts.filter(|verdict| *verdict != Verdict::Accepted(Vec::new())).collect()
+}
+
+/// Opens the unit, admits three of its own voters and one of station 2, and waits for the closing hour.
+async fn vote(town: &Town, desk: &Desk) {
+    report(desk, &open_phase(4)).await;
+    for number in VOTERS {
+        assert!(ask(desk, number).await.is_ballot());
+    }
+    desk.ballot_given().await.unwrap();
+    set_time(town, CLOSES_MS);
+}
+
+/// Like [`vote`], and then closes the unit, enters its counts twice and signs the protocol.
+async fn sign_protocol(town: &Town, desk: &Desk) {
+    vote(town, desk).await;
+    let counters = town.world.lock().unwrap().state.unit(unit(1)).map(|recorded| tamga_ledger::kinds::Counters {
+        identified_local: recorded.identified_local,
+        identified_remote: recorded.identified_remote,
+        slips: 4,
+        printed_own: 3,
+        printed_other: 1,
+        ..Default::default()
+    });
+    report(desk, &tamga_client::author::close_phase(4, counters.unwrap(), None)).await;
+    let field = |constituency, place| Field { constituency, place };
+    let lines = (0..).zip([4, 4, 4, 1, 2]).map(|(place, figure)| (field(0, place), figure));
+    let votes = [(1, 0), (1, 1), (1, 4), (2, 2)].map(|(constituency, place)| (field(constituency, place), 1));
+    let figures: Figures = lines.chain(votes).collect();
+    for member in ["chair", "secretary"] {
+        assert!(desk.type_in(&desk.sheet(None, &[]).unwrap(), member, figures.clone()).unwrap());
+    }
+    let members = World::members(1);
+    desk.draft_protocol(&members.each_ref().map(public_key), Vec::new()).unwrap();
+    let record = desk.day().count.unwrap().record().unwrap();
+    for member in &members {
+        desk.sign_protocol(&record, member).await.unwrap();
+    }
+}
+
+async fn wait_for(browser: &Browser, text: &str) -> String {
+    let appears = async {
+        loop {
+            let page = browser.get(PROTOCOL).await;
+            if page.contains(text) {
+                return page;
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), appears).await.unwrap_or_else(|_| panic!("no page says {text:?}"))
+}
+
+#[tokio::test]
+async fn a_station_without_a_scanner_gets_no_flag_and_has_nothing_to_carry() {
+    let town = town(false, LegalChoices::default()).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    vote(&town, &desk).await;
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let day = browser.get("/en/day").await;
+    assert!(!day.contains(r#"name="scanned""#) && day.contains("Was mobile box 2 used today?"), "{day}");
+    let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
+    assert!(day.contains("Closing: recorded.") && day.contains("Mobile box 2 was not used"), "{day}");
+
+    let page = browser.protocol(FIGURES).await;
+    assert!(page.contains("It is sent after the protocol."), "{page}");
+    assert_eq!(state(&town).protocol_notices().count(), 1);
+    assert!(state(&town).unit(unit(1)).unwrap().protocol(Basis::Hand).is_none(), "the embargo has not ended");
+    set_time(&town, EMBARGO_MS + 60_000);
+    wait_for(&browser, "There are no files to hand over.").await;
+
+    let state = state(&town);
+    let recorded = state.unit(unit(1)).unwrap();
+    assert_eq!(state.protocol_notices().next().unwrap().1, recorded.protocol(Basis::Hand).unwrap().id);
+    assert!(state.unproven_cells(unit(1)).is_empty() && state.is_unused(BOX) && recorded.batches_complete);
+    assert_eq!(irregular(&town), []);
+    let mut files = town.disk.list(Path::new("/station")).unwrap();
+    files.retain(|name| name.starts_with("unit."));
+    assert_eq!(files, ["unit.seed.encrypted"]);
+}
+
+#[tokio::test]
+async fn a_correction_only_proves_the_cells_that_it_changes() {
+    let town = town(false, LegalChoices::default()).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    sign_protocol(&town, &desk).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    wait_for(&browser, "There are no files to hand over.").await;
+
+    for (figures, proofs) in
+        [(FIGURES.replace("f1-1=1&f1-2=0", "f1-1=0&f1-2=1"), 1), (FIGURES.replace("f2-2", "f2-1"), 2)]
+    {
+        browser.post(PROTOCOL, "step=correct&reason=2").await;
+        let page = browser.protocol(&figures).await;
+        assert!(page.contains("There are no files to hand over.") && signatures(&page).is_empty(), "{page}");
+        assert_eq!(state(&town).cell_proofs(unit(1)).count(), proofs);
+        assert!(state(&town).unproven_cells(unit(1)).is_empty());
+    }
+
+    // A holder asks for a new proof, and the form is sent twice.
+    for _ in 0..2 {
+        browser.post(PROTOCOL, &format!("step=prove&proofs=2{SIGNED}")).await;
+    }
+    assert_eq!(state(&town).cell_proofs(unit(1)).count(), 3);
+}
+
+#[tokio::test]
+async fn signed_proofs_survive_a_power_cut_during_the_embargo() {
+    let town = town(false, LegalChoices::default()).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    sign_protocol(&town, &desk).await;
+    assert_eq!(desk.not_sent(), 2, "the protocol and its proof");
+    drop(desk);
+    town.disk.power_loss();
+
+    set_time(&town, EMBARGO_MS + 60_000);
+    let desk = town.desk();
+    desk.deliver().await.unwrap();
+    assert_eq!(desk.day().count.unwrap().proof_status(), ProofStatus::Recorded);
+    assert_eq!((desk.not_sent(), state(&town).unproven_cells(unit(1)), irregular(&town)), (0, vec![], vec![]));
+}
+
+#[tokio::test]
+async fn a_station_that_does_not_know_the_holders_signs_its_proof_later() {
+    let town = town(false, LegalChoices::default()).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    // Someone with access to the disk alters the saved holders.
+    let path = Path::new("/station/holders");
+    let mut saved = town.disk.read(path, 1 << 20).unwrap();
+    saved[39] ^= 1;
+    town.disk.replace(path, &saved).unwrap();
+    sign_protocol(&town, &desk).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    desk.deliver().await.unwrap();
+    assert_eq!(desk.day().count.unwrap().proof_status(), ProofStatus::Missing);
+    assert_eq!((desk.not_sent(), state(&town).unproven_cells(unit(1))), (1, vec![2]));
+
+    drop(desk);
+    let desk = town.desk();
+    let members = World::members(1);
+    let members = members.each_ref().map(|member| member as &dyn Signer);
+    assert!(desk.prove_again(&members).await.is_err());
+    desk.catch_up().await.unwrap();
+    desk.prove_again(&members).await.unwrap();
+    assert_eq!((desk.not_sent(), state(&town).unproven_cells(unit(1)), irregular(&town)), (0, vec![], vec![]));
+}
+
+#[tokio::test]
+async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_failed() {
+    let town = town(true, LegalChoices::default()).await;
+    let desk = town.desk();
+    vote(&town, &desk).await;
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let closing = format!("{COUNTERS}&scanned=2&box2=used{SIGNED}");
+    let page = browser.post("/en/day", &closing).await;
+    assert!(page.contains("last batch is not in the ledger yet"), "{page}");
+    let page = browser.post("/en/day", &format!("{closing}&scanner_failed=yes")).await;
+    assert!(page.contains("Closing: recorded."), "{page}");
+
+    let [Verdict::Accepted(flags)] = &irregular(&town)[..] else { panic!("{:?}", irregular(&town)) };
+    assert_eq!(flags.iter().map(|flag| flag.code).collect::<Vec<_>>(), [FlagCode::ScannerFailed.number()]);
+    assert!(state(&town).unit(unit(1)).unwrap().batches_complete && !state(&town).is_unused(BOX));
+}
+
+#[tokio::test]
+async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_the_station_closes() {
+    let mut choices = LegalChoices::default();
+    choices.visitors = Visitors::Everybody;
+    choices.visitor_counts = VisitorCounts::Joined;
+    choices.embargo = EmbargoRule::OwnStation;
+    let town = town(false, choices).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    vote(&town, &desk).await;
+    assert_eq!(ask(&desk, VOTERS[3]).await.name(), Answer::HadBallot { at_ms: 0 }.name());
+    assert_eq!(desk.protocol_due_ms(), CLOSES_MS + 60_000);
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
+    assert!(day.contains("Voters of other stations admitted") && day.contains("Closing: recorded."), "{day}");
+
+    set_time(&town, CLOSES_MS + 60_000);
+    let page = browser.protocol("&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=3&f1-0=1&f1-1=1&f1-2=1&f1-3=0&f1-4=1").await;
+    assert!(page.contains("The protocol is in the ledger") && !page.contains("proof"), "{page}");
+    assert_eq!(state(&town).unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().counts, [1, 1, 1, 0, 1]);
+    assert_eq!(irregular(&town), []);
+}
