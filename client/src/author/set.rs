@@ -105,7 +105,7 @@ impl SignedSet {
             let parts: Vec<ByteVec> = minicbor::decode(content).map_err(malformed)?;
             let submissions = parts.iter().map(|bytes| Submission::from_bytes(bytes).map_err(malformed));
             let set = Self { submissions: submissions.collect::<Result<_, _>>()? };
-            set.unsigned().map(|_| set)
+            set.to_drafts().map(|_| set)
         };
         Some(decode())
     }
@@ -127,7 +127,7 @@ impl SignedSet {
     ///
     /// # Errors
     /// [`AuthorError::Malformed`] if a record is invalid.
-    pub fn unsigned(&self) -> Result<DraftSet, AuthorError> {
+    pub fn to_drafts(&self) -> Result<DraftSet, AuthorError> {
         let draft =
             |submission: &Submission| Draft::from_parts(&submission.signed.record, submission.confidential.clone());
         DraftSet::new(self.submissions.iter().map(draft).collect::<Result<_, _>>()?)

@@ -13,6 +13,7 @@ use tamga_ledger::codec;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::remote::ReleaseSet;
 use tamga_platform::disk::{Disk, LockGuard};
+use zeroize::Zeroizing;
 
 const FILE: &str = "journal";
 const LOCK: &str = "journal.lock";
@@ -23,13 +24,19 @@ pub(super) struct Journal {
     disk: Arc<dyn Disk>,
     path: PathBuf,
     election: ElectionId,
+    key: Zeroizing<[u8; 32]>,
     sets: Vec<ReleaseSet>,
     _lock: Option<LockGuard>,
 }
 
 impl Journal {
     /// Opens the journal in `folder`. It is empty if there is no file yet.
-    pub(super) fn open(disk: Arc<dyn Disk>, folder: &Path, election: ElectionId) -> Result<Self, ShareHolderError> {
+    pub(super) fn open(
+        disk: Arc<dyn Disk>,
+        folder: &Path,
+        election: ElectionId,
+        key: [u8; 32],
+    ) -> Result<Self, ShareHolderError> {
         let path = folder.join(FILE);
         let failed = |source| ShareHolderError::Journal { path: path.clone(), source };
         let lock = match disk.create_dir_all(folder).and_then(|()| disk.lock(&folder.join(LOCK))) {
@@ -41,11 +48,13 @@ impl Journal {
             Err(error) => return Err(failed(error)),
         };
         let sets = match disk.read(&path, BYTES_MAX) {
-            Ok(bytes) => decode(&bytes, &election).ok_or_else(|| ShareHolderError::JournalDamaged(path.clone()))?,
+            Ok(bytes) => {
+                decode(&bytes, &key, &election).ok_or_else(|| ShareHolderError::JournalDamaged(path.clone()))?
+            }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(failed(error)),
         };
-        Ok(Self { disk, path, election, sets, _lock: lock })
+        Ok(Self { disk, path, election, key: Zeroizing::new(key), sets, _lock: lock })
     }
 
     pub(super) fn sets(&self) -> &[ReleaseSet] {
@@ -60,7 +69,7 @@ impl Journal {
         }
         let all: Vec<ReleaseSet> = self.sets.iter().chain(new).cloned().collect();
         let content = codec::encode(&all);
-        let bytes = [HEADER, checksum(&self.election, &content).as_bytes(), &content].concat();
+        let bytes = [HEADER, authenticate(&self.key, &self.election, &content).as_bytes(), &content].concat();
         let written = self.disk.replace(&self.path, &bytes);
         written.map_err(|source| ShareHolderError::Journal { path: self.path.clone(), source })?;
         self.sets = all;
@@ -68,11 +77,11 @@ impl Journal {
     }
 }
 
-fn checksum(election: &ElectionId, content: &[u8]) -> blake3::Hash {
-    blake3::Hasher::new().update(election.as_ref()).update(content).finalize()
+fn authenticate(key: &[u8; 32], election: &ElectionId, content: &[u8]) -> blake3::Hash {
+    blake3::Hasher::new_keyed(key).update(election.as_ref()).update(content).finalize()
 }
 
-fn decode(bytes: &[u8], election: &ElectionId) -> Option<Vec<ReleaseSet>> {
+fn decode(bytes: &[u8], key: &[u8; 32], election: &ElectionId) -> Option<Vec<ReleaseSet>> {
     let (stated, content) = bytes.strip_prefix(HEADER)?.split_first_chunk::<32>()?;
-    (checksum(election, content) == *stated).then(|| minicbor::decode(content).ok())?
+    (authenticate(key, election, content) == *stated).then(|| minicbor::decode(content).ok())?
 }

@@ -22,6 +22,7 @@ use zeroize::Zeroizing;
 pub struct HolderKeys {
     signing: Key,
     secret: HolderSecret,
+    file_key: Zeroizing<[u8; 32]>,
 }
 
 impl std::fmt::Debug for HolderKeys {
@@ -34,7 +35,8 @@ impl HolderKeys {
     /// Combines a signing key with the seed of a share key.
     #[must_use]
     pub fn new(signing: Key, share_seed: &[u8; 32]) -> Self {
-        Self { signing, secret: HolderSecret::from_seed(share_seed) }
+        let file_key = Zeroizing::new(blake3::derive_key("tamga holder files v1", share_seed));
+        Self { signing, secret: HolderSecret::from_seed(share_seed), file_key }
     }
 
     /// Generates keys that exist only in memory, for simulations.
@@ -75,6 +77,13 @@ impl HolderKeys {
     #[must_use]
     pub fn signer(&self) -> &dyn Signer {
         self.signing.signer()
+    }
+
+    /// Returns the key that authenticates the holder's journal and audit cache. Without it, someone who can write to
+    /// the folder but lacks the passphrase could plant a false ledger state, and have the holder sum a single cell.
+    #[must_use]
+    pub fn file_key(&self, purpose: &str) -> [u8; 32] {
+        *blake3::keyed_hash(&self.file_key, purpose.as_bytes()).as_bytes()
     }
 
     pub(super) const fn secret(&self) -> &HolderSecret {

@@ -67,7 +67,7 @@ pub enum ShareHolderError {
         /// The underlying I/O error.
         source: io::Error,
     },
-    /// The journal fails its checksum, or belongs to another election.
+    /// The journal fails authentication, or belongs to another election.
     #[error("the holder's journal {0} is damaged or belongs to another election: restore it from a backup")]
     JournalDamaged(PathBuf),
     /// Another process has the journal.
@@ -104,7 +104,7 @@ impl Holder {
     /// # Errors
     /// [`ShareHolderError`] if the ledger does not name these keys, or the journal cannot be used.
     pub fn open(keys: HolderKeys, state: &State, disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ShareHolderError> {
-        let journal = Journal::open(disk, folder, state.election_id())?;
+        let journal = Journal::open(disk, folder, state.election_id(), keys.file_key("journal"))?;
         let holder = Self { keys, journal, shares: BTreeMap::new(), faults: BTreeMap::new(), answers: Vec::new() };
         holder.number(state)?;
         Ok(holder)

@@ -112,7 +112,7 @@ pub struct Desk {
     pub(super) read_to: AtomicU64,
     /// Whether the ledger has been read since the program started.
     pub(super) has_read: AtomicBool,
-    /// What this machine has read about the whole election: its holders and its legal acts.
+    /// The progress of reading the election's holders, and its legal acts.
     pub(super) facts: Mutex<LedgerFacts>,
 }
 

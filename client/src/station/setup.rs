@@ -12,7 +12,7 @@ use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::tree::LeafIndex;
 
-/// What [`Report::phase`] adds to the number of a [`Setup`], to keep it apart from the numbers of phases.
+/// The offset of a [`Setup`]'s number in [`Report::phase`], which keeps it apart from the numbers of phases.
 const SETUP_OFFSET: u8 = 100;
 
 impl Report {

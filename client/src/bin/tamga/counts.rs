@@ -235,7 +235,7 @@ fn no_cell(path: &Path, number: u32) -> Failure {
 }
 
 /// Audits the ledger and returns its state. Fails if the embargo has not ended.
-fn counted(opened: &Opened<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
+fn audit_after_embargo(opened: &Opened<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
     let (_, state) = audited(NAME, opened, Language::En, output)?;
     // If an act has extended voting, the embargo lasts until the extension ends.
     let embargo_ms = state.election().map_or(u64::MAX, |election| election.embargo_ms);
@@ -275,7 +275,7 @@ pub(crate) fn own_opening(
     if (part.unit, part.basis) != (unit, Basis::Machine) {
         return Err(other());
     }
-    let state = counted(opened, scope, output)?;
+    let state = audit_after_embargo(opened, scope, output)?;
     if !part.is_whole(&state) {
         return Err(other());
     }
@@ -303,7 +303,7 @@ pub(crate) fn total(
         BasisSide::Machine => Basis::Machine,
         BasisSide::Hand => Basis::Hand,
     };
-    let state = counted(opened, scope, output)?;
+    let state = audit_after_embargo(opened, scope, output)?;
     let legal = state.legal();
     let known = state.definition().constituency(number);
     known.ok_or_else(|| no_constituency(number))?;

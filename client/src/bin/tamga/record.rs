@@ -109,9 +109,9 @@ pub(crate) struct Content<'a> {
 
 impl<'a> Content<'a> {
     fn of(family: Family, draft: &Draft, soft: &'a [BrokenRelation], language: Language) -> Result<Self, Failure> {
-        let (record, said) = (draft.record(), decided(draft.record(), language)?);
+        let (record, said) = (draft.record(), describe_record(draft.record(), language)?);
         let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
-        let decision = if family.says() { None } else { Some(decided(record, Language::En)?) };
+        let decision = if family.says() { None } else { Some(describe_record(record, Language::En)?) };
         Ok(Self {
             record: draft.id().to_string(),
             election: record.election.to_string(),
@@ -143,7 +143,7 @@ impl<'a> Content<'a> {
 
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
 /// blindly.
-pub(crate) fn decided(record: &Record, language: Language) -> Result<String, Failure> {
+pub(crate) fn describe_record(record: &Record, language: Language) -> Result<String, Failure> {
     let unknown = |_| said!("this program does not know what the record says: do not sign it");
     let said = if record.kind == Kind::KeyRevocation as u16 {
         governance::revocation_in_words(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)

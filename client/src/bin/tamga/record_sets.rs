@@ -8,7 +8,7 @@ use crate::embargo::embargo_end_ms;
 use crate::failure::{Done, Failure, failed, said, sentence_of, unfit};
 use crate::governance::{read, record_key, write, write_json};
 use crate::output::{Output, advance, open_source};
-use crate::record::{Family, Proposal, decided, share_path, shares_beside, signed_path};
+use crate::record::{Family, Proposal, describe_record, share_path, shares_beside, signed_path};
 use crate::submit::Sender;
 use crate::words::verdict_in_words;
 use serde::Serialize;
@@ -48,12 +48,12 @@ struct SetContent {
     /// The id of the first record.
     record: String,
     election: String,
-    records: Vec<Described>,
+    records: Vec<RecordDescription>,
     signers: Vec<String>,
 }
 
 #[derive(Serialize)]
-struct Described {
+struct RecordDescription {
     record: String,
     sequence: u64,
     says: String,
@@ -62,8 +62,8 @@ struct Described {
 impl SetContent {
     fn new(set: &DraftSet, language: Language) -> Result<Self, Failure> {
         let describe = |draft: &Draft| {
-            let says = decided(draft.record(), language)?;
-            Ok(Described { record: draft.id().to_string(), sequence: draft.record().sequence, says })
+            let says = describe_record(draft.record(), language)?;
+            Ok(RecordDescription { record: draft.id().to_string(), sequence: draft.record().sequence, says })
         };
         let first = set.drafts().first();
         Ok(Self {
@@ -133,7 +133,7 @@ pub(crate) fn show(file: &SetFile, output: &Output) -> Done {
     let (content, done) = match file {
         SetFile::Drafts(set) => (SetContent::new(set, language)?, language.say("a draft, not signed yet")),
         SetFile::Signed(set) => {
-            (SetContent::new(&set.unsigned().map_err(failed)?, language)?, language.say("signed by all"))
+            (SetContent::new(&set.to_drafts().map_err(failed)?, language)?, language.say("signed by all"))
         }
     };
     output.print(Family::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
@@ -281,7 +281,7 @@ fn send_record(
         let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
         return Ok((None, Some(format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string()))), false));
     }
-    let judged = sender.judged(submission)?;
+    let judged = sender.submit_for_verdict(submission)?;
     Ok((judged.leaf, Some(judged.verdict), judged.accepted))
 }
 

@@ -85,7 +85,7 @@ impl Sender {
     }
 
     /// Submits a record and waits for its verdict. Resubmitting a record returns the same answer and adds nothing.
-    pub(crate) fn judged(&self, submission: &Submission) -> Result<Verdict, Failure> {
+    pub(crate) fn submit_for_verdict(&self, submission: &Submission) -> Result<Verdict, Failure> {
         let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(failed)?;
         let (leaf, verdict) = match &answered.outcome {
             Outcome::Promised { promise: Promise { judged, .. }, .. } => (
@@ -207,7 +207,7 @@ fn submit_by(
     }
     let sender = Sender::new(opened.trust.clone(), nodes, opened.files.source())?;
     let record = submission.signed.id();
-    let Verdict { node, leaf, verdict, accepted } = sender.judged(submission)?;
+    let Verdict { node, leaf, verdict, accepted } = sender.submit_for_verdict(submission)?;
     let language = output.language();
     let mut content = Judged {
         record: record.to_string(),
@@ -364,7 +364,7 @@ pub(crate) fn submit_all(
     };
     let mut last = None;
     for (position, submission) in submissions.iter().enumerate() {
-        let judged = sender.judged(submission)?;
+        let judged = sender.submit_for_verdict(submission)?;
         // A refused record also uses up its sequence number, so the next draft needs it to be published too.
         last = Some((submission.signed.id(), judged.leaf));
         if !judged.accepted {

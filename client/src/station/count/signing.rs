@@ -24,7 +24,8 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Author`] if a hard relation is violated.
     pub fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
-        let (day, sheet) = (self.day(), self.sheet(None, &[]));
+        let day = self.day();
+        let sheet = self.sheet(None, &[]);
         let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
         if count.typed.len() < 2 || !count.open().is_empty() {
             return Ok(());

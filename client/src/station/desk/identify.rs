@@ -86,7 +86,7 @@ impl Desk {
         };
         let Some(attested) = attested else { return Ok((Answer::NotListed, None)) };
         let voter = attested.voter.tag.roll_leaf();
-        let answer = match self.known(&voter).await? {
+        let answer = match self.answer_known_voter(&voter).await? {
             Some(answer) => answer,
             None => {
                 let listed = self.pack.as_ref().and_then(|pack| pack.listed(number));
@@ -101,7 +101,7 @@ impl Desk {
     }
 
     /// Returns the answer for a voter whom this station has seen before, or `None` if a new identification is needed.
-    async fn known(&self, voter: &RollLeaf) -> Result<Option<Answer>, DeskError> {
+    async fn answer_known_voter(&self, voter: &RollLeaf) -> Result<Option<Answer>, DeskError> {
         let Some(visit) = self.day().visits.remove(voter) else { return Ok(None) };
         // The connection or the power failed before the verdict arrived. Resending the record yields the same verdict.
         if let (Progress::Asked, Some(record)) = (visit.progress(), visit.records.last())
@@ -195,7 +195,8 @@ impl Desk {
     fn facts(&self, tag: Tag, home_station: u32, method: u8) -> Result<IdentificationFacts, DeskError> {
         // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
         let device_counter = self.device.used_numbers(&self.device_id())?.identifications + 1;
-        let (unit, mode) = (self.unit, Mode::Local);
+        let unit = self.unit;
+        let mode = Mode::Local;
         Ok(IdentificationFacts { unit, tag, home_station, method, mode, device_counter, attestation: None })
     }
 

@@ -77,7 +77,8 @@ impl Desk {
         };
         let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
         let submission = draft.merge(&shares)?;
-        let (record, at_ms) = (submission.signed.id(), self.clock.now_ms());
+        let record = submission.signed.id();
+        let at_ms = self.clock.now_ms();
         self.device.keep(&submission)?;
         let report = Report { record, phase, at_ms, leaf: None, refusal: 0, elsewhere: None, about, named: None };
         self.book().change(|day| match what {
@@ -100,11 +101,12 @@ impl Desk {
             // A protocol that waits for the embargo has its numbers already, but is not in the spool yet.
             let drafted = day.count.as_ref().map_or(0, |count| count.last_sequence(&author));
             self.scribe.resume(author, drafted);
-            let (takes_over, numbers) = (takes_over || day.before.is_some(), day.numbers.unwrap_or_default());
+            let takes_over = takes_over || day.before.is_some();
+            let numbers = day.numbers.unwrap_or_default();
             let published = numbers.get(&author).copied().unwrap_or(0);
             let used = self.device.used_numbers(&author)?.sequence.max(self.scribe.last_used(&author)).max(published);
-            let (unit, device, opens_ms) = (self.unit.unit, self.device_id(), self.station.opens_ms);
-            let lane = Lane { unit, takes_over, device, opens_ms };
+            let lane =
+                Lane { unit: self.unit.unit, takes_over, device: self.device_id(), opens_ms: self.station.opens_ms };
             self.scribe.resume(author, lane.next(used, self.clock.now_ms()).saturating_sub(1));
         }
         Ok(())

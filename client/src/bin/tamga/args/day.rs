@@ -254,9 +254,11 @@ pub(crate) enum DayRecord {
     },
     /// The unit's protocol; its hard relations have to hold, unless it is typed in from paper.
     Protocol(ProtocolArguments),
-    /// A new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules version 4).
+    /// A new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules version
+    /// 4).
     Proof(ProofArguments),
-    /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules version 4).
+    /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules
+    /// version 4).
     Setup {
         /// The commission or a territorial key signs the first two, and the members sign the others.
         #[arg(value_enum)]
@@ -551,7 +553,8 @@ pub(crate) struct KeyDraft {
     /// The requests.
     #[arg(required = true, num_args = 1..=64)]
     pub(crate) requests: Vec<PathBuf>,
-    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second organisation.
+    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second
+    /// organisation.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]

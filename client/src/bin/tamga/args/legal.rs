@@ -190,7 +190,8 @@ pub(crate) enum Effect {
         /// Ballot position of who gets it.
         successor: u32,
     },
-    /// A unit may have more ballots than the voters it admitted would explain. Two organisations sign (rules version 4).
+    /// A unit may have more ballots than the voters it admitted would explain. Two organisations sign (rules version
+    /// 4).
     RaiseCapacity {
         /// The constituency that the ballots belong to.
         #[arg(long = "for", value_name = "CONSTITUENCY")]

@@ -95,7 +95,8 @@ pub(crate) enum Command {
     /// An older name of `record`, for a commission's day.
     #[command(subcommand, hide = true)]
     Day(Day),
-    /// Open the totals of hidden counts, as a holder (docs/HOLDERS.md). The commands from `card` on are for rules versions 1 to 3.
+    /// Open the totals of hidden counts, as a holder (docs/HOLDERS.md). The commands from `card` on are for rules
+    /// versions 1 to 3.
     #[command(subcommand)]
     Holders(HoldersCommand),
     /// Make keys of people and machines, and ask for their registration.

@@ -98,7 +98,8 @@ pub(crate) struct ProtocolsEnter {
     /// A folder for what opens the protocols' cells: secret files.
     #[arg(long, value_name = "DIR")]
     pub(crate) secrets: Option<PathBuf>,
-    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second organisation.
+    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second
+    /// organisation.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     /// A folder for the drafts.

@@ -115,7 +115,7 @@ pub(crate) fn draft_holders(family: Family, arguments: &HoldersDraft, disk: &Arc
 }
 
 #[derive(Serialize)]
-struct Destroyed {
+struct DestroyedKey {
     file: PathBuf,
 }
 
@@ -125,7 +125,7 @@ pub(super) fn destroy(arguments: &HolderArguments, yes: bool, disk: &Arc<dyn Dis
     let folder = &arguments.folder;
     let keys = HolderKeys::read(&**disk, folder, &arguments.passphrase.source()).map_err(failed)?;
     let source = open_source(&arguments.place.source, disk)?;
-    let state = audit(&Opened::open(&*source, &arguments.place.pinned.genesis)?, folder, disk, output)?;
+    let state = audit(&Opened::open(&*source, &arguments.place.pinned.genesis)?, (folder, &keys), disk, output)?;
     if state.seal(Stage::Archive).is_none() {
         return Err(said!(
             "the Archive seal is not in the ledger yet, so this key may still be needed to open a total"
@@ -134,7 +134,7 @@ pub(super) fn destroy(arguments: &HolderArguments, yes: bool, disk: &Arc<dyn Dis
     let _locked = Holder::open(keys, &state, Arc::clone(disk), folder).map_err(failed)?;
     confirmed(yes, language.say("this holder will never be able to decrypt its shares again"), language)?;
     destroy_share_key(&**disk, folder).map_err(failed)?;
-    let destroyed = Destroyed { file: folder.join(SHARE_KEY_FILE) };
+    let destroyed = DestroyedKey { file: folder.join(SHARE_KEY_FILE) };
     output.answer(NAME, &destroyed, || {
         say!(language, "{path} is destroyed. Destroy its backups too.", path = destroyed.file.display())
     });

@@ -104,7 +104,7 @@ fn submit_round(session: &mut Session<'_>, round: &Round, output: &Output) -> Re
     let mut rejection = None;
     let mut size = 0;
     for record in &round.records {
-        let judged = session.sender.judged(record)?;
+        let judged = session.sender.submit_for_verdict(record)?;
         size = size.max(judged.leaf.map_or(0, |leaf| leaf.get() + 1));
         if !judged.accepted {
             rejection = Some(judged.verdict);

@@ -1,22 +1,24 @@
 //! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
 
 use super::{NAME, require_shares};
-use crate::args::{Going, HolderArguments};
-use crate::failure::{Done, Failure, failed, said};
-use crate::output::{Output, advance, open_source, scratch};
-use crate::report::audited_from;
+use crate::args::HolderArguments;
+use crate::failure::{Done, Failure, failed, said, unwritten};
+use crate::output::{CheckpointView, Output, advance, open_source, scratch};
+use crate::report::refused;
 use crate::submit::Sender;
 use crate::words::verdict_in_words;
+use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::author::Scribe;
 use tamga_client::device::WantedShare;
-use tamga_client::holder::{Holder, HolderKeys, read_proofs};
+use tamga_client::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
 use tamga_client::source::Source;
-use tamga_client::verify::Opened;
+use tamga_client::verify::{Memory, Opened, audit_remembering};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 
@@ -26,18 +28,35 @@ pub(super) const POLL_EVERY: Duration = Duration::from_secs(1);
 /// The subfolder of the holder's folder that caches its audit.
 const AUDIT_CACHE: &str = "audit";
 
-/// Audits the ledger, continuing from the cache in the holder's folder.
+/// Audits the ledger, continuing from the cache in the holder's folder if that was written with these keys.
 pub(super) fn audit(
     opened: &Opened<'_>,
-    folder: &Path,
+    (folder, keys): (&Path, &HolderKeys),
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<State, Failure> {
     require_shares(opened)?;
     let cache = folder.join(AUDIT_CACHE);
-    disk.create_dir_all(&cache).map_err(|error| crate::failure::unwritten(&cache, error))?;
-    let going = Going { afresh: false, memory: Some(cache) };
-    Ok(audited_from(&going, NAME, opened, output.language(), output)?.1)
+    disk.create_dir_all(&cache).map_err(|error| unwritten(&cache, error))?;
+    let _lock = match disk.lock(&cache.join("lock")) {
+        Err(error) if error.kind() == ErrorKind::WouldBlock => {
+            return Err(failed(ShareHolderError::InUse(folder.to_owned())));
+        }
+        lock => lock.ok(),
+    };
+    let mut memory = Memory::new(Arc::clone(disk), &cache).sealed(keys.file_key(AUDIT_CACHE)).at(SystemClock.now_ms());
+    let bar = output.progress("auditing entries");
+    let audited = audit_remembering(opened, &mut memory, |done, all| advance(&bar, done, all));
+    bar.finish_and_clear();
+    let audited = audited?;
+    if let Some(why) = &audited.memory_unused {
+        output.remark(&output.language().fault(why));
+    }
+    if audited.report.ok {
+        return Ok(audited.state);
+    }
+    let checkpoint = CheckpointView::of(&opened.checkpoint, &opened.trust);
+    Err(refused(NAME, checkpoint, audited.report, output.language(), output))
 }
 
 /// A holder with its connection to the ledger.
@@ -65,7 +84,7 @@ impl<'a> Session<'a> {
         let opened = Opened::open(&*source, &election)?.with_scratch(scratch(disk));
         require_shares(&opened)?;
         let keys = HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source()).map_err(failed)?;
-        let state = audit(&opened, &arguments.folder, disk, output)?;
+        let state = audit(&opened, (&arguments.folder, &keys), disk, output)?;
         let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(failed)?;
         let sender = Sender::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         drop(opened);
@@ -81,7 +100,7 @@ impl<'a> Session<'a> {
             return Ok(());
         }
         if opened.size() > self.state.size() {
-            self.state = audit(&opened, &self.arguments.folder, self.disk, self.output)?;
+            self.state = audit(&opened, (&self.arguments.folder, self.holder.keys()), self.disk, self.output)?;
         }
         let wanted = self.holder.wanted(&self.state);
         if wanted.is_empty() {
@@ -110,7 +129,7 @@ impl<'a> Session<'a> {
 
     /// Submits one record, waits until a checkpoint covers it, and returns its leaf.
     pub(super) fn record(&self, submission: &Submission) -> Result<u64, Failure> {
-        let judged = self.sender.judged(submission)?;
+        let judged = self.sender.submit_for_verdict(submission)?;
         let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {
             return Err(rejected(&judged.verdict, self.output));
         };

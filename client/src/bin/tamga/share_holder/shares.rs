@@ -22,7 +22,7 @@ use tamga_words::say;
 const FOLLOW_POLLS: u32 = 10;
 
 #[derive(Serialize)]
-struct Recorded {
+struct HolderRecord {
     holder: u8,
     leaf: u64,
 }
@@ -31,7 +31,7 @@ pub(super) fn test(arguments: &HolderArguments, disk: &Arc<dyn Disk>, output: &O
     let session = Session::open(arguments, disk, output)?;
     let holder = session.holder.number(&session.state).map_err(failed)?;
     let leaf = session.record(&session.holder.key_test(&session.scribe, &session.state).map_err(failed)?)?;
-    output.answer(NAME, &Recorded { holder, leaf }, || {
+    output.answer(NAME, &HolderRecord { holder, leaf }, || {
         say!(output.language(), "holder {holder} has passed the key test: leaf {leaf}", holder, leaf)
     });
     Ok(())
@@ -130,6 +130,7 @@ pub(super) fn complain(
     confirmed(yes, effect, language)?;
     let holder = session.holder.number(&session.state).map_err(failed)?;
     let leaf = session.record(&complaint)?;
-    output.answer(NAME, &Recorded { holder, leaf }, || say!(language, "the complaint was upheld: leaf {leaf}", leaf));
+    output
+        .answer(NAME, &HolderRecord { holder, leaf }, || say!(language, "the complaint was upheld: leaf {leaf}", leaf));
     Ok(())
 }
