@@ -19,6 +19,7 @@ mod faults_process;
 mod faults_syscalls;
 mod founding_cli;
 mod governance_cli;
+mod holders;
 mod kill;
 mod legal_cli;
 mod liars;

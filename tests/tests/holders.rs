@@ -1,0 +1,235 @@
+//! An election under rules version 4, from its founding to opened totals, with the commands of the manual.
+//!
+//! The commission's holder is absent on election night, and one station sends another holder an invalid share.
+
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_client::author::{DraftSet, Scribe};
+use tamga_client::counting::{ShareRecipients, UnitSeed, hide_cells};
+use tamga_client::source::DirectorySource;
+use tamga_client::verify::{Opened, audit};
+use tamga_ledger::hidden::{CellOpening, forge};
+use tamga_ledger::ids::{ElectionId, PublicKey};
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::UnitId;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::OsDisk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_tests::page::{Reader, Step};
+use tamga_tests::program::Ran;
+
+const HOLDERS: &str = "docs/HOLDERS.md";
+const DAY: &str = "docs/DAY.md";
+const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
+const MINUTE_MS: u64 = 60_000;
+const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
+const BISHKEK_OFFSET_MS: u64 = 6 * 60 * MINUTE_MS;
+/// How long the polls stay open, in addition to the rest of the current minute.
+const VOTING_MS: u64 = 2 * MINUTE_MS;
+
+async fn run_step(reader: &mut Reader, step: &Step) -> Ran {
+    reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"))
+}
+
+/// Runs a command that is on no page, and expects this exit code.
+async fn expect(reader: &mut Reader, code: i32, command: &str) -> Ran {
+    run_step(reader, &Step { place: "the test".to_owned(), command: command.to_owned(), code, prints: Vec::new() })
+        .await
+}
+
+async fn run(reader: &mut Reader, command: &str) -> Ran {
+    expect(reader, 0, command).await
+}
+
+async fn sleep_until(time_ms: u64) {
+    tokio::time::sleep(Duration::from_millis(time_ms.saturating_sub(SystemClock.now_ms()))).await;
+}
+
+/// Returns a closing time a few minutes from now. Just before midnight in Bishkek, it first waits for the next day.
+async fn choose_closing_ms() -> u64 {
+    let left_ms = DAY_MS - (SystemClock.now_ms() + BISHKEK_OFFSET_MS) % DAY_MS;
+    if left_ms < VOTING_MS + 2 * MINUTE_MS {
+        tokio::time::sleep(Duration::from_millis(left_ms)).await;
+    }
+    (SystemClock.now_ms() + VOTING_MS).next_multiple_of(MINUTE_MS)
+}
+
+/// Founds `example-small-v4` as docs/CEREMONY.md says, and pins it.
+async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
+    let minutes = (closes_ms + BISHKEK_OFFSET_MS) % DAY_MS / MINUTE_MS;
+    let election = format!("example-small-v4 --closes {:02}:{:02}", minutes / 60, minutes % 60);
+    reader.has_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
+    reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
+    reader.set("XDG_CACHE_HOME", reader.desk().join("cache").to_str().unwrap());
+    let mut id = String::new();
+    for mut step in reader.steps("docs/CEREMONY.md", "A rehearsal on one machine") {
+        step.command = step.command.replace("example-small", &election);
+        let printed = run_step(reader, &step).await.out;
+        if step.command.starts_with("tamga-node init") {
+            ORGANISATIONS.iter().for_each(|name| reader.rewrites(&format!("{name}/node.toml")));
+        } else if step.command.starts_with("tamga ceremony draft") {
+            let line = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
+            id = line.unwrap_or_else(|| panic!("{printed}")).replace(' ', "");
+            reader.writes("DIGEST", &id);
+        } else if step.command.starts_with("tamga election submit") {
+            break;
+        }
+    }
+    run(reader, "tamga trust add kg-2025 DIGEST http://127.0.0.1:8001 http://127.0.0.1:8002 http://127.0.0.1:8003")
+        .await;
+    for (name, folder) in ["commission", "university", "observers"].into_iter().zip(ORGANISATIONS) {
+        reader.writes(&format!("{name}/record.key"), &format!("{folder}/organisation/record.key"));
+    }
+    reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
+    id.parse().unwrap()
+}
+
+/// Registers all keys and submits the roll. Station 3 gets its keys from its territorial commission.
+async fn enrol(reader: &mut Reader) {
+    reader.follows(DAY, "Keys need a second organisation").await;
+    run(reader, "tamga key new --clear --class registry --out registry").await;
+    let alone = expect(reader, 2, "tamga record draft keys kg-2025 registry.request --out keys.cbor").await;
+    assert!(alone.err.contains("a second organisation must sign"), "{alone:?}");
+    for command in [
+        "tamga record draft keys kg-2025 registry.request --by cec --by observers --out keys.cbor \
+         --submit-with commission/record.key observers/record.key",
+        "tamga key new --clear --class member --station 3 --out chair3 secretary3",
+        "tamga record draft keys kg-2025 chair3.request secretary3.request --by district --by university \
+         --out keys.cbor --submit-with district/record.key university/record.key",
+        "tamga record draft setup no-scanner kg-2025 --station 3 --unit 1 --by district --out setup.cbor \
+         --submit-with district/record.key",
+        "printf 'pin,station\\n10101199000001,1\\n10303199000003,2\\n20404199000004,3\\n' > voters.csv",
+        "tamga roll import voters.csv --definition founding/election --new-keys --registry-key registry.hex \
+         --commission-key commission.hex --out roll.tamga",
+        "tamga roll submit roll.tamga kg-2025 --key registry/record.key --records roll.records",
+    ] {
+        run(reader, command).await;
+    }
+    reader.follows(DAY, "Units without a scanner").await;
+}
+
+/// Names and tests the holders, which the Roll seal waits for.
+async fn appoint_holders(reader: &mut Reader) {
+    const SEAL: &str = "tamga record draft seal roll kg-2025 --yes --out roll.cbor --submit-with commission/record.key";
+    assert!(expect(reader, 2, SEAL).await.err.contains("the Roll seal needs holders"));
+    reader.follows(HOLDERS, "Each holder creates keys").await;
+    reader.follows(HOLDERS, "The organisations name the holders").await;
+    assert!(expect(reader, 2, SEAL).await.err.contains("must first run tamga holders test"));
+    reader.follows(HOLDERS, "The key test").await;
+    run(reader, SEAL).await;
+}
+
+/// Runs `tamga record draft WHAT` for a unit, signed and submitted by the members of station 1 or 3.
+async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str) -> Ran {
+    let [chair, secretary] = if station == 1 { ["chair", "secretary"] } else { ["chair3", "secretary3"] };
+    let signers = format!("--by {chair} --by {secretary} --submit-with {chair}/record.key {secretary}/record.key");
+    run(
+        reader,
+        &format!("tamga record draft {what} kg-2025 --station {station} --unit {unit} --out unit.cbor {signers}"),
+    )
+    .await
+}
+
+/// Writes the drafts that dishonest software at station 1 would: a valid proof with an invalid share for holder 2.
+async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> String {
+    run(reader, "tamga download kg-2025 copy").await;
+    let source = DirectorySource::new(Arc::new(OsDisk), &reader.desk().join("copy"));
+    let state = audit(&Opened::open(&source, &election).unwrap(), |_, _| {}).unwrap().state;
+    let unit = UnitId { station: 1, unit: 1 };
+    let seed = std::fs::read_to_string(reader.desk().join("unit.seed")).unwrap();
+    let seed = UnitSeed::new(hex::decode(seed.trim()).unwrap().try_into().unwrap());
+    let counts = [(2, vec![1, 1, 0, 0])].into();
+    let (_, openings) = hide_cells(&seed, &election, unit, state.definition(), &counts, Some(1)).unwrap();
+    let cells = [CellOpening::new(2, &openings[0].counts, &openings[0].blinding)];
+    let proven = forge::prove_with_bad_share(&state.holder_set().unwrap(), unit, &cells, &[1; 32], 2).unwrap();
+
+    let members = &state.unit(unit).unwrap().protocol(Basis::Hand).unwrap().signers;
+    let signers: Vec<PublicKey> = members.iter().map(|member| state.key(member).unwrap().key).collect();
+    let scribe = Scribe::new(election, Arc::new(OsEntropy));
+    scribe.resume(members[0], 50);
+    let draft = scribe.draft_proven(&signers, unit, &ShareRecipients::from_state(&state).unwrap(), proven).unwrap();
+    let id = draft.id().to_string();
+    std::fs::write(reader.desk().join("dishonest.cbor"), DraftSet::new(vec![draft]).unwrap().to_bytes()).unwrap();
+    id
+}
+
+/// Closes the stations, and records their protocols: station 1 from the page, 3 in one command, and 2 transcribed.
+async fn count(reader: &mut Reader, closes_ms: u64) {
+    for station in [1, 3] {
+        by_members(reader, (station, 1), "open --list-total 1").await;
+        by_members(reader, (station, 1), "close --list-total 1").await;
+    }
+    by_members(reader, (3, 2), "setup unused").await;
+    let mut steps = reader.steps(DAY, "A protocol and its proofs");
+    let submit = steps.pop().unwrap();
+    for step in &steps {
+        run_step(reader, step).await;
+    }
+    // A slow machine may have used up the voting hours by now.
+    if SystemClock.now_ms() + 15_000 < closes_ms {
+        let held = run_step(reader, &Step { code: 2, ..submit.clone() }).await.out;
+        assert!(held.contains("protocol: not sent yet") && held.contains("notice, leaf"), "{held}");
+    }
+    let early = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
+    assert!(early.out.contains("voting is not sealed yet"), "{early:?}");
+
+    sleep_until(closes_ms + 1_000).await;
+    run(reader, "tamga record draft seal voting kg-2025 --yes --out voting.cbor --submit-with commission/record.key")
+        .await;
+    for _ in 0..2 {
+        assert!(run_step(reader, &submit).await.out.contains("proof, leaf"), "a second run changes nothing");
+    }
+    let unconfirmed = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
+    assert!(unconfirmed.err.contains("protocol missing or blocked: 3/1"), "{unconfirmed:?}");
+    by_members(reader, (3, 1), "protocol --lines 1,2,2,2,2,0,2,2,0,2 --counts 0,2,0,0,0 --remote 2=1,0,0,1").await;
+
+    let table =
+        "Station,L1,L2,L3,L4,L5,L6,L7,L8,L9,L10,Candidate 1,Candidate 2,Against all\n2,1,1,0,1,0,0,1,0,0,1,1,0,0\n";
+    std::fs::write(reader.desk().join("protocols.csv"), table).unwrap();
+    run(reader, "mkdir scans && echo scan > scans/2-1.pdf && echo act > act.pdf").await;
+    reader.follows(DAY, "Transcribed protocols").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
+    let mut reader = Reader::new();
+    let reader = &mut reader;
+    let closes_ms = choose_closing_ms().await;
+    let election = found(reader, closes_ms).await;
+    enrol(reader).await;
+    appoint_holders(reader).await;
+    count(reader, closes_ms).await;
+
+    let dishonest = write_dishonest_proof(reader, election).await;
+    run(reader, "tamga record submit dishonest.cbor kg-2025 --key chair/record.key --key secretary/record.key").await;
+    let fault = expect(reader, 1, "tamga holders verify kg-2025 --folder bekova").await.out;
+    assert!(fault.contains(&format!("Unit 1/1 sent an INVALID share in record {dishonest}")), "{fault}");
+    reader.writes("RECORD", &dishonest);
+    reader.follows(HOLDERS, "An invalid share").await;
+    assert!(run(reader, "tamga unit kg-2025 --station 1 --unit 1").await.out.contains("needs a new proof"));
+    reader.follows(DAY, "A new proof").await;
+    reader.follows(HOLDERS, "Each holder checks its shares").await;
+
+    let old = expect(reader, 2, "tamga record draft total 1.part kg-2025 --constituency 2 --basis hand --out x").await;
+    assert!(old.err.contains("tamga holders release"), "{old:?}");
+    let alone = expect(reader, 2, "tamga holders release kg-2025 --folder samatov --timeout 0").await;
+    assert!(alone.out.contains("waiting for the other holders"), "{alone:?}");
+    let mut steps = reader.steps(HOLDERS, "The holders open the totals");
+    steps[0].command = format!("{} & {} && wait $!", steps[0].command.replace("bekova", "samatov"), steps[0].command);
+    for step in &steps {
+        run_step(reader, step).await;
+    }
+    let status = run(reader, "tamga holders status kg-2025 --json").await.json();
+    assert_eq!(status["totals"][0]["counts"], serde_json::json!([3, 1, 0, 1]), "{status:#}");
+
+    reader.follows(DAY, "Raising a capacity").await;
+    let tables = reader.follows(DAY, "Territorial tables").await.pop().unwrap().out;
+    assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT HOLD"), "{tables}");
+    let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
+    assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
+    reader.follows(DAY, "The last two seals").await;
+    reader.follows(HOLDERS, "After the election").await;
+    assert!(!reader.desk().join("bekova/share.key").exists());
+    run(reader, "tamga audit kg-2025").await;
+    reader.stops_nodes().await;
+}
