@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyGrant, KeyRegistration, KeyRevocation, Kind, RotationReason};
+use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, KeyRevocation, Kind, RotationReason};
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
@@ -119,10 +119,11 @@ fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language)
     voters
 }
 
-/// Resolves keys to their holders, using the registrations in the bundle.
+/// Resolves keys to their holders, using the registrations and the carried keys in the bundle.
 struct Signers<'a> {
     trust: &'a Trust,
-    granted: BTreeMap<KeyId, KeyGrant>,
+    /// Each key's class and scope.
+    granted: BTreeMap<KeyId, (u8, Scope)>,
 }
 
 impl<'a> Signers<'a> {
@@ -132,7 +133,9 @@ impl<'a> Signers<'a> {
         let records = accepted.filter_map(|item| item.record.as_ref());
         let registrations = records.filter(|record| record.kind == Kind::Key as u16);
         let grants = registrations.filter_map(|record| KeyRegistration::from_bytes(&record.body).ok());
-        let granted = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), grant)).collect();
+        let granted = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), (grant.class, grant.scope)));
+        let carried = verified.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
+        let granted = carried.map(|key| (key.key.id(), (key.class as u8, key.scope))).chain(granted).collect();
         Self { trust: &verified.trust, granted }
     }
 
@@ -161,9 +164,15 @@ impl<'a> Signers<'a> {
             return title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned();
         }
         match self.granted.get(key) {
-            Some(grant) => {
-                let place = place_in_words(grant.scope, language);
-                format!("{}, {place}", class_word(HolderClass::from_number(grant.class), language))
+            Some(&(class, scope)) => {
+                let class = HolderClass::from_number(class);
+                let place = match (class, scope) {
+                    (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
+                        tamga_words::say!(language, "territory {territory}", territory)
+                    }
+                    _ => place_in_words(scope, language),
+                };
+                format!("{}, {place}", class_word(class, language))
             }
             None => format!("{} {key}", language.say("key")),
         }
