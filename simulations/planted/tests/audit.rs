@@ -88,13 +88,22 @@ fn is_found(set: &Set) {
 /// The independent checker (`tests/checker/`, Python) gives the answers to the letter.
 #[test]
 fn the_independent_checker_finds_every_planted_error() {
+    assert_checker_gives_answers(&Set::of("7"));
+}
+
+#[test]
+fn the_independent_checker_finds_every_forgery_of_version_4() {
+    assert_checker_gives_answers(&Set::version_4("7"));
+}
+
+fn assert_checker_gives_answers(set: &Set) {
     let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
     let has = Command::new(&python).args(["-c", "import blake3, cryptography"]).output();
     if !has.is_ok_and(|output| output.status.success()) {
         assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{python} lacks blake3 or cryptography");
         return eprintln!("SKIPPED: no Python with blake3 and cryptography: see tests/checker/README.md");
     }
-    let (set, folder) = (Set::of("7"), tempfile::tempdir().unwrap());
+    let folder = tempfile::tempdir().unwrap();
     set.write(folder.path()).unwrap();
     let checker = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/checker");
     let mut command = Command::new(python);
