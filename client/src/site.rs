@@ -25,7 +25,7 @@ use tamga_site::admitted::Buckets;
 use tamga_site::files::Files;
 use tamga_site::moments::{KEPT_IN_MEMORY_MAX, Moments};
 use tamga_site::record_index::{Line, RecordIndex};
-use tamga_site::view::{View, Views};
+use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, Published, SeenNode};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -75,6 +75,8 @@ struct Kept {
 struct Moment {
     note: String,
     view: View,
+    #[serde(default)]
+    supplement: Supplement,
 }
 
 impl MirrorSite {
@@ -106,11 +108,14 @@ impl MirrorSite {
         }
         let kept = self.disk.read(&self.file, FILE_BYTES_MAX).ok().filter(|_| before.is_some());
         let kept: Kept = kept.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
-        let published = |Moment { note, view }: Moment| {
+        let supplements = Arc::clone(self.views.supplements());
+        let published = |Moment { note, view, supplement }: Moment| {
             let verified = opened.trust.verify_checkpoint(note.as_bytes()).ok()?;
-            Some(Arc::new(Published::new(&verified, Arc::new(view))))
+            let view = Arc::new(view);
+            supplements.attach(&view, Arc::new(supplement));
+            Some(Arc::new(Published::new(&verified, view)))
         };
-        self.moments = Arc::default();
+        self.moments = Arc::new(Moments::default().with_supplements(Arc::clone(&supplements)));
         kept.moments.into_iter().filter_map(published).for_each(|moment| self.moments.keep(&moment));
         self.shown = kept.shown.and_then(published);
         (self.files, self.has_admitted) = (Some(kept.written), kept.has_admitted);
@@ -134,11 +139,16 @@ impl MirrorSite {
     }
 
     fn save(&mut self, files: Files, site: &tamga_site::Site) -> Result<(), MirrorError> {
-        let whole = |moment: &Arc<Published>| Moment { note: moment.note.clone(), view: (*moment.view).clone() };
+        let whole = |moment: &Arc<Published>| Moment {
+            note: moment.note.clone(),
+            view: (*moment.view).clone(),
+            supplement: (*site.supplement(moment)).clone(),
+        };
         let slim = |moment: &Arc<Published>| {
-            let Moment { note, view } = whole(moment);
+            let Moment { note, view, mut supplement } = whole(moment);
             // This snapshot's pages are already written. Later pages only compare its results and acts.
-            Moment { note, view: View { units: Vec::new(), equipment: Arc::default(), ..view } }
+            supplement.units.clear();
+            Moment { note, view: View { units: Vec::new(), equipment: Arc::default(), ..view }, supplement }
         };
         let kept = Kept {
             written: files,
@@ -247,7 +257,7 @@ impl crate::mirror::Site for MirrorSite {
         self.admitted_root = None;
         self.record_index = Arc::default();
         self.protocols = Arc::default();
-        self.views = Views::default();
+        self.views = Views::with_supplements(Arc::clone(self.views.supplements()));
         self.last_ms = 0;
     }
 }

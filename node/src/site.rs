@@ -13,7 +13,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_site::download::TableFile;
-use tamga_site::{Lang, Ledger, PAGES, Page, Scene, SeenNode, encoded};
+use tamga_site::{Lang, Ledger, Page, Scene, SeenNode, encoded};
 
 use crate::api::address::OwnAddress;
 use crate::api::problem::Problem;
@@ -28,7 +28,7 @@ const CHANGES: &str = "/{lang}/changes";
 
 /// Returns every route of the site with its handler.
 pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
-    let pages = PAGES.into_iter().map(|(path, page)| {
+    let pages = tamga_site::pages().map(|(path, page)| {
         (
             path,
             get(move |State(site): SiteState, request: Request| async move { show(site, path, page, request).await }),

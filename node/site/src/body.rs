@@ -5,7 +5,7 @@ mod remote;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tamga_ledger::codec::{self, CodecError};
-use tamga_ledger::definition::part_digest;
+use tamga_ledger::definition::{LegalChoices, Territory, part_digest};
 use tamga_ledger::kinds::{
     ActEffect, AmendmentBasis, BallotBatch, Basis, Body, CHECKS, Case, CaseState, Cell, ClosureReason, Constituency,
     Countersign, Custody, CustodyEvent, DefinitionPart, Election, Finding, Form, Governance, HolderClass,
@@ -14,8 +14,8 @@ use tamga_ledger::kinds::{
     RemovalReason, RollAmendment, RollChunk, RotationReason, Seal, SeatRule, Stage, Statement, Station, StationPhase,
     SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
 };
-use tamga_ledger::kinds::{AdmissionRow, AdmissionTable, ProtocolNotice, Setup, UnitSetup};
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use tamga_ledger::kinds::{AdmissionRow, AdmissionTable, ProtocolNotice, Setup, TerritorialTable, UnitSetup};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 
 /// Renders a record body as JSON. Returns null if this version cannot decode the kind or the body.
 pub fn to_json(kind: u16, body: &[u8]) -> Value {
@@ -24,9 +24,9 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         Kind::Election => read(body, election),
         Kind::DefinitionPart => read(body, |part: &DefinitionPart| definition_part(part, body)),
         Kind::Key => read(body, |keys: &KeyRegistration| json!({ "grants": list(&keys.grants, grant) })),
-        Kind::KeyRevocation => read(
-            body,
-            |revoked: &KeyRevocation| json!({ "keys": revoked.keys, "reason": RotationReason::from_number(revoked.reason) }),
+        Kind::KeyRevocation => KeyRevocation::from_any_version(body).map_or(
+            Value::Null,
+            |revoked| json!({ "keys": revoked.keys, "reason": RotationReason::from_number(revoked.reason) }),
         ),
         Kind::RollChunk => read(body, roll_chunk),
         Kind::RollAmendment => read(body, roll_amendment),
@@ -40,6 +40,7 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         Kind::TotalOpening => read(body, total_opening),
         Kind::Protocol => read(body, protocol),
         Kind::Countersign => read(body, countersign),
+        Kind::SummaryTable if TerritorialTable::from_bytes(body).is_ok() => read(body, territorial_table),
         Kind::SummaryTable => read(body, summary_table),
         Kind::Custody => read(body, custody),
         Kind::LegalAct => read(body, legal_act),
@@ -192,6 +193,10 @@ fn definition_part(part: &DefinitionPart, body: &[u8]) -> Value {
         3 => ("forms", value(codec::decode::<Vec<Form>>(content, RECORD_BYTES_MAX))),
         4 => ("seat-rule", value(codec::decode::<SeatRule>(content, RECORD_BYTES_MAX))),
         5 => ("majority-rule", value(codec::decode::<MajorityRule>(content, RECORD_BYTES_MAX))),
+        6 => ("legal-choices", value(codec::decode::<LegalChoices>(content, RECORD_BYTES_MAX))),
+        7 => ("territories", value(codec::decode::<Vec<Territory>>(content, RECORD_BYTES_MAX))),
+        8 => ("units-without-scanner", value(codec::decode::<Vec<UnitId>>(content, RECORD_BYTES_MAX))),
+        9 => ("carried-keys", Value::Null),
         _ => ("unknown", Value::Null),
     };
     json!({ "part_kind": name, "number": part.number, "digest": part_digest(body), "content": content })
@@ -202,11 +207,13 @@ fn value<T: Serialize>(decoded: Result<T, CodecError>) -> Value {
 }
 
 fn grant(grant: &KeyGrant) -> Value {
+    // A territorial key's scope is encoded as a constituency, but its number is that of a territory.
+    let territory = grant.territory().map(|territory| json!({ "level": "territory", "territory": territory }));
     json!({
         "key": grant.key,
         "key_id": grant.key.id(),
         "class": HolderClass::from_number(grant.class),
-        "scope": scope_json(&grant.scope),
+        "scope": territory.unwrap_or_else(|| scope_json(&grant.scope)),
         "kinds": list(&grant.kinds, |kind| json!(Kind::from_number(*kind))),
         "valid_from_ms": grant.valid_from_ms,
         "valid_until_ms": grant.valid_until_ms,
@@ -303,6 +310,10 @@ fn countersign(copy: &Countersign) -> Value {
         "counts": copy.counts,
         "photo": copy.photo.0,
     })
+}
+
+fn territorial_table(body: &TerritorialTable) -> Value {
+    json!({ "territory": body.territory, "constituency": body.constituency, "table": summary_table(&body.table) })
 }
 
 fn summary_table(table: &SummaryTable) -> Value {

@@ -10,7 +10,7 @@ use super::frame::Page;
 use super::race::{self, Race};
 use super::{Response, Scene, decisions, find, lists, words};
 use crate::moments::Changes;
-use crate::view::About;
+use crate::view::{About, Supplement};
 
 /// Maximum number of corrections listed next to a constituency. The page's main list has all of them.
 const REASONS_MAX: usize = 5;
@@ -52,9 +52,15 @@ pub(super) fn page(scene: Scene) -> Response {
                     (lists::table(&scene, &changes.corrections, scene.say("Corrected protocols and recounts")))
                 }
                 section aria-labelledby="moved" {
-                    h2 #moved { (scene.say("Constituencies whose figures changed")) }
+                    h2 #moved {
+                        @if scene.is_single_office() { (scene.t(words::RESULTS)) }
+                        @else { (scene.say("Constituencies whose figures changed")) }
+                    }
+                    @let earlier = scene.site.supplement(then);
                     @if changes.moved.is_empty() { p { (scene.t(words::NONE)) } }
-                    ol.races { @for (before, after) in &changes.moved { (moved(&scene, &changes, *before, after)) } }
+                    ol.races {
+                        @for (before, after) in &changes.moved { (moved(&scene, &changes, &earlier, *before, after)) }
+                    }
                 }
             },
         }
@@ -110,7 +116,7 @@ fn reasons(
     after: &ConstituencyResult,
 ) -> Markup {
     let number = after.constituency;
-    let within = |station| scene.definition.station(station).is_some_and(|station| station.constituency == number);
+    let within = |station| scene.definition.shown_constituency(station) == number;
     let here = |about: &About| about.constituency == Some(number) || about.station.is_some_and(within);
     // An act that cancels or suspends another affects the other act's subject.
     let other = |id: &String| scene.view().decisions.acts.iter().any(|act| act.id == *id && here(&act.about));
@@ -118,7 +124,8 @@ fn reasons(
     let corrections = changes.corrections.iter().filter(|line| within(line.station));
     let (was, is) = (before.map_or(0, |before| before.hand.coverage.n), after.hand.coverage.n);
     let disputed = (before.map_or(0, |before| before.hand.remote_uncertain), after.hand.remote_uncertain);
-    let remote = after.hand.remote_opened && before.is_none_or(|before| !before.hand.remote_opened);
+    let has_total = !scene.has_rules_4() || !after.hand.remote_counts.is_empty();
+    let remote = has_total && after.hand.remote_opened && before.is_none_or(|before| !before.hand.remote_opened);
     html! {
         @for act in acts {
             p.why.strong { (decisions::cited(scene, act)) ": " (decisions::effect(scene, &act.effect)) }
@@ -136,7 +143,9 @@ fn reasons(
         @if disputed.0 != disputed.1 {
             @let (was, is) = (scene.lang.number(disputed.0), scene.lang.number(disputed.1));
             p.why {
-                (scene.say("Disputed ballots, given at annulled stations elsewhere")) ": "
+                @if scene.has_rules_4() { (scene.say("Ballots that may be wrongly counted")) }
+                @else { (scene.say("Disputed ballots, given at annulled stations elsewhere")) }
+                ": "
                 (say!(scene, "was {was} → is {is}", was, is))
             }
         }
@@ -148,12 +157,13 @@ fn reasons(
 fn moved(
     scene: &Scene,
     changes: &Changes<'_>,
+    earlier: &Supplement,
     before: Option<&ConstituencyResult>,
     after: &ConstituencyResult,
 ) -> Markup {
     let Some(constituency) = scene.definition.constituency(after.constituency) else { return html! {} };
     let now = race::of(scene, constituency, after);
-    let then: Option<Race<'_>> = before.map(|row| race::of(scene, constituency, row));
+    let then: Option<Race<'_>> = before.map(|row| race::evaluate(scene, earlier, constituency, row));
     // There were no leaders before the first votes were counted.
     let then = then.filter(|then| !then.first.is_empty());
     let was_first =
@@ -163,7 +173,7 @@ fn moved(
     let lang = scene.lang;
     html! {
         li.race {
-            h3 { a href=(scene.link(&format!("constituencies/{}", constituency.number))) { (lang.constituency(constituency)) } }
+            h3 { (race::link(scene, &now)) }
             p.state { (race::heading(scene, &now)) }
             ol.first {
                 @for one in &now.first {

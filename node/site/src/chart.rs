@@ -10,7 +10,8 @@ use tamga_ledger::tally::{WHOLE, share};
 use super::answer::{Response, respond, tag_of, tagged};
 use super::frame::not_found;
 use super::race::{self, Outlook, Race};
-use super::{Scene, constituency, guarded, overview, words};
+use super::shares::ShareColumn;
+use super::{Scene, certain, constituency, guarded, overview, words};
 use crate::view::Hour;
 
 /// The chart is narrow, so that its text stays readable on a 360-pixel phone.
@@ -21,6 +22,8 @@ const TOP: u32 = 16;
 const BOTTOM: u32 = 36;
 /// The maximum number of candidates in one chart.
 const BARS_MAX: usize = 8;
+/// The number of characters of small text that fit across a chart.
+const NOTE_CHARACTERS_MAX: usize = 64;
 
 /// The cumulative number of voters identified by some time of the day.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -119,7 +122,7 @@ fn alone(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: O
             title { (title) ". " (name) }
             style {
                 "svg{background:#fff}text{font:13px system-ui,sans-serif;fill:#1a1c1e}.bar{fill:#1f6f78}.grid{stroke:#c4cad0}"
-                ".head{font-weight:700}.small{font-size:10px}"
+                ".head{font-weight:700}.small{font-size:10px}.half{stroke:#1a1c1e;stroke-width:2}"
             }
             text.head x="8" y="18" { (title) }
             svg y="26" width=(width) height=(height) viewBox=(format!("0 0 {width} {height}")) { (drawing) }
@@ -151,10 +154,10 @@ pub(super) fn picture(scene: Scene) -> Response {
         let races = race::all(&scene);
         let found = races.iter().find(|race| asked.parse() == Ok(race.constituency.number));
         found.map(|race| {
-            let place = scene.lang.constituency(race.constituency);
+            let place = scene.constituency_name(race.constituency);
             if matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
-                let said = html! { text x="8" y="14" { (race::heading(&scene, race)) } };
+                let said = html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
                 return alone(&scene, (WIDTH, 34), &place, &said, None);
             }
             let (size, drawing) = bars(&scene, race);
@@ -178,6 +181,35 @@ pub(super) fn picture(scene: Scene) -> Response {
     answer
 }
 
+/// Returns the lines under the bars. An embedded chart has no page around it to state the outcome and the base.
+fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(result) = race.certain {
+        if race.outlook != Outlook::Ahead {
+            notes.push(format!("✓ {}", race::heading(scene, race)));
+        }
+        notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, result).to_owned()));
+        if result.bound.total() > 0 {
+            notes.push(format!("{}: {}", scene.say("Uncounted ballots"), scene.lang.number(result.bound.total())));
+        }
+    }
+    notes.extend(scene.definition.needs_majority().then(|| shares.describe_majority(scene)));
+    notes.push(shares.describe_base(scene));
+    notes.iter().flat_map(|note| wrap(note)).collect()
+}
+
+/// Breaks a note into lines that fit the chart, because SVG does not wrap text.
+fn wrap(note: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in note.split(' ') {
+        match lines.last_mut().filter(|line| line.chars().count() + word.chars().count() < NOTE_CHARACTERS_MAX) {
+            Some(line) => *line = format!("{line} {word}"),
+            None => lines.push(word.to_owned()),
+        }
+    }
+    lines
+}
+
 /// Draws one bar for each of the leading candidates, and returns the drawing with its size.
 fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     let counts = &race.basis().counts;
@@ -188,15 +220,32 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     let most = order.iter().filter(|(candidate, _)| !is_struck(candidate)).map(|(_, votes)| *votes).max();
     let most = most.unwrap_or(1).max(1);
     let room = u64::from(WIDTH) - 16;
+    let shares = ShareColumn::for_race(scene, race, race.by_hand);
+    let has_half_line = scene.definition.needs_majority();
+    let has_shares = has_half_line || race.certain.is_some();
+    let notes = if has_shares { bar_notes(scene, race, &shares) } else { Vec::new() };
+    let bars_height = order.len() as u32 * 34;
+    let is_named = |position| race.certain.is_some() && race.outlook != Outlook::Ahead && race.is_first(position);
     let drawing = html! {
+        @for (line, note) in (0_u32..).zip(&notes) { text.small x="8" y=(bars_height + line * 14 + 10) { (note) } }
         @for (line, (candidate, votes)) in (0_u32..).zip(&order) {
-            text x="8" y=(line * 34 + 14) { (scene.lang.candidate(candidate)) ": " (scene.lang.number(*votes)) }
+            @let place = (candidate.position as usize).saturating_sub(1);
+            text x="8" y=(line * 34 + 14) {
+                @if is_named(candidate.position) { "✓ " }
+                (scene.lang.candidate(candidate)) ": " (scene.lang.number(*votes))
+                @if has_shares { " (" (shares.format(scene, place)) ")" }
+            }
             // Only votes that count get a bar.
             @if is_struck(candidate) { text.small x="8" y=(line * 34 + 27) { (constituency::struck_out(scene)) } }
+            @else if has_half_line {
+                @let width = u64::from(shares.get(place).unwrap_or(0)) * room / u64::from(WHOLE);
+                rect.bar x="8" y=(line * 34 + 19) width=(width) height="6" {}
+                line.half x1=(WIDTH / 2) x2=(WIDTH / 2) y1=(line * 34 + 17) y2=(line * 34 + 29) {}
+            }
             @else { rect.bar x="8" y=(line * 34 + 19) width=(votes * room / most) height="6" {} }
         }
     };
-    ((WIDTH, order.len() as u32 * 34), drawing)
+    ((WIDTH, bars_height + notes.len() as u32 * 14), drawing)
 }
 
 fn table(scene: &Scene, points: &[Point], roll: u64) -> Markup {

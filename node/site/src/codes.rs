@@ -20,11 +20,18 @@ pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
     lang.language().say(code.text())
 }
 
-/// Renders a flag's message and its detail number, if any. An unknown code from a later version has no message.
+/// Returns the message for a flag's number. A flag from a later version has none, so its number is shown.
+pub(super) fn describe_flag(lang: Lang, code: u16) -> String {
+    match FlagCode::from_number(code) {
+        Some(known) => flag_text(lang, known).to_owned(),
+        None => tamga_words::say!(lang.language(), "Unknown flag, code {code}.", code),
+    }
+}
+
+/// Renders a flag's message and its detail number, if any.
 pub(super) fn flag(lang: Lang, flag: Flag) -> Markup {
-    let text = FlagCode::from_number(flag.code).map_or("", |code| flag_text(lang, code));
     html! {
-        (text)
+        (describe_flag(lang, flag.code))
         // The ledger numbers relations from 0, while forms number them from R1.
         @if matches!(flag.code, 6 | 7) { " R" (flag.detail.saturating_add(1)) }
         @else if flag.detail > 0 { " " (flag.detail) }
@@ -39,6 +46,11 @@ pub(super) fn refusal(lang: Lang, refusal: Refusal) -> Markup {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_unknown_flag_shows_its_code() {
+        assert_eq!(flag(Lang::En, Flag { code: 99, detail: 7 }).into_string(), "Unknown flag, code 99. 7");
+    }
 
     #[test]
     fn a_broken_relation_is_called_as_on_the_form() {

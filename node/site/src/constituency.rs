@@ -2,20 +2,31 @@
 //! stations.
 
 use maud::{Markup, html};
-use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{ConstituencyResult, margins};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::tally::margins;
 use tamga_words::say;
 
 use super::frame::{Page, not_found};
-use super::race::{self, Outlook, Race, ShareBase};
-use super::{Response, Scene, chart, decisions, find, overview, results, tables, words};
+use super::race::{self, Outlook, Race};
+use super::shares::ShareColumn;
+use super::{
+    Response, Scene, certain, chart, decisions, find, is_single_office, overview, ranking, results, tables, words,
+};
 use crate::view::ConstituencyTurnout;
 
 /// The maximum number of candidates for whom the effect of an annulment is shown.
 const SHOWN_MAX: usize = 5;
 
+/// Returns the path, after the language, of the page with a constituency's result.
+pub(super) fn path(definition: &Definition, number: u32) -> String {
+    if is_single_office(definition) { "results".to_owned() } else { format!("constituencies/{number}") }
+}
+
 /// `GET /{lang}/constituencies`.
 pub(super) fn list(scene: Scene) -> Response {
+    if scene.is_single_office() {
+        return results::page(scene);
+    }
     let title = scene.t(words::CONSTITUENCIES);
     let main = html! {
         (overview::preliminary(&scene))
@@ -79,6 +90,9 @@ pub(super) fn page(scene: Scene) -> Response {
         return not_found(&scene);
     };
     let number = constituency.number;
+    if scene.is_single_office() {
+        return results::page(scene);
+    }
     let row = scene.view().results.constituencies.iter().find(|row| row.constituency == number);
     let title = scene.lang.constituency(constituency);
     let about = row.map(|row| race::in_a_line(&scene, &race::of(&scene, constituency, row))).unwrap_or_default();
@@ -86,6 +100,9 @@ pub(super) fn page(scene: Scene) -> Response {
         p.aside { (scene.lang.title(&constituency.title)) ". " (scene.say("Seats")) ": " (constituency.seats) }
         @if let Some(row) = row { (votes(&scene, &race::of(&scene, constituency, row))) }
         (stations(&scene, number))
+        @if let Some(result) = scene.supplement.certain_result(number) {
+            (overview::legal_turnout(&scene, std::slice::from_ref(result)))
+        }
         @if let Some(turnout) = turnout_of(&scene, number) { (turnout_section(&scene, turnout)) }
         (decisions::of_constituency(&scene, number))
     };
@@ -105,31 +122,65 @@ fn turnout_section(scene: &Scene, turnout: &ConstituencyTurnout) -> Markup {
     }
 }
 
-fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
+/// Renders a constituency's whole result: the outcome, the ranking, and the ballots that are not counted.
+pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     let row = race.row;
     html! {
         section aria-labelledby="votes" {
             h2.unseen #votes { (scene.t(words::RESULTS)) }
             (race::first(scene, race))
             (race::rule(scene, race))
-            @if row.recounts().is_empty() { (results::decided(scene, race.constituency, row)) }
+            @if race.certain.is_none() && row.recounts().is_empty() {
+                (results::decided(scene, race.constituency, row))
+            }
             @for line in race::missing(scene, race) { p.why { (line) } }
             (annulled(scene, race))
-            @if race.outlook != Outlook::Nothing { (ranking(scene, race)) (tables::links(scene, "candidates")) }
-            details {
-                summary { (scene.say("Machine beside hand, and by how many votes a seat was won or missed")) }
-                div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) {
-                    (counts(scene, race.constituency, row))
-                }
-                p.aside {
-                    @match ShareBase::for_election(scene) {
-                        ShareBase::ValidVotes => (scene.say("Shares are of the valid papers that are in so far (against all included; votes for candidates struck out are not).")),
-                        ShareBase::Voters => (scene.say("Shares are of all ballots counted so far, including invalid ones. A candidate needs more than half of them.")),
-                    }
-                    " " (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %.")) " "
-                    (scene.say("For the elected: how many votes less would cost the seat. For the others: how many more would bring one."))
-                }
+            @if race.outlook != Outlook::Nothing {
+                (ranking::for_race(scene, race)) (tables::links(scene, "candidates"))
             }
+            details {
+                summary {
+                    @if scene.is_single_office() { (scene.say("Machine count beside hand count, with margins")) }
+                    @else { (scene.say("Machine beside hand, and by how many votes a seat was won or missed")) }
+                }
+                div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) {
+                    (counts(scene, race))
+                }
+                p.aside { (explain_counts(scene, race)) }
+            }
+        }
+        (certain::uncounted_section(scene, race))
+        (certain::advisory_section(scene, race))
+        @if race.certain.is_some() { p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } } }
+    }
+}
+
+/// Renders the notes under the table that compares the two counts.
+fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        @if race.certain.is_some() {
+            (ShareColumn::for_race(scene, race, true).describe_base(scene)) " "
+            (scene.say("The machine count leaves out hidden ballots. Margins leave out uncounted ballots."))
+        } @else if scene.definition.needs_majority() {
+            (scene.say(
+                "Shares are of all ballots counted so far, including invalid ones. A candidate needs more than half \
+                 of them."
+            ))
+        } @else {
+            (scene.say(
+                "Shares are of the valid papers that are in so far (against all included; votes for candidates struck \
+                 out are not)."
+            ))
+        }
+        " " (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %.")) " "
+        @if scene.is_single_office() {
+            (scene.say("A margin is the number of votes that would change whether a candidate wins."))
+        }
+        @else {
+            (scene.say(
+                "For the elected: how many votes less would cost the seat. For the others: how many more would bring \
+                 one."
+            ))
         }
     }
 }
@@ -171,91 +222,15 @@ pub(super) fn counted(scene: &Scene, by_hand: bool) -> &'static str {
     if by_hand { language.say("Votes counted by hand") } else { language.say("Votes counted by machine (preliminary)") }
 }
 
-/// Renders the candidates in order of votes, with bars, followed by "against all" and invalid ballots.
-fn ranking(scene: &Scene, race: &Race<'_>) -> Markup {
-    let (lang, basis) = (scene.lang, race.basis());
-    let candidates = &race.constituency.candidates;
-    let base = ShareBase::for_election(scene);
-    let shares = base.shares(race.row, basis);
-    let mut order: Vec<(usize, u64)> = basis.counts.iter().copied().enumerate().take(candidates.len()).collect();
-    order.sort_by_key(|(place, votes)| (std::cmp::Reverse(*votes), *place));
-    let rest = [scene.t(words::AGAINST_ALL), scene.t(words::INVALID)];
-    let rest = rest.into_iter().zip(candidates.len()..);
-    let share = |place: usize| shares.get(place).map_or_else(|| "–".to_owned(), |share| lang.hundredths(*share));
-    html! {
-        table.ranking {
-            caption { (counted(scene, race.by_hand)) }
-            thead {
-                tr {
-                    th scope="col" { (scene.t(words::CANDIDATE)) }
-                    th.n scope="col" { (scene.t(words::VOTES)) }
-                    th.n scope="col" { (scene.column(base.heading())) }
-                }
-            }
-            tbody {
-                @for (place, votes) in order {
-                    @let candidate = &candidates[place];
-                    @let position = candidate.position;
-                    @let first = race.first.iter().any(|one| one.position == position);
-                    tr.elected[first] {
-                        th scope="row" {
-                            (lang.candidate(candidate))
-                            @if first && race.outlook == Outlook::Elected { " " small.sure { "✓ " (scene.t(words::ELECTED)) } }
-                            @if race.by_rule.contains(&position) {
-                                " " small { (scene.say("by the rule on men and women")) }
-                            }
-                            @if race.outlook == Outlook::Elected && race.passed_over.contains(&position) {
-                                " " small { (passed_over(scene, candidate.sex)) }
-                            }
-                            @if race.row.standing.struck.contains(&position) {
-                                " " small { (struck_out(scene)) }
-                            }
-                            (bar(shares.get(place).copied().unwrap_or(0)))
-                        }
-                        td.n { (lang.number(votes)) }
-                        td.n { (share(place)) }
-                    }
-                }
-                @for (name, place) in rest {
-                    tr.rest {
-                        th scope="row" { (name) }
-                        td.n { (lang.number(basis.counts.get(place).copied().unwrap_or(0))) }
-                        td.n { (share(place)) }
-                    }
-                }
-            }
-        }
-    }
-}
-
 /// Returns the note shown next to the votes of a candidate who was struck off.
 pub(super) const fn struck_out(scene: &Scene) -> &'static str {
     scene.say("struck out: votes do not count")
 }
 
-fn passed_over(scene: &Scene, sex: u8) -> &'static str {
-    let language = scene.lang.language();
-    if sex == 0 {
-        language.say("more votes, but the seats that men can have here are taken")
-    } else {
-        language.say("more votes, but the seats that women can have here are taken")
-    }
-}
-
-/// Draws a share as a thin bar. It is decorative, because the figure is shown next to it.
-fn bar(hundredths: u32) -> Markup {
-    html! {
-        svg.share viewBox="0 0 10000 100" preserveAspectRatio="none" aria-hidden="true" {
-            rect width=(hundredths) height="100" {}
-        }
-    }
-}
-
-fn counts(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
+fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
-    let base = ShareBase::for_election(scene);
-    let shares = base.shares(row, &row.hand);
-    let share = |place: usize| shares.get(place).map_or_else(|| "–".to_owned(), |share| lang.hundredths(*share));
+    let Race { constituency, row, .. } = race;
+    let shares = ShareColumn::for_race(scene, race, true);
     // Hide margins during a recount, because they show who is elected and that may change.
     let margins = margins(&scene.definition, row).filter(|_| row.recounts().is_empty()).unwrap_or_default();
     let votes = |basis, place| race::votes_at(basis, place).map_or_else(|| "–".to_owned(), |votes| lang.number(votes));
@@ -266,7 +241,7 @@ fn counts(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) 
                 tr {
                     th scope="col" { (scene.t(words::CANDIDATE)) }
                     th.n scope="col" { (scene.column(words::HAND)) }
-                    th.n scope="col" { (scene.column(base.heading())) }
+                    th.n scope="col" { (scene.hyphenate(shares.heading(scene))) }
                     th.n scope="col" { (scene.column(words::MACHINE)) }
                     @if !margins.is_empty() { th.n scope="col" { (scene.column(words::MARGIN)) } }
                 }
@@ -274,17 +249,21 @@ fn counts(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) 
             tbody {
                 @for (place, (position, name)) in lang.counted(&constituency.candidates).enumerate() {
                     @let margin = margins.get(place);
-                    tr.elected[margin.is_some_and(|margin| margin.elected)] {
+                    @let is_elected = match race.certain {
+                        Some(_) => position.and_then(|position| race.is_elected(position)) == Some(true),
+                        None => margin.is_some_and(|margin| margin.elected),
+                    };
+                    tr.elected[is_elected] {
                         th scope="row" {
                             @if let Some(position) = position { (position) ". " }
                             (name)
-                            @if margin.is_some_and(|margin| margin.elected) { " " strong { "(" (scene.t(words::ELECTED)) ")" } }
+                            @if is_elected { " " strong { "(" (race::elected_label(scene)) ")" } }
                             @if position.is_some_and(|position| row.standing.struck.contains(&position)) {
                                 " " small { (struck_out(scene)) }
                             }
                         }
                         td.n { (votes(&row.hand, place)) }
-                        td.n { (share(place)) }
+                        td.n { (shares.format(scene, place)) }
                         td.n { (votes(&row.machine, place)) }
                         @if !margins.is_empty() {
                             td.n {

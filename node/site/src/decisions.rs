@@ -55,7 +55,7 @@ pub(super) fn of_station(scene: &Scene, station: u32, constituency: u32) -> Mark
 
 /// Acts, cases and tables about a constituency and its stations.
 pub(super) fn of_constituency(scene: &Scene, number: u32) -> Markup {
-    let within = |station| scene.definition.station(station).is_some_and(|station| station.constituency == number);
+    let within = |station| scene.definition.shown_constituency(station) == number;
     let its = |table: &&TableView| table.constituency == Some(number);
     let tables_here = scene.view().decisions.tables.iter().filter(its);
     html! {
@@ -64,6 +64,20 @@ pub(super) fn of_constituency(scene: &Scene, number: u32) -> Markup {
             section aria-labelledby="tables" {
                 h2 #tables { (scene.t(words::ACTS_TABLES)) }
                 (summaries(scene, tables_here))
+            }
+        }
+    }
+}
+
+/// Renders the summary tables of a territorial commission. Empty if it has signed none.
+pub(super) fn territorial_tables(scene: &Scene, territory: u32) -> Markup {
+    let all = scene.supplement.territorial_tables.iter();
+    let tables: Vec<&TableView> = all.filter(|(number, _)| *number == territory).map(|(_, table)| table).collect();
+    html! {
+        @if !tables.is_empty() {
+            section aria-labelledby="tables" {
+                h2 #tables { (scene.t(words::ACTS_TABLES)) }
+                @for table in tables { (one_table(scene, table, !scene.is_single_office())) }
             }
         }
     }
@@ -94,7 +108,7 @@ fn concerning(scene: &Scene, of: impl Fn(&About) -> bool) -> Markup {
 
 /// Renders citations of the acts in force that annul a unit's vote.
 pub(super) fn annulling(scene: &Scene, unit: UnitId) -> Markup {
-    let constituency = scene.definition.station(unit.station).map(|station| station.constituency);
+    let constituency = Some(scene.definition.shown_constituency(unit.station));
     let concerns = |about: &About| match (about.station, about.unit) {
         (Some(station), None) => station == unit.station,
         (Some(station), Some(number)) => (station, number) == (unit.station, unit.unit),
@@ -134,8 +148,8 @@ fn about(scene: &Scene, about: About) -> Markup {
             },
             About { constituency: Some(number), .. } => {
                 @let found = scene.definition.constituency(number);
-                a href=(scene.link(&format!("constituencies/{number}"))) {
-                    (found.map_or_else(|| number.to_string(), |found| scene.lang.constituency(found)))
+                a href=(scene.constituency_link(number)) {
+                    (found.map_or_else(|| number.to_string(), |found| scene.constituency_name(found)))
                 }
             },
             About { .. } => (scene.t(words::ABOUT_ELECTION)),
@@ -242,17 +256,18 @@ fn summaries<'a>(scene: &Scene, tables: impl Iterator<Item = &'a TableView>) -> 
     let mut tables = tables.peekable();
     html! {
         @if tables.peek().is_none() { p { (scene.t(words::NONE)) } }
-        @for table in tables { (one_table(scene, table)) }
+        @for table in tables { (one_table(scene, table, true)) }
     }
 }
 
-fn one_table(scene: &Scene, table: &TableView) -> Markup {
+fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
     let lang = scene.lang;
     let of = About { constituency: table.constituency, ..About::default() };
     let differing = || table.lines.iter().chain(&table.counts);
     html! {
         p {
-            (about(scene, of)) ", " (record(scene, table.leaf)) ": "
+            @if names_subject { (about(scene, of)) ", " } @else { (scene.t(words::RECORD)) " " }
+            (record(scene, table.leaf)) ": "
             @if table.holds { (scene.say("Every figure agrees")) "." }
             @else { strong.flag { (scene.t(words::HOLDS_NOT)) "." } }
         }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tamga_ledger::kinds::Kind;
 
 use crate::record_index::Lists;
-use crate::view::{CaseView, View};
+use crate::view::{CaseView, Supplement, View};
 use crate::{Published, Site};
 
 /// The URLs that were written and the state they show. This is only kept in memory, because another software version
@@ -19,15 +19,22 @@ use crate::{Published, Site};
 pub(super) struct Drawn {
     pub(super) known: BTreeSet<String>,
     pub(super) shown: Arc<Published>,
+    pub(super) supplement: Arc<Supplement>,
 }
 
 /// The stations whose data has changed.
 #[derive(Debug)]
-pub(super) struct Changed(BTreeSet<u32>);
+pub(super) struct Changed {
+    stations: BTreeSet<u32>,
+    /// The station of each announced protocol, by the protocol's short code.
+    announced: BTreeMap<String, u32>,
+}
 
 impl Changed {
-    /// Returns the stations that differ between `before` and `now`, or `None` if any page may have changed.
-    pub(super) fn between(before: &Published, now: &Published, site: &Site) -> Option<Self> {
+    /// Returns the stations that differ between what was drawn and `now`, or `None` if any page may have changed.
+    pub(super) fn since(drawn: &Drawn, now: &Published, site: &Site) -> Option<Self> {
+        let before = &*drawn.shown;
+        let supplement = site.supplement(now);
         let lists = site.record_index.now();
         let (old, new) = (&*before.view, &*now.view);
         let first_new = before.checkpoint.size.get();
@@ -43,10 +50,21 @@ impl Changed {
             && old.decisions.cases == new.decisions.cases
             && old.results.annulled == new.results.annulled
             && old.units.len() == new.units.len()
+            && drawn.supplement.units.len() == supplement.units.len()
             && is_embargoed(before) == is_embargoed(now)
             && is_roll_due(before) == is_roll_due(now)
             && late(before) == late(now);
-        is_same.then(|| Self(of_stations(old, new, first_new, &lists)))
+        if !is_same {
+            return None;
+        }
+        let mut stations = of_stations(old, new, first_new, &lists);
+        let mut announced = BTreeMap::new();
+        // The details include each unit's own embargo, which can end with the passage of time alone.
+        for (old, new) in drawn.supplement.units.iter().zip(&supplement.units) {
+            stations.extend((old != new).then_some(new.unit.station));
+            announced.extend(new.notices.iter().map(|notice| (notice.code.clone(), new.unit.station)));
+        }
+        Some(Self { stations, announced })
     }
 
     /// Returns whether the page at `address` is unchanged.
@@ -54,14 +72,17 @@ impl Changed {
         let page = address.get(4..).and_then(|rest| rest.split_once('/'));
         let station = match page {
             Some(("stations", number)) => number.parse().ok(),
-            Some(("p", code)) => lists.coded(code).and_then(|leaf| {
-                let protocols = lists.kind(Kind::Protocol as u16);
-                let place = protocols.binary_search_by_key(&leaf, |line| line.leaf).ok()?;
-                protocols.get(place).map(|line| line.station)
-            }),
+            Some(("p", code)) => lists
+                .coded(code)
+                .and_then(|leaf| {
+                    let protocols = lists.kind(Kind::Protocol as u16);
+                    let place = protocols.binary_search_by_key(&leaf, |line| line.leaf).ok()?;
+                    protocols.get(place).map(|line| line.station)
+                })
+                .or_else(|| self.announced.get(code).copied()),
             _ => None,
         };
-        station.is_some_and(|station| !self.0.contains(&station))
+        station.is_some_and(|station| !self.stations.contains(&station))
     }
 }
 

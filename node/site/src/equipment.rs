@@ -129,7 +129,7 @@ fn place(scene: &Scene, piece: &PieceView) -> String {
         (Some(station), _) => find::station(scene, station),
         _ => {
             let constituency = piece.about.constituency.and_then(|number| scene.definition.constituency(number));
-            constituency.map_or_else(String::new, |found| scene.lang.constituency(found))
+            constituency.map_or_else(String::new, |found| scene.constituency_name(found))
         }
     };
     listed(&about, &piece.place)

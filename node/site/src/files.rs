@@ -24,8 +24,8 @@ use serde::{Deserialize, Serialize};
 
 use super::drawn::{Changed, Drawn};
 use super::moments::{DAY_MS, clock};
-use super::view::ProtocolView;
-use super::{Lang, OPENAPI, PAGES, Page, Published, Request, Scene, Site, assets, find, frame};
+use super::view::{ProtocolView, Supplement};
+use super::{Lang, OPENAPI, Page, Published, Request, Scene, Site, assets, find, frame, json, pages};
 
 /// Maximum number of pages written, so that the ledger remains the bulk of a mirror. A national election has about
 /// 25,000 pages of 12 KB.
@@ -37,7 +37,7 @@ const ANSWERED: [&str; 2] = ["records", "equipment"];
 const CITED: [&str; 4] = ["", "results", "constituencies", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
-const FOR_PROGRAMS: [&str; 11] = [
+const FOR_PROGRAMS: [&str; 13] = [
     "/checkpoint",
     "/checkpoints/{size}",
     "/history",
@@ -45,6 +45,8 @@ const FOR_PROGRAMS: [&str; 11] = [
     "/blake3/tile/{path}",
     "/api/openapi.json",
     "/api/v1/genesis",
+    "/api/v1/territories",
+    "/api/v1/totals",
     "/api/v1/admitted",
     "/admitted/index",
     "/admitted/leaves/{path}",
@@ -93,10 +95,10 @@ impl Files {
         put: impl FnMut(&str, &[u8]) -> Result<(), E>,
     ) -> Result<u64, E> {
         // `take` leaves this empty after an error, so the next call renders everything.
-        let (known, changed) = self
-            .drawn
-            .take()
-            .map_or_else(Default::default, |Drawn { known, shown }| (known, Changed::between(&shown, latest, site)));
+        let (known, changed) = self.drawn.take().map_or_else(Default::default, |drawn| {
+            let changed = Changed::since(&drawn, latest, site);
+            (drawn.known, changed)
+        });
         let mut walk = Walk { written: self.written.clone(), known: BTreeSet::new(), queue: VecDeque::new() };
         // Queue known pages too, since some are only linked from pages that this run skips.
         for address in &known {
@@ -105,7 +107,7 @@ impl Files {
         write(site, latest, own, &mut walk, changed.as_ref(), put)?;
         let files = walk.known.len() as u64;
         self.written = walk.written;
-        self.drawn = Some(Drawn { known: walk.known, shown: Arc::clone(latest) });
+        self.drawn = Some(Drawn { known: walk.known, shown: Arc::clone(latest), supplement: site.supplement(latest) });
         Ok(files)
     }
 }
@@ -145,7 +147,19 @@ fn write<E>(
         let places = find::places(site, lang);
         new(walk, format!("site/places-{}.json", lang.code()), places.as_bytes(), digest(places.as_bytes()))?;
     }
-    let figures = figures(latest);
+    let supplement = site.supplement(latest);
+    let definition = Arc::clone(site.record_index.now().definition());
+    let answers = [
+        ("api/v1/territories", json::territories(latest, &supplement, &definition, None)),
+        ("api/v1/totals", json::totals(latest, &supplement)),
+    ];
+    for (file, mut answer) in answers {
+        let text = answer.to_string();
+        // Like a page, the file is not rewritten merely because the checkpoint has changed.
+        answer.as_object_mut().and_then(|fields| fields.remove("checkpoint"));
+        new(walk, file.to_owned(), text.as_bytes(), digest(answer.to_string().as_bytes()))?;
+    }
+    let figures = figures(latest, &supplement);
     while let Some(address) = walk.queue.pop_front() {
         let Some((page, request)) = asked(&address, own) else { continue };
         if changed.is_some_and(|changed| changed.leaves(&address, &site.record_index.now())) {
@@ -195,7 +209,7 @@ fn hours(latest: &Published) -> Vec<String> {
 }
 
 /// Returns a digest of the data that tables are built from.
-fn figures(latest: &Published) -> String {
+fn figures(latest: &Published, supplement: &Supplement) -> String {
     let view = &latest.view;
     // The table of stations also includes protocols that are not part of any result.
     let leaf = |protocol: &Option<ProtocolView>| protocol.as_ref().map(|protocol| protocol.leaf);
@@ -205,6 +219,7 @@ fn figures(latest: &Published) -> String {
         serde_json::to_vec(&view.decisions),
         serde_json::to_vec(&view.turnout),
         serde_json::to_vec(&protocols),
+        serde_json::to_vec(&(&supplement.certain, &supplement.territories)),
     ];
     digest(&values.into_iter().flatten().flatten().collect::<Vec<u8>>())
 }
@@ -213,7 +228,7 @@ fn figures(latest: &Published) -> String {
 pub(super) fn asked(address: &str, own: &str) -> Option<(Page, Request)> {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parts: Vec<&str> = path.split('/').collect();
-    let (page, segments) = PAGES.into_iter().find_map(|(pattern, page)| {
+    let (page, segments) = pages().find_map(|(pattern, page)| {
         let names: Vec<&str> = pattern.split('/').collect();
         let mut segments = Vec::new();
         for (name, part) in names.iter().zip(&parts) {

@@ -1,17 +1,18 @@
-//! A single search field for station numbers and places, candidates, constituencies and protocol codes.
+//! A single search field for station numbers and places, candidates, constituencies, territories and protocol codes.
 
 use std::collections::BTreeMap;
 
 use http::{StatusCode, header};
 use maud::{Markup, html};
 use serde_json::json;
+use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
 
 use super::answer::{Response, respond};
 use super::frame::{Page, not_read};
 use super::lang::Lang;
 use super::names::{folded, has_number, latin};
-use super::{Scene, Site, paper, words};
+use super::{Scene, Site, constituency, is_single_office, paper, territories, words};
 
 /// Queries are truncated to this many characters.
 const LETTERS_MAX: usize = 200;
@@ -45,24 +46,29 @@ struct Found<'a> {
     constituencies: Vec<&'a Constituency>,
     candidates: Vec<(&'a Constituency, &'a Candidate)>,
     stations: Vec<&'a Station>,
+    territories: Vec<&'a Territory>,
 }
 
 /// `GET /{lang}/find?q=`.
 pub(super) fn page(scene: Scene) -> Response {
     let asked: String = scene.asked("q").unwrap_or_default().trim().chars().take(LETTERS_MAX).collect();
-    if let Some(code) = paper::code_in(&asked).filter(|code| paper::place(&scene, code).is_some()) {
+    if let Some(code) = paper::code_in(&asked).filter(|code| paper::is_known(&scene, code)) {
         return there(&scene.link(&format!("p/{code}")));
     }
     let found = look(&scene, &asked);
-    let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..]) {
-        ([one], [], []) | ([], [(one, _)], []) => Some(format!("constituencies/{}", one.number)),
-        ([], [], [one]) => Some(format!("stations/{}", one.number)),
+    let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..], &found.territories[..]) {
+        ([one], [], [], []) | ([], [(one, _)], [], []) => Some(constituency::path(&scene.definition, one.number)),
+        ([], [], [one], []) => Some(format!("stations/{}", one.number)),
+        ([], [], [], [one]) => Some(format!("territories/{}", one.number)),
         _ => None,
     };
     if let Some(place) = place {
         return there(&scene.link(&place));
     }
-    let is_nothing = found.constituencies.is_empty() && found.candidates.is_empty() && found.stations.is_empty();
+    let is_nothing = found.constituencies.is_empty()
+        && found.candidates.is_empty()
+        && found.stations.is_empty()
+        && found.territories.is_empty();
     // Names are indexed early, but protocol codes may not be indexed yet.
     if is_nothing && !scene.has_read && paper::code_in(&asked).is_some() {
         return not_read(&scene.site, scene.lang);
@@ -72,12 +78,12 @@ pub(super) fn page(scene: Scene) -> Response {
         @if asked.is_empty() {
             // A mirror searches in the browser, so these lists are the fallback without JavaScript. Nodes serve the
             // same page.
-            p { a href=(scene.link("constituencies")) { (scene.t(words::CONSTITUENCIES)) " →" } }
+            (browse(&scene))
             p { a href=(scene.link("stations")) { (scene.t(words::STATIONS)) " →" } }
         }
         @else if is_nothing {
-            p.note { (nothing(scene.lang)) }
-            p { a href=(scene.link("constituencies")) { (scene.t(words::CONSTITUENCIES)) " →" } }
+            p.note { (nothing(scene.lang, scene.is_single_office())) }
+            (browse(&scene))
         } @else { (answers(&scene, &found)) }
     };
     Page::new("find", scene.t(words::FIND), main).answer(&scene)
@@ -89,7 +95,24 @@ fn there(place: &str) -> Response {
     answer
 }
 
-fn nothing(lang: Lang) -> &'static str {
+/// Renders links to the lists in which a reader can find a place without searching.
+fn browse(scene: &Scene) -> Markup {
+    html! {
+        @if !scene.is_single_office() {
+            p { a href=(scene.link("constituencies")) { (scene.t(words::CONSTITUENCIES)) " →" } }
+        }
+        @if !scene.definition.territories().is_empty() {
+            p { a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) " →" } }
+        }
+    }
+}
+
+fn nothing(lang: Lang, is_single_office: bool) -> &'static str {
+    if is_single_office {
+        return lang
+            .language()
+            .say("Nothing was found. Try the station's number alone, part of its name, or a candidate's family name.");
+    }
     lang.language().say(
         "Nothing was found. Try the station's number alone, a part of its name, or a candidate's family name. \
          Stations are listed below their constituencies, too.",
@@ -113,16 +136,24 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
     }
     for one in definition.constituencies() {
         let number = one.number.to_string();
-        let place = format!("constituencies/{number}");
-        add(&[&number, &one.title.ky, &one.title.ru, &one.title.en], lang.constituency(one), place.clone());
+        let place = constituency::path(definition, one.number);
+        let is_single = is_single_office(definition);
+        if !is_single {
+            add(&[&number, &one.title.ky, &one.title.ru, &one.title.en], lang.constituency(one), place.clone());
+        }
         for candidate in &one.candidates {
-            let shown = format!("{}, {}", lang.candidate(candidate), lang.constituency(one));
+            let name = lang.candidate(candidate);
+            let shown = if is_single { name.into_owned() } else { format!("{name}, {}", lang.constituency(one)) };
             add(&[&candidate.name_ky, &candidate.name_ru], shown, place.clone());
         }
     }
+    for one in definition.territories() {
+        let title = &one.title;
+        add(&[&title.ky, &title.ru, &title.en], lang.title(title).to_owned(), format!("territories/{}", one.number));
+    }
     let letters = ('а'..='я').chain(['ё', 'ң', 'ө', 'ү']).map(|sign| (sign.to_string(), latin(&sign.to_string())));
     let letters: BTreeMap<String, String> = letters.collect();
-    json!({ "letters": letters, "nothing": nothing(lang), "places": places }).to_string()
+    json!({ "letters": letters, "nothing": nothing(lang, is_single_office(definition)), "places": places }).to_string()
 }
 
 /// Finds everything whose name contains every word of the query. A numeric query matches place numbers.
@@ -133,8 +164,9 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
         // People know the number in a station's name, which may differ from its number in the ledger.
         let named = |station: &&Station| station.number == number || has_number(&station.title, number);
         return Found {
-            constituencies: definition.constituency(number).into_iter().collect(),
+            constituencies: definition.constituency(number).into_iter().filter(|_| !scene.is_single_office()).collect(),
             candidates: Vec::new(),
+            territories: Vec::new(),
             stations: definition.stations().values().filter(named).collect(),
         };
     }
@@ -162,10 +194,12 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
     // List exact spellings first, since there may be many approximate matches.
     let mut candidates: Vec<_> = constituencies.iter().flat_map(in_one).collect();
     candidates.sort_by_key(|(_, one)| !is_spelled(asked, &[&one.name_ky, &one.name_ru, &latin(&one.name_ky)]));
-    let titles = |one: &&Constituency| has(&[&one.title.ky, &one.title.ru, &one.title.en]);
+    let is_territory = |one: &&Territory| has(&[&one.title.ky, &one.title.ru, &one.title.en]);
+    let titles = |one: &&Constituency| !scene.is_single_office() && has(&[&one.title.ky, &one.title.ru, &one.title.en]);
     Found {
         constituencies: constituencies.iter().filter(titles).collect(),
         candidates,
+        territories: definition.territories().iter().filter(is_territory).collect(),
         stations: definition.stations().values().filter(is_meant).collect(),
     }
 }
@@ -183,11 +217,16 @@ fn is_spelled(asked: &str, names: &[&str]) -> bool {
 
 fn answers(scene: &Scene, found: &Found<'_>) -> Markup {
     let lang = scene.lang;
-    let constituency = |one: &Constituency| scene.link(&format!("constituencies/{}", one.number));
+    let constituency = |one: &Constituency| scene.constituency_link(one.number);
     let more = |all: usize| {
         html! { @if all > SHOWN_MAX { p.aside { (scene.say("More were found; add a word to the question.")) } } }
     };
     html! {
+        @if !found.territories.is_empty() {
+            h2 { (scene.t(words::TERRITORIES)) }
+            ul.plain { @for one in found.territories.iter().take(SHOWN_MAX) { li { (territories::link(scene, one)) } } }
+            (more(found.territories.len()))
+        }
         @if !found.stations.is_empty() {
             h2 { (scene.t(words::STATIONS)) }
             ul.plain {
@@ -201,7 +240,10 @@ fn answers(scene: &Scene, found: &Found<'_>) -> Markup {
             h2 { (scene.say("Candidates")) }
             ul.plain {
                 @for (place, one) in found.candidates.iter().take(SHOWN_MAX) {
-                    li { a href=(constituency(place)) { (lang.candidate(one)) } ", " (lang.constituency(place)) }
+                    li {
+                        a href=(constituency(place)) { (lang.candidate(one)) }
+                        @if !scene.is_single_office() { ", " (lang.constituency(place)) }
+                    }
                 }
             }
             (more(found.candidates.len()))

@@ -8,7 +8,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use super::answer::{Response, respond, tag_of, tagged};
 use super::assets::{self, Asset};
 use super::lang::{Lang, Word};
-use super::{Scene, Site, check, encoded, files, guarded, words};
+use super::{Scene, Site, check, encoded, files, guarded, has_rules_4, is_single_office, words};
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -26,8 +26,7 @@ const SECTIONS: [(&str, Word); 4] = [
     ("irregularities", words::IRREGULARITIES),
     ("verify", words::VERIFY),
 ];
-const MORE: [(&str, Word); 7] = [
-    ("constituencies", words::CONSTITUENCIES),
+const MORE: [(&str, Word); 6] = [
     ("changes", words::CHANGES),
     ("acts", words::ACTS),
     ("how", words::HOW),
@@ -276,7 +275,11 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
                 main #main tabindex="-1" { (main) }
                 footer {
                     nav aria-label=(lang.of(words::MORE)) {
-                        ul { @for (section, word) in MORE { li { a href=(address(section)) { (lang.of(word)) } } } }
+                        ul {
+                            @for (section, word) in footer_sections(site) {
+                                li { a href=(address(section)) { (lang.of(word)) } }
+                            }
+                        }
                     }
                     p { (say("Times are those of Bishkek (UTC+6).")) }
                     p { (say("Election id")) ": " code { (site.core.trust().election_id()) } }
@@ -284,6 +287,17 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
             }
         }
     }
+}
+
+/// Returns the sections that the footer links to, leaving out those that this election does not have.
+fn footer_sections(site: &Site) -> impl Iterator<Item = (&'static str, Word)> + use<> {
+    let definition = Arc::clone(site.record_index.now().definition());
+    let optional = [
+        (!is_single_office(&definition)).then_some(("constituencies", words::CONSTITUENCIES)),
+        (!definition.territories().is_empty()).then_some(("territories", words::TERRITORIES)),
+        has_rules_4(site).then_some(("totals", words::TOTALS)),
+    ];
+    optional.into_iter().flatten().chain(MORE)
 }
 
 /// Returns an organisation's display name.

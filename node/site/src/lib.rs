@@ -16,6 +16,11 @@
 //! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
 //! | `chart` | SVG charts |
 //! | `race` | who is elected or leading in a constituency, what is missing, and why |
+//! | `certain` | a certain result: its outcome, the uncounted ballots and their remedies |
+//! | `ranking`, `shares` | candidates in order of votes; their shares and the base of those shares |
+//! | `territories`, `totals` | the pages of regions and districts; the page of holders and releases |
+//! | `embargo`, `unit_notes` | when counts will appear; a unit's scanner, capacity and hidden ballots |
+//! | [`json`] | responses of the HTTP API that are built from a view |
 //! | `overview`, `results`, `constituency`, `station`, `lists`, `record` | the pages |
 //! | `names` | display and search forms of the names of places and people |
 //! | `paper` | compares a paper protocol with the one in the ledger |
@@ -31,6 +36,7 @@
 //!
 //! Invariants:
 //! - Every figure is shown with its checkpoint and coverage, and nothing beyond the published checkpoint is shown.
+//! - Under rules version 4, only the certain result names winners.
 //! - Pages make no third-party requests and have no inline scripts or styles. The policy in `frame` forbids them.
 //! - All text from the ledger is escaped (by maud).
 
@@ -38,6 +44,7 @@ pub mod admitted;
 mod answer;
 mod assets;
 pub mod body;
+mod certain;
 mod changes;
 mod chart;
 mod check;
@@ -46,11 +53,13 @@ mod constituency;
 mod decisions;
 pub mod download;
 mod drawn;
+mod embargo;
 mod equipment;
 pub mod files;
 mod find;
 mod frame;
 mod hyphens;
+pub mod json;
 mod lang;
 mod lists;
 mod moment_files;
@@ -61,13 +70,18 @@ mod paper;
 #[cfg(test)]
 mod promises;
 mod race;
+mod ranking;
 mod record;
 pub mod record_index;
 mod results;
+mod shares;
 mod station;
 mod tables;
+mod territories;
 #[cfg(test)]
 mod tests;
+mod totals;
+mod unit_notes;
 pub mod view;
 mod words;
 
@@ -86,6 +100,7 @@ use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::{Checkpoint, VerifiedCheckpoint};
 use tamga_ledger::tree::{Hash, LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
@@ -95,7 +110,7 @@ use self::frame::not_read;
 use self::lang::Word;
 use self::moments::Moments;
 use self::record_index::RecordIndex;
-use self::view::View;
+use self::view::{Supplement, View};
 
 /// The OpenAPI document for the nodes' HTTP API.
 pub const OPENAPI: &str = include_str!("openapi.json");
@@ -103,7 +118,8 @@ pub const OPENAPI: &str = include_str!("openapi.json");
 /// A function that renders a page.
 pub type Page = fn(Scene) -> Response;
 
-/// Every page with its route. A name in braces is a path parameter.
+/// The pages that every election has, with their routes. A name in braces is a path parameter. [`pages`] returns all
+/// pages.
 pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/", overview::page),
     ("/{lang}/results", results::page),
@@ -128,6 +144,18 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/verify.html", check::saved),
     ("/{lang}/api", check::api),
 ];
+
+/// The pages that only elections under rules version 4 have.
+const VERSION_4_PAGES: [(&str, Page); 3] = [
+    ("/{lang}/territories", territories::list),
+    ("/{lang}/territories/{number}", territories::page),
+    ("/{lang}/totals", totals::page),
+];
+
+/// Returns every page with its route.
+pub fn pages() -> impl Iterator<Item = (&'static str, Page)> {
+    PAGES.into_iter().chain(VERSION_4_PAGES)
+}
 
 /// A published checkpoint and the public figures at its size.
 #[derive(Debug, Clone)]
@@ -271,6 +299,12 @@ impl Site {
     pub fn moment(&self, size: u64) -> Option<Arc<Published>> {
         self.moments.read(size, &*self.core)
     }
+
+    /// Returns the supplement of a published view.
+    #[must_use]
+    pub fn supplement(&self, published: &Published) -> Arc<Supplement> {
+        self.moments.supplements().get(&published.view)
+    }
 }
 
 /// A request for a page.
@@ -300,6 +334,7 @@ pub struct Scene {
     site: Arc<Site>,
     lang: Lang,
     published: Arc<Published>,
+    supplement: Arc<Supplement>,
     definition: Arc<Definition>,
     /// The origin at which the page was requested.
     own: String,
@@ -337,7 +372,8 @@ impl Scene {
                 .and_then(|size| site.moment(size))
                 .ok_or_else(|| Box::new(not_kept(site, lang)))?,
         };
-        Ok(Self { site: Arc::clone(site), lang, published, definition, own, segments, query, at, has_read })
+        let supplement = site.supplement(&published);
+        Ok(Self { site: Arc::clone(site), lang, published, supplement, definition, own, segments, query, at, has_read })
     }
 
     fn t(&self, word: Word) -> &'static str {
@@ -351,10 +387,38 @@ impl Scene {
 
     /// Translates a column heading or label, adding soft hyphens because it may be narrower than its longest word.
     fn column(&self, word: Word) -> String {
+        self.hyphenate(self.t(word))
+    }
+
+    /// Adds soft hyphens to a translated heading or label.
+    fn hyphenate(&self, text: &str) -> String {
         match self.lang {
-            Lang::Ky | Lang::Ru => hyphens::soft(self.t(word)),
-            Lang::En => self.t(word).to_owned(),
+            Lang::Ky | Lang::Ru => hyphens::soft(text),
+            Lang::En => text.to_owned(),
         }
+    }
+
+    fn has_rules_4(&self) -> bool {
+        has_rules_4(&self.site)
+    }
+
+    fn is_single_office(&self) -> bool {
+        is_single_office(&self.definition)
+    }
+
+    /// Returns whether the hand count is complete, with no recount pending and no ballot left uncounted.
+    fn is_counted(&self) -> bool {
+        self.supplement.is_counted(self.view())
+    }
+
+    /// Returns a constituency's display name. The only constituency of a single office has no number.
+    fn constituency_name(&self, constituency: &Constituency) -> String {
+        self.lang.constituency_in(&self.definition, constituency)
+    }
+
+    /// Returns the link to the page with a constituency's result.
+    fn constituency_link(&self, number: u32) -> String {
+        self.link(&constituency::path(&self.definition, number))
     }
 
     fn view(&self) -> &View {
@@ -389,6 +453,15 @@ impl Scene {
     fn asked_number(&self, name: &str) -> Option<u64> {
         self.asked(name)?.parse().ok()
     }
+}
+
+fn has_rules_4(site: &Site) -> bool {
+    site.core.trust().election().rules_version >= 4
+}
+
+/// Returns whether the whole election fills one office, so that no page should speak of constituencies or seats.
+fn is_single_office(definition: &Definition) -> bool {
+    matches!(definition.constituencies(), [only] if only.seats == 1)
 }
 
 /// Percent-encodes text as one path segment (RFC 3986 §2.3).

@@ -30,7 +30,7 @@ fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
         return found;
     }
     for line in up_to(scene, lists.irregular()) {
-        for code in line.remarks() {
+        for code in lists.remarks_of(line) {
             *found.entry((line.kind, code)).or_default() += 1;
         }
     }
@@ -51,7 +51,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
             }
             Some(code) => {
                 let all = up_to(&scene, lists.irregular()).iter();
-                let mut rest = all.filter(|line| line.remarks().any(|one| one == code) && line.leaf >= from);
+                let mut rest = all.filter(|line| lists.remarks_of(line).any(|one| one == code) && line.leaf >= from);
                 (rest.by_ref().take(PAGE).copied().collect(), rest.next().map(|line| line.leaf))
             }
         };
@@ -110,11 +110,10 @@ fn kinds(scene: &Scene) -> Markup {
 }
 
 /// Returns the explanation of a flag or refusal code. Refusal codes start at 100.
-fn remark(lang: Lang, code: u16) -> &'static str {
-    match (Refusal::from_number(code), FlagCode::from_number(code)) {
-        (Some(refusal), _) => codes::refusal_text(lang, refusal),
-        (None, Some(flag)) => codes::flag_text(lang, flag),
-        (None, None) => "",
+fn remark(lang: Lang, code: u16) -> String {
+    match Refusal::from_number(code) {
+        Some(refusal) => codes::refusal_text(lang, refusal).to_owned(),
+        None => codes::describe_flag(lang, code),
     }
 }
 
@@ -205,7 +204,9 @@ fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
                             }
                             td.flag[line.verdict > 0] data-of=(scene.t(words::VERDICT)) {
                                 (scene.t(verdict_word(line.verdict)))
-                                @for code in line.remarks() { br; small { (remark(scene.lang, code)) } }
+                                @for code in scene.site.record_index.remarks_of(line) {
+                                    br; small { (remark(scene.lang, code)) }
+                                }
                             }
                         }
                     }

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_platform::disk::{Disk, Open};
 
-use crate::view::View;
+use crate::view::{Supplement, Supplements, View};
 use crate::{Cosigner, Published, Source};
 
 /// The file format version. Files with a different version are deleted.
@@ -54,6 +54,8 @@ struct State {
     cosigners: Vec<Cosigner>,
     published_ms: u64,
     view: Arc<View>,
+    #[serde(default)]
+    supplement: Arc<Supplement>,
 }
 
 impl Default for MomentFiles {
@@ -88,7 +90,7 @@ impl MomentFiles {
     }
 
     /// Writes a state. Blocks.
-    pub(super) fn put(&self, published: &Arc<Published>) -> std::io::Result<()> {
+    pub(super) fn put(&self, published: &Arc<Published>, supplements: &Supplements) -> std::io::Result<()> {
         let size = published.checkpoint.size.get();
         let (disk, folder) = match self {
             Self::Folder(disk, folder) => (disk, folder),
@@ -104,6 +106,7 @@ impl MomentFiles {
             cosigners: published.cosigners.clone(),
             published_ms: published.published_ms,
             view: Arc::clone(&published.view),
+            supplement: supplements.get(&published.view),
         };
         let mut bytes = serde_json::to_vec(&head)?;
         bytes.push(b'\n');
@@ -114,8 +117,8 @@ impl MomentFiles {
         disk.replace(&folder.join(size.to_string()), &bytes)
     }
 
-    /// Loads the snapshot for `size`, if it exists and is intact. Blocks.
-    pub(super) fn get(&self, size: u64) -> Option<Arc<Published>> {
+    /// Loads the snapshot for `size`, if it exists and is intact, and registers its supplement. Blocks.
+    pub(super) fn get(&self, size: u64, supplements: &Supplements) -> Option<Arc<Published>> {
         let bytes = match self {
             Self::Folder(disk, folder) => disk.read(&folder.join(size.to_string()), FILE_BYTES_MAX).ok()?,
             Self::Memory(kept) => return kept.lock().get(&size).cloned(),
@@ -123,11 +126,13 @@ impl MomentFiles {
         let line = bytes.iter().position(|byte| *byte == b'\n')?;
         let mut text = Vec::new();
         GzDecoder::new(bytes.get(line + 1..)?).take(STATE_BYTES_MAX).read_to_end(&mut text).ok()?;
-        let State { note, organisations, cosigners, published_ms, view } = serde_json::from_slice(&text).ok()?;
+        let State { note, organisations, cosigners, published_ms, view, supplement } =
+            serde_json::from_slice(&text).ok()?;
         let checkpoint = UnverifiedCheckpoint::from_bytes(note.as_bytes()).ok()?.claimed().clone();
         let whole = checkpoint.size.get() == size && view.head.size == checkpoint.size;
         let sequenced_ms = view.time_ms;
         whole.then(|| {
+            supplements.attach(&view, supplement);
             Arc::new(Published { note, checkpoint, organisations, cosigners, published_ms, sequenced_ms, view })
         })
     }
@@ -202,7 +207,7 @@ mod tests {
         assert!(files().open().unwrap().is_empty());
         let before = state(2);
         let size = before.checkpoint.size.get();
-        files().put(&before).unwrap();
+        files().put(&before, &Supplements::default()).unwrap();
         disk.replace(std::path::Path::new("moments/77"), b"half a file").unwrap();
         let found = files().open().unwrap();
         assert_eq!(
@@ -211,10 +216,12 @@ mod tests {
             "what cannot be read is removed"
         );
         assert_eq!(disk.list(std::path::Path::new("moments")).unwrap(), [size.to_string()]);
-        let after = files().get(size).unwrap();
+        let after = files().get(size, &Supplements::default()).unwrap();
         assert_eq!((&after.note, &after.view, after.published_ms), (&before.note, &before.view, 7));
         files().remove(size).unwrap();
-        assert!(files().get(size).is_none() && files().get(77).is_none());
+        assert!(
+            files().get(size, &Supplements::default()).is_none() && files().get(77, &Supplements::default()).is_none()
+        );
     }
 
     #[test]
@@ -224,12 +231,12 @@ mod tests {
         assert!(files.open().unwrap().is_empty());
         let published = state(2_600);
         let size = published.checkpoint.size.get();
-        files.put(&published).unwrap();
+        files.put(&published, &Supplements::default()).unwrap();
         let file = PathBuf::from("moments").join(size.to_string());
         let bytes = disk.read(&file, FILE_BYTES_MAX).unwrap().len();
         let text = serde_json::to_vec(&published.view).unwrap().len();
         println!("a state of 2,600 stations: {bytes} bytes packed, {text} as text");
         assert!(bytes < 2 << 20 && (text as u64) < STATE_BYTES_MAX / 10);
-        assert_eq!(files.get(size).unwrap().view, published.view);
+        assert_eq!(files.get(size, &Supplements::default()).unwrap().view, published.view);
     }
 }

@@ -19,7 +19,7 @@ use tamga_platform::disk::Disk;
 
 use crate::moment_files::MomentFiles;
 use crate::record_index::{Line, Lists};
-use crate::view::ActView;
+use crate::view::{ActView, Supplements};
 use crate::{Ledger, Published, Source};
 
 /// The maximum number of moments on disk. The oldest are removed first.
@@ -42,6 +42,7 @@ pub struct Moments {
     open: Mutex<LruCache<u64, Arc<Published>>>,
     /// Held while a state is read from disk, which takes several times the memory of the state itself.
     loading: Mutex<()>,
+    supplements: Arc<Supplements>,
 }
 
 #[derive(Debug, Default)]
@@ -68,7 +69,26 @@ impl Moments {
     #[must_use]
     pub fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>) -> Self {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
-        Self { files, kept: RwLock::default(), open: Mutex::new(LruCache::new(OPEN_MAX)), loading: Mutex::default() }
+        Self {
+            files,
+            kept: RwLock::default(),
+            open: Mutex::new(LruCache::new(OPEN_MAX)),
+            loading: Mutex::default(),
+            supplements: Arc::default(),
+        }
+    }
+
+    /// Shares the supplements of the [`Views`](crate::view::Views) that computes the published views. Without this,
+    /// pages lack certain results, territories and releases.
+    #[must_use]
+    pub fn with_supplements(self, supplements: Arc<Supplements>) -> Self {
+        Self { supplements, ..self }
+    }
+
+    /// Returns the supplements of the current state and of the moments in memory.
+    #[must_use]
+    pub fn supplements(&self) -> &Supplements {
+        &self.supplements
     }
 
     /// Finds the moments saved by earlier runs. Blocks.
@@ -98,7 +118,7 @@ impl Moments {
         if self.kept.read().moments.iter().any(|moment| moment.size == size) {
             return;
         }
-        if let Err(error) = self.files.put(published) {
+        if let Err(error) = self.files.put(published, &self.supplements) {
             tracing::warn!(%error, size, "this moment is not kept: pages cannot be shown as they were then");
             return;
         }
@@ -162,7 +182,7 @@ impl Moments {
         if let Some(loaded) = self.loaded(size) {
             return Some(loaded);
         }
-        let found = self.files.get(size)?;
+        let found = self.files.get(size, &self.supplements)?;
         if !ledger.has(&found.checkpoint) {
             return None;
         }

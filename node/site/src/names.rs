@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
 
 use super::lang::Lang;
@@ -19,6 +20,14 @@ impl Lang {
         };
         let name = title.split_whitespace().filter(own).collect::<Vec<_>>().join(" ");
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
+    }
+
+    /// Like [`constituency`](Self::constituency), but a single office has no constituency to name.
+    pub(super) fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
+        if super::is_single_office(definition) {
+            return self.language().say("The whole election").to_owned();
+        }
+        self.constituency(constituency)
     }
 
     /// Returns a candidate's name as on the ballot. Ballots have no English, so English pages transliterate the Kyrgyz

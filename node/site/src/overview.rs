@@ -1,36 +1,57 @@
 //! The home page: the progress of the count, decided seats, the search field, the latest protocols and turnout.
 
 use maud::{Markup, html};
+use tamga_ledger::definition::Base;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
-use tamga_ledger::tally::Coverage;
+use tamga_ledger::tally::{CertainResult, Coverage};
 use tamga_words::say;
 
 use super::frame::Page;
 use super::race::{self, Outlook, Race};
-use super::{Response, Scene, chart, find, lists, station, tables, words};
+use super::{Response, Scene, certain, chart, embargo, find, lists, ranking, tables, territories, words};
 
 /// The number of recent protocols listed on the home page.
 const NEWEST: usize = 5;
+/// The maximum number of blocked protocols that the home page links to.
+const BLOCKED_MAX: usize = 20;
 
 /// `GET /{lang}/`.
 pub(super) fn page(scene: Scene) -> Response {
     let races = race::all(&scene);
     let counting = is_counting(&scene);
     let main = html! {
-        @if counting { (standing(&scene, &races)) }
+        @if counting {
+            @if let [only] = &races[..] { @if scene.is_single_office() { (single_office(&scene, only)) } }
+            (standing(&scene, &races))
+        }
         (find::field(&scene, ""))
         @if counting {
             (country(&scene, &races))
-            @if let [only] = &races[..] { (race::first(&scene, only)) }
+            @if let [only] = &races[..] { @if !scene.is_single_office() { (race::first(&scene, only)) } }
             (newest(&scene))
         }
         (turnout(&scene))
+        (territories::overview_section(&scene))
         @if !counting { (not_yet(&scene)) }
     };
     let about = in_a_line(&scene, &races);
     Page::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
+}
+
+/// Renders the race for one office: the outcome once it is known, and the candidates against the 50 % line.
+fn single_office(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        section aria-labelledby="votes" {
+            h2.unseen #votes { (scene.t(words::RESULTS)) }
+            @if race.outlook != Outlook::Ahead { div.outcome { (race::first(scene, race)) } }
+            @for line in race::missing(scene, race) { p.why { (line) } }
+            @if race.outlook != Outlook::Nothing { (ranking::for_race(scene, race)) }
+            (certain::folded_causes(scene, race))
+            p { a href=(scene.link("results")) { (scene.say("Full results")) " →" } }
+        }
+    }
 }
 
 /// Returns whether any machine or hand protocol has been counted.
@@ -44,8 +65,9 @@ pub(super) fn not_yet(scene: &Scene) -> Markup {
     html! {
         @if is_over(scene) {
             p.note { (scene.say("No count has been published yet.")) }
-            (station::embargo(scene))
-        } @else { p.note { (scene.say("Counting begins when the polling stations have closed.")) } }
+            (embargo::for_election(scene))
+        } @else if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
+        @else { p.note { (scene.say("Counting begins when the polling stations have closed.")) } }
     }
 }
 
@@ -67,7 +89,7 @@ fn have_passed(mut times_ms: impl Iterator<Item = u64>, now_ms: u64) -> bool {
 fn heading(scene: &Scene) -> String {
     let results = &scene.view().results;
     let (hand, has_begun) = (results.hand_protocols, has_begun(scene));
-    if scene.view().is_counted() {
+    if scene.is_counted() {
         scene.say("All votes are counted").to_owned()
     } else if hand.n > 0 {
         counted(scene, hand)
@@ -96,7 +118,13 @@ pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let seats = figure(races.iter().map(|race| race.constituency.seats).sum());
     let came = turnout.nation.iter().map(|hour| u64::from(hour.local) + u64::from(hour.remote)).sum();
     let share = lang.share(came, turnout.roll);
-    if is_counting(scene) {
+    if let [only] = races
+        && scene.is_single_office()
+        && is_counting(scene)
+    {
+        let turnout = say!(scene, "Turnout: {share} of the voters on the roll.", share);
+        format!("{} {turnout}", race::in_a_line(scene, only))
+    } else if is_counting(scene) {
         say!(
             scene,
             "Seats decided: {decided} of {seats}. Turnout: {share} of the voters on the roll.",
@@ -116,21 +144,25 @@ pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let decided: u32 = races.iter().map(Race::decided).sum();
     let seats: u32 = races.iter().map(|race| race.constituency.seats).sum();
     let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
-    let (complete, machine) = (results.hand_protocols.is_complete(), scene.say("Protocols of the machine count"));
+    let hand = results.hand_protocols;
+    // Only show the machine count while the hand count is incomplete.
+    let has_machine = !hand.is_complete() && (results.machine_protocols.of > 0 || !scene.has_rules_4());
     let rows = [
-        (scene.say("Protocols of the hand count"), results.hand_protocols),
-        (machine, results.machine_protocols),
-        (scene.say("Seats decided"), Coverage { n: decided, of: seats }),
+        Some((scene.say("Protocols of the hand count"), hand)),
+        has_machine.then_some((scene.say("Protocols of the machine count"), results.machine_protocols)),
+        (!scene.is_single_office()).then_some((scene.say("Seats decided"), Coverage { n: decided, of: seats })),
     ];
     html! {
         dl.figures {
-            // Only show the machine count while the hand count is incomplete.
-            @for (what, coverage) in rows.into_iter().filter(|(what, _)| !complete || *what != machine) {
+            @for (what, coverage) in rows.into_iter().flatten() {
                 div { dt { (what) } dd { strong { (figure(coverage.n)) } " / " (figure(coverage.of)) } }
             }
         }
         (preliminary(scene))
-        @if second > 0 { p { (scene.say("Constituencies that need a second round")) ": " (second) "." } }
+        @if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
+        @if second > 0 && !scene.is_single_office() {
+            p { (scene.say("Constituencies that need a second round")) ": " (second) "." }
+        }
         @if !results.annulled.is_empty() {
             @let stations = lang.number(stations(&results.annulled));
             p.flag {
@@ -139,9 +171,14 @@ pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
         }
         @if !results.blocked.is_empty() {
             p.flag {
-                (scene.say("Protocols kept out of the sums: control relations do not hold")) ": "
-                @for unit in &results.blocked {
+                @if scene.has_rules_4() { (scene.say("Blocked protocols, which are not counted")) }
+                @else { (scene.say("Protocols kept out of the sums: control relations do not hold")) }
+                ": "
+                @for unit in results.blocked.iter().take(BLOCKED_MAX) {
                     a href=(scene.link(&format!("stations/{}", unit.station))) { (unit.station) "/" (unit.unit) } " "
+                }
+                @if results.blocked.len() > BLOCKED_MAX {
+                    (say!(scene, "and {count} more", count = lang.number((results.blocked.len() - BLOCKED_MAX) as u64)))
                 }
             }
         }
@@ -151,8 +188,9 @@ pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
 /// Renders an overview of the country, with one cell per constituency.
 fn country(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let state = |race: &Race<'_>| match race.outlook {
-        Outlook::Elected if race.decided() == race.constituency.seats => ("done", scene.say("decided")),
+        Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
         Outlook::Elected | Outlook::SecondRound => ("part", scene.say("decided in part")),
+        Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
         Outlook::Ahead => ("open", scene.say("being counted")),
         Outlook::Nothing => ("none", scene.say("nothing counted yet")),
         Outlook::Annulled => ("void", scene.say("annulled")),
@@ -226,9 +264,12 @@ fn turnout(scene: &Scene) -> Markup {
                 span { (say!(scene, "{identified} of {roll} voters on the roll", identified, roll)) }
             }
             p {
-                (scene.say("Of them outside their own constituency:")) " " (lang.number(remote)) ". "
+                @if scene.is_single_office() { (scene.say("Voted away from their own polling station:")) }
+                @else { (scene.say("Of them outside their own constituency:")) }
+                " " (lang.number(remote)) ". "
                 (scene.say("Polling stations opened:")) " " (lang.coverage(opened(scene))) "."
             }
+            (legal_turnout(scene, &scene.supplement.certain))
             @if late > 0 {
                 @let many = lang.number(late);
                 p.flag {
@@ -239,7 +280,42 @@ fn turnout(scene: &Scene) -> Markup {
             }
             (chart::turnout(scene, &points, turnout.roll, "chart"))
             (tables::links(scene, "turnout"))
-            p.aside { (scene.t(words::TURNOUT_NOTE)) }
+            p.aside {
+                @if scene.is_single_office() { (scene.say("Turnout counts identified voters.")) }
+                @else { (scene.t(words::TURNOUT_NOTE)) }
+            }
+        }
+    }
+}
+
+/// Returns a sentence that says whom the definition's turnout counts.
+pub(super) fn describe_turnout_base(scene: &Scene) -> &'static str {
+    match scene.definition.choices().turnout_base {
+        Base::ValidBallots => scene.say("Turnout counts the valid ballots in the protocols so far."),
+        Base::AllBallots => scene.say("Turnout counts the ballots in the protocols so far."),
+        Base::Line(_) => scene.say("Turnout counts the voters who took part, as the protocols so far state."),
+        _ => scene.say("Turnout counts identified voters."),
+    }
+}
+
+/// Renders the turnout in these constituencies, if the definition takes it from the protocols and not from
+/// identifications.
+pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup {
+    let is_from_protocols = scene.definition.choices().turnout_base != Base::IdentifiedVoters;
+    let voters: u64 = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
+    let roll: u64 = results.iter().map(|result| result.turnout.roll).sum();
+    html! {
+        @if is_from_protocols && voters > 0 {
+            p.note {
+                (say!(
+                    scene,
+                    "Turnout by the protocols: {share} ({voters} of {roll}).",
+                    share = scene.lang.share(voters, roll),
+                    voters = scene.lang.number(voters),
+                    roll = scene.lang.number(roll)
+                ))
+                " " (describe_turnout_base(scene))
+            }
         }
     }
 }
@@ -275,7 +351,24 @@ pub(super) fn preliminary(scene: &Scene) -> Markup {
     let (results, recounts) = (&scene.view().results, scene.view().recounts());
     let lacks_remote = results.constituencies.iter().any(|row| !row.hand.remote_opened);
     html! {
-        @if scene.view().is_counted() { p.note { (scene.say("The hand count is complete. The legal result is declared by the election commission.")) } }
+        @if scene.is_counted() {
+            p.note {
+                (scene.say("The hand count is complete. The legal result is declared by the election commission."))
+            }
+        }
+        @else if scene.supplement.is_decided() {
+            p.note {
+                (scene.say(
+                    "Some ballots are uncounted, but they cannot change the outcome. The election commission declares \
+                     the legal result."
+                ))
+            }
+        }
+        @else if scene.has_rules_4() && results.hand_protocols.n > 0 && results.hand_protocols.is_complete() {
+            p.note.preliminary {
+                (scene.say("Preliminary: every station has reported, but the outcome is not certain yet."))
+            }
+        }
         @else if results.hand_protocols.n > 0 && results.hand_protocols.is_complete() && lacks_remote {
             p.note.preliminary {
                 (scene.say("Preliminary: all stations are counted; in some constituencies the sum of remote votes is missing."))

@@ -12,7 +12,7 @@ use tamga_words::say;
 
 use super::answer::{Response, respond};
 use super::frame::{Page, not_read};
-use super::{Scene, check, decisions, find, guarded, lists, station, words};
+use super::{Scene, check, decisions, embargo, find, guarded, lists, station, unit_notes, words};
 use crate::record_index::check_leaf;
 
 /// The number of characters in a code, excluding the hyphen.
@@ -54,6 +54,11 @@ pub(super) fn code_in(text: &str) -> Option<String> {
 /// Leaf of the protocol with this code.
 pub(super) fn place(scene: &Scene, code: &str) -> Option<u64> {
     scene.site.record_index.now().coded(code)
+}
+
+/// Returns whether a protocol with this code is published or announced.
+pub(super) fn is_known(scene: &Scene, code: &str) -> bool {
+    place(scene, code).is_some() || embargo::find_notice(&scene.supplement, code).is_some()
 }
 
 /// A published protocol.
@@ -102,7 +107,7 @@ fn rows(scene: &Scene, found: &Found) -> Vec<Row> {
         let (field, name) = (format!("l{number}"), format!("{} {title}", line.code));
         Row { typed: typed(&field), field, name, code: Some(line.code.clone()), value: line.value }
     };
-    let home = scene.definition.station(found.unit.station).map_or(0, |station| station.constituency);
+    let home = scene.definition.shown_constituency(found.unit.station);
     let candidates = scene.definition.constituency(home).map_or(&[][..], |one| &one.candidates);
     let count = |(number, ((position, name), value)): (usize, ((Option<u32>, String), &u64))| {
         let (field, place) = (format!("c{number}"), position.map_or_else(String::new, |place| format!("{place}. ")));
@@ -183,7 +188,7 @@ fn standing(scene: &Scene, found: &Found) -> Markup {
             div.band { p { strong { (why) } " " (decisions::annulling(scene, found.unit)) } }
         }
         @match in_force.filter(|protocol| protocol.leaf == found.leaf) {
-            Some(protocol) if protocol.blocked => p.flag { (scene.t(words::BLOCKED_HERE)) },
+            Some(protocol) if protocol.blocked => p.flag { (unit_notes::describe_block(scene, found.unit)) },
             Some(_) if void.is_some() => p.note { (scene.say("This protocol is in the ledger.")) },
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
@@ -228,9 +233,13 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
     }
 }
 
+/// Renders the page for a code that no published protocol has. A notice may have announced it.
 fn unknown(scene: &Scene, asked: &str) -> Response {
     if !scene.has_read {
         return not_read(&scene.site, scene.lang);
+    }
+    if let Some((unit, notice)) = code_in(asked).and_then(|code| embargo::find_notice(&scene.supplement, &code)) {
+        return embargo::notice_page(scene, unit, notice);
     }
     let main = html! {
         p.note {

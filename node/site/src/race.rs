@@ -4,12 +4,14 @@
 use maud::{Markup, html};
 use tamga_ledger::kinds::{Candidate, Constituency, Stage};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{BasisResult, ConstituencyResult, Contest, Elected, Seats, seats_with_lots, share};
+use tamga_ledger::tally::{
+    BasisResult, CertainResult, ConstituencyResult, Contest, Elected, Outcome, Seats, seats_with_lots,
+};
 use tamga_words::say;
 
-use super::lang::Word;
+use super::certain::{describe_outcome, explain_open_outcome, folded_causes};
 use super::{Scene, lists, overview, words};
-use crate::view::{ProtocolView, View};
+use crate::view::{ProtocolView, Supplement, View};
 
 /// The status of the leading candidates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +24,7 @@ pub(super) enum Outlook {
     Elected,
     /// They advance to a second round.
     SecondRound,
-    /// The vote is annulled.
+    /// The vote is annulled, has failed or is not held.
     Annulled,
 }
 
@@ -31,6 +33,8 @@ pub(super) enum Outlook {
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
+    /// The certain result, under rules version 4. It alone decides who is named.
+    pub(super) certain: Option<&'a CertainResult>,
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
@@ -49,10 +53,13 @@ impl<'a> Race<'a> {
         (same_sex_max, majority): (u32, bool),
         constituency: &'a Constituency,
         row: &'a ConstituencyResult,
+        certain: Option<&'a CertainResult>,
     ) -> Self {
         let (hand, machine) = (&row.hand, &row.machine);
         // Use the machine count for as long as it covers more units than the hand count.
         let by_hand = hand.is_complete() || (hand.coverage.n > 0 && hand.coverage.n >= machine.coverage.n);
+        let settled = certain.and_then(settled_outlook);
+        let by_hand = by_hand || settled.is_some() || certain.is_some_and(|result| !result.remote_counts.is_empty());
         let mut counts = if by_hand { hand.counts.clone() } else { machine.counts.clone() };
         for (count, position) in counts.iter_mut().zip(1..) {
             if row.standing.without_seat.contains(&position) {
@@ -61,8 +68,11 @@ impl<'a> Race<'a> {
         }
         let candidates = &constituency.candidates[..];
         let seats = constituency.seats;
-        // List tied candidates in ballot order. This is only for display: real ties are decided by lot.
-        let order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
+        // List tied candidates in ballot order, after any who are named. This is only for display: it decides no tie.
+        let mut order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
+        order.sort_by_key(|position| {
+            !certain.is_some_and(|result| result.elected.iter().any(|one| one.position == *position))
+        });
         let given = |seats, same_sex_max| match seats_with_lots(
             candidates,
             &counts,
@@ -75,6 +85,7 @@ impl<'a> Race<'a> {
         };
         let most = || if majority { given(2, 0) } else { given(seats, same_sex_max) };
         let (outlook, first) = match (&row.standing.second_round, &row.seats) {
+            _ if certain.is_some() => settled.unwrap_or_else(|| (Outlook::Ahead, most())),
             (None, Seats::Annulled) => (Outlook::Annulled, Vec::new()),
             // A recount can still change who is elected.
             _ if !row.recounts().is_empty() => (Outlook::Ahead, most()),
@@ -84,7 +95,7 @@ impl<'a> Race<'a> {
             (None, Seats::Uncertain { .. }) if majority => (Outlook::Ahead, most()),
             (None, Seats::Uncertain { papers }) => {
                 let contest = Contest { candidates, counts: &counts, seats, same_sex_max };
-                (Outlook::Elected, certain(&contest, *papers, given(seats, same_sex_max)))
+                (Outlook::Elected, safe_winners(&contest, *papers, given(seats, same_sex_max)))
             }
             (None, Seats::Incomplete) => (Outlook::Ahead, most()),
         };
@@ -95,7 +106,7 @@ impl<'a> Race<'a> {
         };
         let outlook = if outlook == Outlook::Ahead && first.is_empty() { Outlook::Nothing } else { outlook };
         let mut race =
-            Self { constituency, row, by_hand, outlook, first, by_rule: Vec::new(), passed_over: Vec::new() };
+            Self { constituency, row, certain, by_hand, outlook, first, by_rule: Vec::new(), passed_over: Vec::new() };
         if same_sex_max > 0 && !majority && race.first.len() as u32 == seats {
             let free = given(seats, 0);
             let without_rule = |position: &u32| free.iter().any(|one| one.position == *position);
@@ -118,12 +129,29 @@ impl<'a> Race<'a> {
 
     /// Returns whether a candidate is elected, or `None` while that is undecided.
     pub(super) fn is_elected(&self, position: u32) -> Option<bool> {
-        let named = self.first.iter().any(|one| one.position == position);
+        let named = self.is_first(position);
         match self.outlook {
-            Outlook::Elected if named || self.decided() == self.constituency.seats => Some(named),
+            Outlook::Elected if named || self.has_all_winners() => Some(named),
             Outlook::Annulled => Some(false),
             _ => None,
         }
+    }
+
+    /// Returns whether a candidate is among the elected, advancing or leading ones.
+    pub(super) fn is_first(&self, position: u32) -> bool {
+        self.first.iter().any(|one| one.position == position)
+    }
+
+    /// Returns whether every seat that can be filled has its winner.
+    pub(super) fn has_all_winners(&self) -> bool {
+        self.certain
+            .map_or_else(|| self.decided() == self.constituency.seats, |result| result.outcome == Outcome::Elected)
+    }
+
+    /// Joins the names of the candidates at these ballot positions.
+    pub(super) fn names(&self, scene: &Scene, positions: impl Iterator<Item = u32>) -> String {
+        let candidates = positions.filter_map(|position| self.candidate(position));
+        candidates.map(|one| scene.lang.candidate(one)).collect::<Vec<_>>().join(", ")
     }
 
     /// Returns the number of decided seats.
@@ -158,35 +186,14 @@ pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
 }
 
-/// The total that shares of votes refer to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ShareBase {
-    /// The valid votes, including those against all.
-    ValidVotes,
-    /// All ballots, including invalid ones. A seat that needs a majority is decided by this share.
-    Voters,
-}
-
-impl ShareBase {
-    pub(super) fn for_election(scene: &Scene) -> Self {
-        if scene.definition.needs_majority() { Self::Voters } else { Self::ValidVotes }
-    }
-
-    /// The heading of a column of such shares.
-    pub(super) const fn heading(self) -> Word {
-        match self {
-            Self::ValidVotes => words::SHARE_OF_VALID,
-            Self::Voters => words::SHARE_OF_VOTERS,
-        }
-    }
-
-    /// Returns the share of each candidate and of "against all" in hundredths of a per cent, each rounded by itself.
-    /// The list is empty while nothing is counted.
-    pub(super) fn shares(self, row: &ConstituencyResult, basis: &BasisResult) -> Vec<u32> {
-        let valid = row.valid_of(basis);
-        let base = if self == Self::Voters { &basis.counts } else { &valid };
-        let whole = base.iter().fold(0_u64, |sum, count| sum.saturating_add(*count));
-        valid.iter().map(|votes| share(*votes, whole)).collect::<Result<_, _>>().unwrap_or_default()
+/// Returns what a certain result has settled, or `None` if it names nobody and the election may still succeed.
+fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<Elected>)> {
+    if !result.elected.is_empty() {
+        Some((Outlook::Elected, result.elected.clone()))
+    } else if !result.advancing.is_empty() {
+        Some((Outlook::SecondRound, result.advancing.clone()))
+    } else {
+        result.is_decided().then(|| (Outlook::Annulled, Vec::new()))
     }
 }
 
@@ -203,7 +210,7 @@ fn counted(view: &View, id: UnitId, by_hand: bool) -> Option<&ProtocolView> {
 
 /// Returns the winners who keep their seat however `papers` disputed ballots were marked. Those ballots cannot change
 /// the difference between two candidates by more than their number.
-fn certain(contest: &Contest<'_>, papers: u64, elected: Vec<Elected>) -> Vec<Elected> {
+fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<Elected>) -> Vec<Elected> {
     let margins = contest.margins().unwrap_or_default();
     let sure = |one: &Elected| {
         let own = margins.iter().find(|margin| margin.position == one.position && margin.elected);
@@ -218,20 +225,46 @@ pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
     rows.filter_map(|row| Some(of(scene, scene.definition.constituency(row.constituency)?, row))).collect()
 }
 
-/// Evaluates the race in one constituency.
-pub(super) fn of<'a>(scene: &Scene, constituency: &'a Constituency, row: &'a ConstituencyResult) -> Race<'a> {
+/// Evaluates the race in one constituency, at the page's checkpoint.
+pub(super) fn of<'a>(scene: &'a Scene, constituency: &'a Constituency, row: &'a ConstituencyResult) -> Race<'a> {
+    evaluate(scene, &scene.supplement, constituency, row)
+}
+
+/// Evaluates the race in one constituency. `supplement` and `row` must belong to the same view.
+pub(super) fn evaluate<'a>(
+    scene: &Scene,
+    supplement: &'a Supplement,
+    constituency: &'a Constituency,
+    row: &'a ConstituencyResult,
+) -> Race<'a> {
     let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row)
+    let certain = supplement.certain_result(constituency.number).filter(|result| !result.advisory);
+    Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row, certain)
+}
+
+/// Returns the label next to a winner's name.
+pub(super) fn elected_label(scene: &Scene) -> &'static str {
+    if scene.is_single_office() {
+        scene.lang.language().say_as("candidate", "elected")
+    } else {
+        scene.t(words::ELECTED)
+    }
 }
 
 /// Returns a short heading for the status of the leading candidates.
 pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
     let language = scene.lang.language();
+    if let Some(result) = race.certain.filter(|_| race.outlook == Outlook::Annulled) {
+        return describe_outcome(scene, result);
+    }
     match race.outlook {
         Outlook::Nothing => language.say("No votes are counted yet"),
         Outlook::Ahead if race.by_hand => language.say("Ahead so far, counted by hand"),
         Outlook::Ahead => language.say("Ahead so far, counted by machine (preliminary)"),
+        Outlook::Elected if scene.is_single_office() => language.say("Winner"),
+        Outlook::Elected if race.certain.is_some() => language.say_as("outcome", "Elected"),
         Outlook::Elected => language.say("Get a seat"),
+        Outlook::SecondRound if race.first.len() == 1 => language.say("Goes on to the second round"),
         Outlook::SecondRound => language.say("Go on to a second round"),
         Outlook::Annulled => language.say("The vote here is void"),
     }
@@ -255,14 +288,16 @@ pub(super) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
             h3 { (link(scene, race)) }
             (first(scene, race))
             @for line in missing(scene, race) { p.why { (line) } }
+            (folded_causes(scene, race))
         }
     }
 }
 
 /// Renders the constituency's name as a link to its page.
 pub(super) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
-    let place = scene.link(&format!("constituencies/{}", race.constituency.number));
-    html! { a href=(place) { (scene.lang.constituency(race.constituency)) } }
+    html! {
+        a href=(scene.constituency_link(race.constituency.number)) { (scene.constituency_name(race.constituency)) }
+    }
 }
 
 /// Renders the heading and the list of leading candidates.
@@ -291,10 +326,7 @@ pub(super) fn first(scene: &Scene, race: &Race<'_>) -> Markup {
 /// Describes who holds the seats, if acts have changed that since the count.
 fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
-    let names = |positions: &[u32]| {
-        let candidates = positions.iter().filter_map(|position| race.candidate(*position));
-        candidates.map(|one| scene.lang.candidate(one)).collect::<Vec<_>>().join(", ")
-    };
+    let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
     let (standing, mut said) = (&race.row.standing, Vec::new());
     if let Some(declared) = standing.declared.as_ref().filter(|declared| !declared.as_computed) {
         let what = scene.say("declared elected by the act at leaf");
@@ -312,7 +344,7 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
 /// Returns one sentence for each thing that is still unknown, with the reason.
 pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let (lang, row) = (scene.lang, race.row);
-    let mut said = Vec::new();
+    let mut said = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
     if race.outlook == Outlook::Annulled {
         return said;
     }
@@ -327,6 +359,11 @@ pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
         said.push(say!(scene, "Stations where papers are being counted again: {places}", places));
     }
     match &row.seats {
+        _ if race.certain.is_some() => {}
+        Seats::Uncertain { papers } if scene.is_single_office() => {
+            let papers = lang.number(*papers);
+            said.push(say!(scene, "Not decided: {papers} disputed ballots could change the outcome", papers));
+        }
         Seats::Uncertain { papers } => {
             let papers = lang.number(*papers);
             said.push(match race.outlook {
@@ -352,7 +389,7 @@ pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
         let hand = lang.number(coverage.n.into());
         said.push(say!(scene, "Counted by machine: {n} of {of} protocols, by hand: {hand}", n, of, hand));
     }
-    if coverage.is_complete() && !row.hand.remote_opened {
+    if coverage.is_complete() && !row.hand.remote_opened && race.certain.is_none() {
         said.push(if lists::is_sealed(scene, Stage::Results) {
             scene
                 .say("The results were sealed without the sum of remote votes: sums of few ballots stay secret, so that nobody learns who voted how")
@@ -435,7 +472,7 @@ mod tests {
         let seats = tamga_ledger::tally::seats(&constituency.candidates, &[253, 166, 140, 51, 100, 9, 9], 3, 2);
         let hand = basis(4, &[253, 166, 140, 51, 100, 9, 9]);
         let row = ConstituencyResult { constituency: 1, hand, seats, ..ConstituencyResult::default() };
-        let race = Race::new((2, false), &constituency, &row);
+        let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.decided()), (Outlook::Elected, 3));
         assert_eq!((&race.by_rule[..], &race.passed_over[..]), (&[4][..], &[3, 5][..]));
         assert_eq!((race.is_elected(4), race.is_elected(3)), (Some(true), Some(false)));
@@ -446,21 +483,11 @@ mod tests {
         let constituency = constituency(&[0, 1, 0]);
         let (hand, machine) = (basis(1, &[1, 2, 3, 0, 0]), basis(3, &[5, 4, 9, 0, 0]));
         let row = ConstituencyResult { constituency: 1, hand, machine, ..ConstituencyResult::default() };
-        let race = Race::new((2, false), &constituency, &row);
+        let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.by_hand, race.first[0].position), (Outlook::Ahead, false, 3));
         assert_eq!(race.is_elected(3), None, "the count goes on");
         let row = ConstituencyResult { constituency: 1, hand: basis(0, &[0; 5]), ..ConstituencyResult::default() };
-        assert_eq!(Race::new((2, false), &constituency, &row).outlook, Outlook::Nothing);
-    }
-
-    #[test]
-    fn equal_votes_have_equal_shares_and_a_majority_counts_invalid_ballots() {
-        let shares = |base: ShareBase, counts: &[u64]| base.shares(&ConstituencyResult::default(), &basis(4, counts));
-        assert_eq!(shares(ShareBase::ValidVotes, &[8, 8, 8, 0, 5]), [3_333, 3_333, 3_333, 0]);
-        // 92 is more than half of the 183 valid votes, but not of the 187 voters.
-        assert_eq!(shares(ShareBase::ValidVotes, &[92, 91, 0, 4])[0], 5_027);
-        assert_eq!(shares(ShareBase::Voters, &[92, 91, 0, 4])[0], 4_920);
-        assert!(shares(ShareBase::Voters, &[0, 0, 0, 0]).is_empty());
+        assert_eq!(Race::new((2, false), &constituency, &row, None).outlook, Outlook::Nothing);
     }
 
     #[test]
@@ -476,11 +503,11 @@ mod tests {
         let hand = basis(4, &[263, 162, 115, 114, 0, 0]);
         let seats = Seats::Uncertain { papers: 2 };
         let row = ConstituencyResult { constituency: 1, hand, seats, ..ConstituencyResult::default() };
-        let race = Race::new((2, false), &constituency, &row);
+        let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!(race.first.iter().map(|one| one.position).collect::<Vec<_>>(), [1, 2]);
         assert_eq!((race.is_elected(1), race.is_elected(3)), (Some(true), None), "one seat is open");
         let row = ConstituencyResult { seats: Seats::Uncertain { papers: 200 }, ..row };
-        let race = Race::new((2, false), &constituency, &row);
+        let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!(
             (race.outlook, race.decided(), race.first.len()),
             (Outlook::Ahead, 0, 3),
@@ -495,7 +522,7 @@ mod tests {
         let hand = basis(4, &[40, 29, 28, 3, 0]);
         let seats = Seats::Uncertain { papers: 5 };
         let row = ConstituencyResult { constituency: 1, hand, seats, ..ConstituencyResult::default() };
-        let race = Race::new((0, true), &constituency, &row);
+        let race = Race::new((0, true), &constituency, &row, None);
         assert_eq!((race.outlook, race.decided(), race.is_elected(1)), (Outlook::Ahead, 0, None));
         assert_eq!(race.first.iter().map(|one| one.position).collect::<Vec<_>>(), [1, 2]);
     }
@@ -508,11 +535,11 @@ mod tests {
         let seats = tamga_ledger::tally::seats(&constituency.candidates, &hand.counts, 3, 2);
         let standing = Standing { awaiting_recount: vec![unit], ..Standing::default() };
         let row = ConstituencyResult { constituency: 1, hand, seats, standing, ..ConstituencyResult::default() };
-        let race = Race::new((2, false), &constituency, &row);
+        let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.decided(), race.first.len()), (Outlook::Ahead, 0, 3));
         let standing = Standing { annulled_units: vec![unit], ..row.standing.clone() };
         let row = ConstituencyResult { standing, ..row };
-        let race = Race::new((2, false), &constituency, &row);
+        let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.decided()), (Outlook::Elected, 3), "papers of a void vote decide nothing");
     }
 }

@@ -6,11 +6,16 @@ use tamga_ledger::tally::{ConstituencyResult, Seats, SecondRound};
 
 use super::frame::Page;
 use super::lang::Word;
-use super::{Response, Scene, find, overview, race, tables, words};
+use super::{Response, Scene, constituency, decisions, find, overview, race, tables, territories, words};
 
 /// `GET /{lang}/results`.
 pub(super) fn page(scene: Scene) -> Response {
     let races = race::all(&scene);
+    if let [only] = &races[..]
+        && scene.is_single_office()
+    {
+        return single_office(&scene, only);
+    }
     let main = html! {
         @if overview::is_counting(&scene) { (overview::standing(&scene, &races)) } @else { (overview::not_yet(&scene)) }
         (find::field(&scene, ""))
@@ -27,6 +32,26 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let about = overview::in_a_line(&scene, &races);
     Page::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(&scene)
+}
+
+/// Renders the results page of an election for one office, which has no pages for constituencies.
+fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
+    let races = std::slice::from_ref(race);
+    let main = html! {
+        @if overview::is_counting(scene) {
+            (overview::standing(scene, races))
+            (constituency::votes(scene, race))
+        } @else {
+            (overview::not_yet(scene))
+            h2 { (scene.say("Candidates")) }
+            ol { @for candidate in &race.constituency.candidates { li { (scene.lang.candidate(candidate)) } } }
+        }
+        (territories::overview_section(scene))
+        (find::field(scene, ""))
+        (decisions::of_constituency(scene, race.constituency.number))
+    };
+    let about = overview::in_a_line(scene, races);
+    Page::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(scene)
 }
 
 /// Renders what decides a seat besides the vote count: a second round, a lot or the majority requirement.

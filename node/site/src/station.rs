@@ -10,24 +10,36 @@ use tamga_ledger::tally::ConstituencyResult;
 
 use super::frame::{Page, not_found};
 use super::lang::{Lang, Word};
-use super::{Response, Scene, constituency, decisions, equipment, find, hyphens, lists, race, tables, words};
-use crate::view::{ActView, ProtocolView, UnitView};
+use super::{
+    Response, Scene, constituency, decisions, embargo, equipment, find, hyphens, lists, race, tables, territories,
+    unit_notes, words,
+};
+use crate::view::{ActView, ProtocolView, Scanner, UnitView};
 
 /// Stations per page, few enough for a slow phone.
 const PAGE: usize = 60;
 /// The number of leading candidates shown above the protocols.
 const MOST: usize = 3;
 
-/// `GET /{lang}/stations?constituency=&from=&number=`.
+/// `GET /{lang}/stations?constituency=&territory=&from=&number=`.
 pub(super) fn list(scene: Scene) -> Response {
     let number = |name| scene.asked_number(name).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
     let constituency = number("constituency").and_then(|number| scene.definition.constituency(number));
+    let constituency = constituency.filter(|_| !scene.is_single_office());
+    let territory = number("territory").and_then(|number| scene.definition.territory(number));
     let from = number("number").or_else(|| number("from")).unwrap_or(0);
-    let belongs = |station: &&Station| constituency.is_none_or(|only| station.constituency == only.number);
+    let belongs = |station: &&Station| {
+        constituency.is_none_or(|only| station.constituency == only.number)
+            && territory.is_none_or(|only| scene.definition.territory_contains(only.number, station.number))
+    };
     let mut rest = scene.definition.stations().range(from..).map(|(_, station)| station).filter(belongs);
     let here: Vec<&Station> = rest.by_ref().take(PAGE).collect();
     let next = rest.next().map(|station| station.number);
-    let of_same = constituency.map(|only| format!("constituency={}&", only.number)).unwrap_or_default();
+    let filters = [
+        constituency.map(|only| format!("constituency={}&", only.number)),
+        territory.map(|only| format!("territory={}&", only.number)),
+    ];
+    let of_same: String = filters.into_iter().flatten().collect();
     let main = html! {
         @match constituency {
             Some(only) => p {
@@ -35,6 +47,7 @@ pub(super) fn list(scene: Scene) -> Response {
             },
             None => (find::field(&scene, "")),
         }
+        @if let Some(only) = territory { p { "← " (territories::link(&scene, only)) } }
         @if here.is_empty() { p.note { (scene.say("There is no station with this number or a higher one.")) } }
         @else { (table(&scene, &here)) (tables::links(&scene, "stations")) }
         p.pages {
@@ -44,12 +57,11 @@ pub(super) fn list(scene: Scene) -> Response {
             }
         }
     };
-    let title = constituency.map_or_else(
-        || scene.t(words::STATIONS).to_owned(),
-        |only| format!("{}: {}", scene.t(words::STATIONS), scene.lang.constituency(only)),
-    );
-    let path =
-        constituency.map_or_else(|| "stations".to_owned(), |only| format!("stations?constituency={}", only.number));
+    let place = territory.map(|only| scene.lang.title(&only.title).to_owned());
+    let place = place.or_else(|| constituency.map(|only| scene.lang.constituency(only)));
+    let stations = scene.t(words::STATIONS);
+    let title = place.map_or_else(|| stations.to_owned(), |place| format!("{stations}: {place}"));
+    let path = format!("stations?{of_same}").trim_end_matches(['&', '?']).to_owned();
     Page::new(&path, &title, main).json("/api/v1/stations").answer(&scene)
 }
 
@@ -123,18 +135,22 @@ pub(super) fn void(scene: &Scene, unit: &UnitView) -> Option<&'static str> {
     let results = &scene.view().results;
     // When only the constituency is annulled, the station's ballots for other constituencies still count, so the ledger
     // does not list the station as annulled.
-    let is_home = |row: &&ConstituencyResult| row.constituency == unit.constituency;
+    let is_home =
+        |row: &&ConstituencyResult| row.constituency == scene.definition.shown_constituency(unit.unit.station);
     let home = results.constituencies.iter().find(is_home);
     if results.annulled.contains(&unit.unit) {
         Some(scene.say("The vote here is annulled. Its votes are not counted."))
     } else if home.is_some_and(|row| !row.standing.annulled_by.is_empty()) {
+        if scene.is_single_office() {
+            return Some(scene.say("The election is annulled. The votes are not counted."));
+        }
         Some(scene.say("The vote in this constituency is annulled. The votes for its candidates are not counted."))
     } else {
         None
     }
 }
 
-/// Whether a broken control relation keeps the count by hand out of every sum.
+/// Returns whether the hand protocol is blocked, which keeps it out of every sum.
 pub(super) fn is_kept_out(unit: &UnitView) -> bool {
     unit.hand.as_ref().is_some_and(|hand| hand.blocked)
 }
@@ -163,7 +179,7 @@ pub(super) fn page(scene: Scene) -> Response {
         (about(&scene, station))
         @for unit in units_of(&scene, number) { (unit_section(&scene, station, unit)) }
         (equipment::of_station(&scene, number, units_of(&scene, number)))
-        (decisions::of_station(&scene, number, station.constituency))
+        (decisions::of_station(&scene, number, scene.definition.shown_constituency(number)))
         (lists::of_station(&scene, number))
     };
     let (path, json) = (format!("stations/{number}"), format!("/api/v1/stations/{number}"));
@@ -208,7 +224,16 @@ fn about(scene: &Scene, station: &Station) -> Markup {
     html! {
         dl {
             dt { (scene.column(words::KIND)) } dd { (kind) }
-            @if let Some(constituency) = scene.definition.constituency(station.constituency) {
+            @if let Some(territory) = scene.definition.territory_of(station.number) {
+                dt { (scene.hyphenate(scene.say("Territory"))) }
+                dd {
+                    @if let Some(region) = scene.definition.territory(territory.parent) {
+                        (territories::link(scene, region)) " › "
+                    }
+                    (territories::link(scene, territory))
+                }
+            }
+            @if let Some(constituency) = scene.definition.constituency(station.constituency).filter(|_| !scene.is_single_office()) {
                 dt { (scene.column(words::CONSTITUENCY)) }
                 dd {
                     a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
@@ -225,23 +250,6 @@ fn about(scene: &Scene, station: &Station) -> Markup {
     }
 }
 
-fn embargo_ms(scene: &Scene) -> u64 {
-    scene.site.core.trust().election().embargo_ms
-}
-
-fn is_embargoed(scene: &Scene) -> bool {
-    scene.published.sequenced_ms < embargo_ms(scene)
-}
-
-/// Renders when the embargo on counts ends. Empty once it has ended.
-pub(super) fn embargo(scene: &Scene) -> Markup {
-    html! {
-        @if is_embargoed(scene) {
-            p.aside { (scene.say("Counts by candidate are not shown before the embargo ends:")) " " (scene.lang.time(embargo_ms(scene))) }
-        }
-    }
-}
-
 fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     let number = unit.unit.unit;
     let id = format!("unit-{number}");
@@ -252,15 +260,18 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 @if station.units.len() > 1 { ", " (scene.t(words::PART)) " " (number) }
             }
             p { (scene.t(words::STATUS)) ": " (status(scene, unit)) @if unit.box_out { ", " (scene.say("the mobile box is out")) } }
+            (unit_notes::setup(scene, unit.unit))
+            (embargo::pending_notices(scene, unit.unit))
             @if unit.machine.is_none() && unit.hand.is_none() {
                 p { (scene.say("No protocol yet.")) }
-                (embargo(scene))
+                (embargo::for_unit(scene, unit.unit))
             } @else {
                 (most(scene, station, unit))
-                @if is_kept_out(unit) { p.flag { (scene.t(words::BLOCKED_HERE)) } }
+                @if is_kept_out(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
                 (differing(scene, unit))
                 div.wide tabindex="0" role="region" aria-labelledby=(id) { (protocols(scene, station, unit)) }
                 @for protocol in [&unit.hand, &unit.machine].into_iter().flatten() { (paper(scene, protocol)) }
+                (unit_notes::hidden_ballots(scene, unit.unit))
                 (countersigned(scene, unit))
             }
             h3 id=(format!("balance-{number}")) { (scene.t(words::BALANCE)) }
@@ -277,8 +288,9 @@ fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<
     let shown = |protocol: &&ProtocolView| !protocol.counts.is_empty() && !protocol.blocked;
     let hand = unit.hand.as_ref().filter(shown);
     let protocol = hand.or_else(|| unit.machine.as_ref().filter(shown))?;
-    let candidates = &scene.definition.constituency(station.constituency)?.candidates;
-    let struck = race::struck(scene.view(), station.constituency);
+    let constituency = scene.definition.shown_constituency(station.number);
+    let candidates = &scene.definition.constituency(constituency)?.candidates;
+    let struck = race::struck(scene.view(), constituency);
     let counted = candidates.iter().zip(protocol.counts.iter().copied());
     let mut order: Vec<_> = counted.filter(|(candidate, _)| !struck.contains(&candidate.position)).collect();
     order.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
@@ -317,16 +329,22 @@ fn differing(scene: &Scene, unit: &UnitView) -> Markup {
 fn balance(scene: &Scene, unit: &UnitView) -> Markup {
     let lang = scene.lang;
     let report = |of: fn(&tamga_ledger::kinds::Counters) -> u32| unit.reported.as_ref().map(of);
+    let has_scanner = scene.supplement.unit(unit.unit).is_none_or(|details| details.scanner != Scanner::Absent);
+    let [local, remote, printed_own, printed_other] = if scene.is_single_office() {
+        [words::IDENTIFIED_HOME, words::IDENTIFIED_VISITORS, words::PRINTED_HOME, words::PRINTED_VISITORS]
+    } else {
+        [words::IDENTIFIED_LOCAL, words::IDENTIFIED_REMOTE, words::PRINTED_OWN, words::PRINTED_OTHER]
+    };
     let rows: [(Word, Option<u64>, Option<u32>); 12] = [
         (words::ON_ROLL, Some(unit.roll), None),
-        (words::IDENTIFIED_LOCAL, Some(unit.identified_local.into()), report(|c| c.identified_local)),
-        (words::IDENTIFIED_REMOTE, Some(unit.identified_remote.into()), report(|c| c.identified_remote)),
+        (local, Some(unit.identified_local.into()), report(|c| c.identified_local)),
+        (remote, Some(unit.identified_remote.into()), report(|c| c.identified_remote)),
         (words::WITHOUT_BALLOT, Some(unit.without_ballot.into()), None),
-        (words::PAPERS, Some(unit.papers), report(|c| c.scanned)),
+        (words::PAPERS, has_scanner.then_some(unit.papers), report(|c| c.scanned).filter(|_| has_scanner)),
         (words::SLIPS, None, report(|c| c.slips)),
         (words::SIGNATURES, None, report(|c| c.signatures)),
-        (words::PRINTED_OWN, None, report(|c| c.printed_own)),
-        (words::PRINTED_OTHER, None, report(|c| c.printed_other)),
+        (printed_own, None, report(|c| c.printed_own)),
+        (printed_other, None, report(|c| c.printed_other)),
         (words::SPOILED, None, report(|c| c.spoiled)),
         (words::REFUSED_IDENTIFICATIONS, Some(unit.refused.into()), None),
         (words::CONFLICTS, Some(unit.conflicts.into()), None),
@@ -477,7 +495,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
         let protocol = protocol.filter(|protocol| !is_withheld(form, &protocol.counts, code))?;
         protocol.lines.iter().find(|line| line.code == code).map(|line| line.value)
     };
-    let constituency = scene.definition.constituency(station.constituency);
+    let constituency = scene.definition.constituency(scene.definition.shown_constituency(station.number));
     let shown = |protocol: Option<&ProtocolView>| protocol.is_some_and(|protocol| !protocol.counts.is_empty());
     let count = |protocol: Option<&ProtocolView>, place: usize| protocol?.counts.get(place).copied();
     html! {
@@ -494,7 +512,11 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             }
             tbody {
                 @if let Some(constituency) = constituency {
-                    tr { th.group scope="rowgroup" colspan="4" { (scene.say("Votes of the own constituency")) } }
+                    tr { th.group scope="rowgroup" colspan="4" {
+                        @if scene.is_single_office() { (scene.t(words::VOTES)) } @else {
+                            (scene.say("Votes of the own constituency"))
+                        }
+                    } }
                     @if shown(machine) || shown(hand) {
                         @let struck = race::struck(scene.view(), constituency.number);
                         @for (place, candidate) in constituency.candidates.iter().enumerate() {
@@ -506,8 +528,8 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                         @let last = constituency.candidates.len();
                         (row(scene, scene.t(words::AGAINST_ALL), count(machine, last), count(hand, last)))
                         (row(scene, &scene.column(words::INVALID), count(machine, last + 1), count(hand, last + 1)))
-                    } @else if is_embargoed(scene) {
-                        tr { td colspan="4" { (embargo(scene)) } }
+                    } @else if embargo::applies_to(scene, unit.unit) {
+                        tr { td colspan="4" { (embargo::for_unit(scene, unit.unit)) } }
                     } @else {
                         tr { td colspan="4" { (scene.say("Not shown: too few papers, for the secrecy of the vote. They are part of the nationwide sum.")) } }
                     }

@@ -1,29 +1,45 @@
 //! The site's figures as downloadable spreadsheets, and a feed of acts and protocols.
 
+mod territories;
+
 use http::header;
 use maud::{Markup, PreEscaped, html};
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
+use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::iso_utc;
 use tamga_tables::write::{Cell, Column, Table};
 
 use super::answer::{Response, respond, tag_of, tagged};
 use super::download::TableFile;
 use super::frame::{Page, not_found, trouble};
-use super::race::{self, Outlook, Race, ShareBase};
-use super::{Scene, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
+use super::race::{self, Outlook, Race};
+use super::shares::ShareColumn;
+use super::{Scene, certain, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
 
 /// The maximum number of acts, and of protocols, in the feed.
 const FEED_MAX: usize = 50;
 
 /// The names of the tables, as used in URLs.
-pub(super) const NAMES: [&str; 5] = ["candidates", "stations", "constituencies", "turnout", "acts"];
+pub(super) const NAMES: [&str; 7] =
+    ["candidates", "stations", "constituencies", "territories", "territory-votes", "turnout", "acts"];
 
-fn title(scene: &Scene, name: &str) -> &'static str {
+/// Returns whether the page of tables lists a table. It leaves out those that say nothing in this election.
+fn is_listed(scene: &Scene, name: &str) -> bool {
+    match name {
+        "constituencies" => !scene.is_single_office(),
+        "territories" | "territory-votes" => !scene.definition.territories().is_empty(),
+        _ => true,
+    }
+}
+
+pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
     let language = scene.lang.language();
     match name {
         "candidates" => language.say("Votes of all candidates"),
         "stations" => language.say("Votes of all candidates, station by station"),
         "constituencies" => scene.t(words::CONSTITUENCIES),
+        "territories" => language.say("Turnout by territory"),
+        "territory-votes" => language.say("Votes by territory"),
         "turnout" => scene.t(words::TURNOUT_CHART),
         _ => scene.t(words::ACTS_LEGAL),
     }
@@ -44,13 +60,15 @@ pub(super) fn links(scene: &Scene, name: &str) -> Markup {
 pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         p { (scene.say("Everything that the pages show, to count with. Figures in these tables are figures, names stand first.")) }
-        @for name in NAMES { h2 { (title(&scene, name)) } (links(&scene, name)) }
+        @for name in NAMES.into_iter().filter(|name| is_listed(&scene, name)) {
+            h2 { (title(&scene, name)) } (links(&scene, name))
+        }
         h2 { (scene.say("Charts for other sites")) }
         p { (scene.say("These pictures may be shown on any page; they are always of the newest figures.")) }
         ul.plain {
             li { a href=(scene.link("chart/turnout.svg")) { (scene.t(words::TURNOUT_CHART)) } }
             @for one in scene.definition.constituencies() {
-                li { a href=(scene.link(&format!("chart/{}.svg", one.number))) { (scene.lang.constituency(one)) } }
+                li { a href=(scene.link(&format!("chart/{}.svg", one.number))) { (scene.constituency_name(one)) } }
             }
         }
         pre tabindex="0" { "<img src=\"" (check::own_address(&scene)) (scene.link("chart/turnout.svg")) "\" alt=\"" (scene.t(words::TURNOUT_CHART)) "\">" }
@@ -67,6 +85,8 @@ pub(super) fn file(scene: Scene) -> Response {
         "candidates" => candidates(&scene, &races).write(form),
         "stations" => stations(&scene).write_streaming(form, station_rows(&scene)),
         "constituencies" => constituencies(&scene, &races).write(form),
+        "territories" => territories::turnout(&scene).write(form),
+        "territory-votes" => territories::votes(&scene).write(form),
         "turnout" => turnout(&scene).write(form),
         "acts" => acts(&scene).write(form),
         _ => return not_found(&scene),
@@ -94,43 +114,67 @@ fn size(scene: &Scene) -> Cell {
     number(scene.published.checkpoint.size.get())
 }
 
+/// Returns the columns that state the certain result. Only rules version 4 has them.
+fn outcome_columns(scene: &Scene) -> Vec<(&'static str, &'static str)> {
+    let columns = [
+        ("outcome", scene.say("Result")),
+        ("missing", scene.say("Ballots that may be missing")),
+        ("excess", scene.say("Ballots that may be wrongly counted")),
+    ];
+    columns.into_iter().filter(|_| scene.has_rules_4()).collect()
+}
+
+fn outcome_cells(scene: &Scene, race: &Race<'_>) -> impl Iterator<Item = Cell> + use<> {
+    let cells = race.certain.map_or([Cell::Empty, Cell::Empty, Cell::Empty], |result| {
+        // Before the Voting seal there is no bound, which is not the same as a bound of zero.
+        let bound = |ballots| if result.outcome == Outcome::Voting { Cell::Empty } else { number(ballots) };
+        let outcome = Cell::Text(certain::describe_outcome(scene, result).to_owned());
+        [outcome, bound(result.bound.missing), bound(result.bound.excess)]
+    });
+    cells.into_iter().take(outcome_columns(scene).len())
+}
+
 fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
-    let base = ShareBase::for_election(scene);
+    let heading = races.first().map(|race| ShareColumn::for_race(scene, race, true).heading(scene));
     let columns = [
         ("constituency", "№"),
         ("constituency_title", scene.t(words::CONSTITUENCY)),
         ("position", scene.say("Place on the ballot")),
         ("name", scene.t(words::CANDIDATE)),
         ("hand", scene.t(words::HAND)),
-        ("share", scene.t(base.heading())),
+        ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
         ("machine", scene.t(words::MACHINE)),
-        ("elected", scene.t(words::ELECTED)),
+        ("elected", race::elected_label(scene)),
         // Without the coverage, readers would mistake partial counts for final ones.
         ("hand_protocols", scene.say("Protocols of the hand count")),
         ("machine_protocols", scene.say("Protocols of the machine count")),
         ("protocols", scene.say("Protocols in all")),
         ("struck", constituency::struck_out(scene)),
     ];
-    let mut table = new(scene, "candidates", &columns);
+    let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene)].concat());
     for race in races {
-        let parts = base.shares(race.row, &race.row.hand);
+        let parts = ShareColumn::for_race(scene, race, true);
         for (place, (position, name)) in scene.lang.counted(&race.constituency.candidates).enumerate() {
             let votes = |basis| race::votes_at(basis, place).map_or(Cell::Empty, number);
-            table.push([
-                number(race.constituency.number.into()),
-                Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
-                position.map_or(Cell::Empty, |position| number(position.into())),
-                Cell::Text(name),
-                votes(&race.row.hand),
-                parts.get(place).map_or(Cell::Empty, |share| Cell::Share(*share)),
-                votes(&race.row.machine),
-                position.and_then(|position| race.is_elected(position)).map_or(Cell::Empty, Cell::Flag),
-                number(race.row.hand.coverage.n.into()),
-                number(race.row.machine.coverage.n.into()),
-                number(race.row.hand.coverage.of.into()),
-                Cell::Flag(position.is_some_and(|position| race.row.standing.struck.contains(&position))),
-                size(scene),
-            ]);
+            table.push(
+                [
+                    number(race.constituency.number.into()),
+                    Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
+                    position.map_or(Cell::Empty, |position| number(position.into())),
+                    Cell::Text(name),
+                    votes(&race.row.hand),
+                    parts.get(place).map_or(Cell::Empty, Cell::Share),
+                    votes(&race.row.machine),
+                    position.and_then(|position| race.is_elected(position)).map_or(Cell::Empty, Cell::Flag),
+                    number(race.row.hand.coverage.n.into()),
+                    number(race.row.machine.coverage.n.into()),
+                    number(race.row.hand.coverage.of.into()),
+                    Cell::Flag(position.is_some_and(|position| race.row.standing.struck.contains(&position))),
+                ]
+                .into_iter()
+                .chain(outcome_cells(scene, race))
+                .chain([size(scene)]),
+            );
         }
     }
     table
@@ -151,24 +195,34 @@ fn stations(scene: &Scene) -> Table {
         ("blocked", scene.say("the count by hand is in no sum")),
         ("struck", constituency::struck_out(scene)),
     ];
-    new(scene, "stations", &columns)
+    let territories = [("region", scene.say("Region")), ("territory", scene.say("Territory"))];
+    let territories = if scene.definition.territories().is_empty() { &[][..] } else { &territories };
+    new(scene, "stations", &[&columns[..], territories].concat())
+}
+
+/// Returns the names of a station's region and innermost territory, or nothing if the definition has no territories.
+fn station_territories(scene: &Scene, station: u32) -> Vec<Cell> {
+    let territories = [scene.definition.region_of(station), scene.definition.territory_of(station)];
+    territories.into_iter().flatten().map(|one| Cell::Text(scene.lang.title(&one.title).to_owned())).collect()
 }
 
 /// A row for each unit and candidate: tens of thousands in a national election, so they are produced on demand.
 fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     let units = scene.view().units.iter().filter_map(|unit| {
-        Some((unit, scene.definition.station(unit.unit.station)?, scene.definition.constituency(unit.constituency)?))
+        let station = scene.definition.station(unit.unit.station)?;
+        Some((unit, station, scene.definition.constituency(scene.definition.shown_constituency(station.number))?))
     });
     units.flat_map(move |(unit, station, constituency)| {
         let (annulled, blocked) = (station::void(scene, unit).is_some(), station::is_kept_out(unit));
         let struck = race::struck(scene.view(), constituency.number);
         let station_title = scene.lang.station(station);
-        let constituency_title = scene.lang.constituency(constituency);
+        let constituency_title = scene.constituency_name(constituency);
+        let territories = station_territories(scene, station.number);
         scene.lang.counted(&constituency.candidates).enumerate().map(move |(place, (position, name))| {
             let at = |protocol: &Option<crate::view::ProtocolView>| {
                 protocol.as_ref().and_then(|one| one.counts.get(place)).map_or(Cell::Empty, |count| number(*count))
             };
-            vec![
+            let cells = [
                 number(station.number.into()),
                 Cell::Text(station_title.clone()),
                 number(unit.unit.unit.into()),
@@ -179,8 +233,8 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
                 Cell::Flag(annulled),
                 Cell::Flag(blocked),
                 Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
-                size(scene),
-            ]
+            ];
+            cells.into_iter().chain(territories.iter().cloned()).chain([size(scene)]).collect()
         })
     })
 }
@@ -196,7 +250,7 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("protocols", scene.say("Protocols in all")),
         ("first", scene.say("Who gets the seats")),
     ];
-    let mut table = new(scene, "constituencies", &columns);
+    let mut table = new(scene, "constituencies", &[&columns[..], &outcome_columns(scene)].concat());
     for race in races {
         let turnout =
             scene.view().turnout.constituencies.iter().find(|row| row.constituency == race.constituency.number);
@@ -207,17 +261,21 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
             .filter_map(|one| race.candidate(one.position))
             .map(|one| scene.lang.candidate(one).into_owned())
             .collect();
-        table.push([
-            number(race.constituency.number.into()),
-            Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
-            number(turnout.map_or(0, |row| row.roll)),
-            number(came),
-            number(race.row.hand.coverage.n.into()),
-            number(race.row.machine.coverage.n.into()),
-            number(race.row.hand.coverage.of.into()),
-            Cell::Text(names.join(", ")),
-            size(scene),
-        ]);
+        table.push(
+            [
+                number(race.constituency.number.into()),
+                Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
+                number(turnout.map_or(0, |row| row.roll)),
+                number(came),
+                number(race.row.hand.coverage.n.into()),
+                number(race.row.machine.coverage.n.into()),
+                number(race.row.hand.coverage.of.into()),
+                Cell::Text(names.join(", ")),
+            ]
+            .into_iter()
+            .chain(outcome_cells(scene, race))
+            .chain([size(scene)]),
+        );
     }
     table
 }

@@ -1,12 +1,14 @@
 //! Tests that render whole pages of a small ledger, as nodes and mirrors do.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod version_4;
+
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use http::StatusCode;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Election, Issuer, LegalAct};
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
@@ -20,6 +22,7 @@ use tamga_test_election::counted::hand_protocol;
 use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election, member_key, record_key, sign_genesis, unit};
 
 use super::files::Files;
+use super::moments::Moments;
 use super::record_index::RecordIndex;
 use super::view::{UnitView, Views};
 use super::{Ledger, Published, Response, Scene, SeenNode, Site, files};
@@ -79,14 +82,20 @@ impl Ledger for Copy {
 
 /// Builds the site for all entries of `world`, and its published checkpoint.
 fn site_of(world: &World) -> (Arc<Site>, Arc<Published>) {
-    let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+    build_site(&election(), world, &Views::default())
+}
+
+/// Like [`site_of`], for any election. `views` may have computed earlier views of the same world.
+fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, Arc<Published>) {
+    let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
     let checkpoint = trust.verify_checkpoint(publish(&trust, world, 3).as_bytes()).unwrap();
-    let latest = Arc::new(Published::new(&checkpoint, Views::default().compute(&world.state)));
+    let latest = Arc::new(Published::new(&checkpoint, views.compute(&world.state)));
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     let record_index = RecordIndex::default();
     record_index.take(0, &entries, |_, _| {});
     let core = Arc::new(Copy { trust: Arc::new(trust), entries });
-    let site = Site { core, record_index: Arc::new(record_index), moments: Arc::default(), is_mirror: false };
+    let moments = Arc::new(Moments::default().with_supplements(Arc::clone(views.supplements())));
+    let site = Site { core, record_index: Arc::new(record_index), moments, is_mirror: false };
     (Arc::new(site), latest)
 }
 
@@ -286,4 +295,24 @@ fn votes_of_a_candidate_who_is_struck_out_are_marked_wherever_they_stand() {
         let struck = rows.iter().filter(|row| row[column] == "yes").count();
         assert_eq!(struck, if name == "candidates" { 1 } else { 2 }, "{table}");
     }
+}
+
+#[test]
+fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
+    let mut world = World::open();
+    world.time_ms = EMBARGO_MS;
+    protocol(&mut world, 1, 20, 12);
+    let (site, latest) = site_of(&world);
+    assert!(!read(&site, latest, "constituencies/1").contains("Advisory"), "nothing bounds the ballots yet");
+    assert!(world.seal(tamga_ledger::kinds::Stage::Voting).is_accepted());
+    let (site, latest) = site_of(&world);
+    let page = read(&site, Arc::clone(&latest), "constituencies/1");
+    let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
+    assert!(own.contains("Ahead so far") && !own.contains('✓') && !own.contains("No hand protocol"), "{own}");
+    assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");
+
+    let mut supplement = (*site.supplement(&latest)).clone();
+    supplement.certain[0].remote_unproven = true;
+    site.moments.supplements().attach(&latest.view, Arc::new(supplement));
+    assert!(read(&site, latest, "constituencies/1").contains("UNPROVEN"));
 }

@@ -39,6 +39,8 @@ words! {
     MY_STATION: "My station";
     CONSTITUENCIES: "Constituencies";
     STATIONS: "Polling stations";
+    TERRITORIES: "Territories";
+    TOTALS: "Hidden ballots and their holders";
     IRREGULARITIES: "What is wrong";
     ACTS: "Decisions";
     VERIFY: "Verify";
@@ -128,6 +130,10 @@ words! {
     WITHOUT_BALLOT: "Without a ballot";
     IDENTIFIED_LOCAL: "Identified, own constituency";
     IDENTIFIED_REMOTE: "Identified, other constituency";
+    IDENTIFIED_HOME: "Identified, from this station's roll";
+    IDENTIFIED_VISITORS: "Identified, from other stations";
+    PRINTED_HOME: "Ballots printed, this station's voters";
+    PRINTED_VISITORS: "Ballots printed, visitors";
     REFUSED_IDENTIFICATIONS: "Identifications refused";
     CONFLICTS: "Offline collisions";
     SLIPS: "Slips kept";

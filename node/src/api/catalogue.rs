@@ -47,7 +47,7 @@ pub(super) fn range(uri: &Uri, besides: &[&str]) -> Result<(Range, BTreeMap<Stri
 }
 
 /// Parses the number of a constituency, station or kind. One that is too large matches nothing.
-fn small(name: &str, text: &str) -> Result<u32, Problem> {
+pub(super) fn small(name: &str, text: &str) -> Result<u32, Problem> {
     Ok(u32::try_from(number(name, text)?).unwrap_or(u32::MAX))
 }
 
@@ -140,6 +140,7 @@ pub(super) async fn constituency(
         "constituency": found,
         "turnout": view.turnout.constituencies.iter().find(|row| row.constituency == wanted),
         "result": result,
+        "certain": site.pages.supplement(&published).certain_result(wanted),
         "hand_shares": result.map(|row| shares(&row.valid())),
         "machine_shares": result.map(|row| shares(&row.valid_of(&row.machine))),
         "margins": result.and_then(|row| margins(&definition, row)).unwrap_or_default(),
@@ -149,14 +150,18 @@ pub(super) async fn constituency(
     Ok(listed(&headers, &published, &format!("constituency-{wanted}"), known, answer))
 }
 
-/// `GET /api/v1/stations?constituency=&from=&limit=`.
+/// `GET /api/v1/stations?constituency=&territory=&from=&limit=`.
 pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
-    let (range, given) = range(&uri, &["constituency"])?;
+    let (range, given) = range(&uri, &["constituency", "territory"])?;
+    let territory = given.get("territory").map(|text| small("territory", text)).transpose()?;
     let only = given.get("constituency").map(|text| small("constituency", text)).transpose()?;
     let published = site.published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let from = u32::try_from(range.from).unwrap_or(u32::MAX);
-    let belongs = |station: &&Station| only.is_none_or(|only| station.constituency == only);
+    let belongs = |station: &&Station| {
+        only.is_none_or(|only| station.constituency == only)
+            && territory.is_none_or(|territory| definition.territory_contains(territory, station.number))
+    };
     let mut rest = definition.stations().range(from..).map(|(_, station)| station).filter(belongs);
     let items: Vec<&Station> = rest.by_ref().take(range.limit).collect();
     let answer = json!({
@@ -182,7 +187,13 @@ pub(super) async fn station(
     let station = definition.station(wanted).ok_or_else(missing)?;
     let here = published.view.units.iter().map(|unit| &**unit);
     let units = own.units(here.filter(|unit| unit.unit.station == wanted));
-    let answer = json!({ "checkpoint": Source::of(&published), "station": station, "units": units });
+    let answer = json!({
+        "checkpoint": Source::of(&published),
+        "station": station,
+        "territory": definition.territory_of(wanted).map(|territory| territory.number),
+        "units": units,
+        "details": site.pages.supplement(&published).units_of(wanted),
+    });
     Ok(own.restrict_caching(figures(&headers, &published, &format!("station-{wanted}"), answer)))
 }
 
@@ -247,7 +258,7 @@ pub(super) fn list(
         "covered_size": lists.size(),
         "total": lines.len(),
         "left_out": lists.dropped(),
-        "items": here.iter().map(line_json).collect::<Vec<_>>(),
+        "items": here.iter().map(|line| line_json_with(line, lists.remarks_of(line))).collect::<Vec<_>>(),
         "next": next,
     });
     Ok(listed(headers, &published, what, lists.size(), answer))
@@ -255,6 +266,11 @@ pub(super) fn list(
 
 /// Converts one list item to JSON.
 pub(super) fn line_json(line: &Line) -> Value {
+    line_json_with(line, line.remarks())
+}
+
+/// Like [`line_json`], with `remarks` as the codes of the item's flags.
+fn line_json_with(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
     let detail = match Kind::from_number(line.kind) {
         Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),
         Some(Kind::Protocol) => json!(line.detail.checked_sub(1).and_then(ProtocolBasis::from_number)),
@@ -271,7 +287,7 @@ pub(super) fn line_json(line: &Line) -> Value {
         "kind": Kind::from_number(line.kind),
         "verdict": verdict_name(line.verdict),
         "refusal": line.remarks().find_map(Refusal::from_number).map(code_json),
-        "flags": line.remarks().filter_map(FlagCode::from_number).map(flag).collect::<Vec<_>>(),
+        "flags": remarks.filter_map(FlagCode::from_number).map(flag).collect::<Vec<_>>(),
         "what": detail,
         "station": (line.station > 0).then_some(line.station),
         "unit": (line.unit > 0).then_some(line.unit),

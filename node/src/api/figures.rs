@@ -64,16 +64,7 @@ pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> 
 /// `GET /api/v1/results`.
 pub(super) async fn results(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.published()?;
-    let results = &published.view.results;
-    let answer = || {
-        json!({
-            "checkpoint": Source::of(&published),
-            // Machine counts are always preliminary. The overall result is too, while any hand count is missing or
-            // being recounted.
-            "preliminary": !published.view.is_counted(),
-            "results": results,
-        })
-    };
+    let answer = || tamga_site::json::results(&published, &site.pages.supplement(&published));
     Ok(lazy_figures(&headers, &published, "results", answer))
 }
 
@@ -91,7 +82,9 @@ pub(super) async fn units(
     if units.is_empty() {
         return Err(Problem::no_such_station(station));
     }
-    let answer = json!({ "checkpoint": Source::of(&published), "units": units });
+    let supplement = site.pages.supplement(&published);
+    let details = supplement.units_of(u32::try_from(station).unwrap_or(u32::MAX));
+    let answer = json!({ "checkpoint": Source::of(&published), "units": units, "details": details });
     Ok(own.restrict_caching(figures(&headers, &published, &format!("units-{station}"), answer)))
 }
 

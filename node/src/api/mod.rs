@@ -12,6 +12,7 @@
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
 //! | `proofs` | `/api/v1/proofs/…`, `/api/v1/receipts/{leaf}` |
 //! | `figures` | `/api/v1/turnout`, `/api/v1/results`, `/api/v1/units/{station}` |
+//! | `territories` | `/api/v1/territories`, `/api/v1/totals` |
 //! | `custody` | `/api/v1/custody/…`: equipment |
 //! | `decisions` | `/api/v1/acts`, `/api/v1/cases`, `/api/v1/tables` |
 //! | `catalogue` | the definition, stations, lists of records (`tamga_site::record_index`) |
@@ -67,6 +68,7 @@ mod receipts;
 mod shares;
 pub(crate) mod submit;
 pub(crate) mod tables;
+mod territories;
 mod tile_cache;
 pub(crate) mod tiles;
 
@@ -172,7 +174,8 @@ impl Site {
         let budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let device_budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let capacity = capacity::Capacity::new(&blocking, limits.cost_per_second > 0);
-        let (record_index, moments) = (Arc::<RecordIndex>::default(), Arc::new(Moments::new(core.past())));
+        let (record_index, moments) =
+            (Arc::<RecordIndex>::default(), Arc::new(Moments::new(core.past()).with_supplements(core.supplements())));
         let requests = middleware::Requests::default();
         let tile_cache = Arc::default();
         let pages = Arc::new(tamga_site::Site {

@@ -41,6 +41,8 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
         ("/api/v1/units/{station}", get(figures::units)),
         ("/api/v1/turnout", get(figures::turnout)),
         ("/api/v1/results", get(figures::results)),
+        ("/api/v1/territories", get(super::territories::territories)),
+        ("/api/v1/totals", get(super::territories::totals)),
         ("/api/v1/changes", get(changes::changes)),
         ("/api/v1/acts", get(decisions::acts)),
         ("/api/v1/cases", get(decisions::cases)),

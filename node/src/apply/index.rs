@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use super::ledger::Ledger;
 use crate::core::CoreSeams;
 use crate::core::setup::Index;
-use crate::view::{MemViews, SledViews, View, ViewStore, ViewStoreError, caught};
+use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
 /// After a write, pause for this multiple of its duration, up to ten seconds. On election day a checkpoint is published
 /// every second with changes to a thousand stations, about a megabyte to write. A node killed during the pause
@@ -49,18 +49,19 @@ async fn open_with(
     Ok(Arc::new(seams.blocking.run(move || open(disk, &folder)).await?))
 }
 
-/// Loads the cached view, if it matches the ledger's tree head at `size`.
+/// Loads the cached view and its supplement, if both match the ledger's tree head at `size`.
 pub(crate) async fn load_view(
     seams: &CoreSeams,
     views: &Arc<dyn ViewStore>,
     store: &Arc<Store>,
     size: TreeSize,
-) -> Option<Arc<View>> {
+) -> Option<(Arc<View>, Arc<Supplement>)> {
     let (views, store) = (Arc::clone(views), Arc::clone(store));
     let loaded = seams.blocking.run(move || {
         // A size beyond the end of the ledger is reported later, when the checkpoint is verified.
         let Ok(roots) = store.roots_at(size) else { return Ok(None) };
-        caught(Path::new("index"), || views.load(&TreeHead { size, roots }))
+        let head = TreeHead { size, roots };
+        caught(Path::new("index"), || Ok(views.load(&head)?.zip(views.load_supplement(&head)?)))
     });
     loaded.await.unwrap_or_else(|error| {
         tracing::warn!(%error, "the published view is computed again: the index does not have it");
@@ -87,10 +88,13 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
         let view = published.borrow_and_update().as_ref().map(|published| Arc::clone(&published.view));
         if let Some(view) = view {
             let (views, begun) = (Arc::clone(&views), Instant::now());
-            ledger.context.seams.blocking.run(move || views.put(&view)).await.map_err(|error| {
-                metrics::counter!("tamga_index_failures_total").increment(1);
-                error.to_string()
-            })?;
+            let supplement = ledger.views.supplements().get(&view);
+            ledger.context.seams.blocking.run(move || views.put_with_supplement(&view, &supplement)).await.map_err(
+                |error| {
+                    metrics::counter!("tamga_index_failures_total").increment(1);
+                    error.to_string()
+                },
+            )?;
             tokio::select! {
                 () = sleep((begun.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)) => {}
                 () = ledger.context.stopped() => {}

@@ -93,6 +93,10 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
         Some((verified, _)) => find_snapshot(seams, &store, verified).await?,
         None => None,
     };
+    let kept = kept.map(|(view, supplement)| {
+        views.supplements().attach(&view, supplement);
+        view
+    });
     let view = kept.or_else(|| replayed.view.take());
     let published = archived
         .zip(view)

@@ -182,6 +182,11 @@ impl Core {
         on_disk.then(|| (Arc::clone(&context.seams.disk), context.data_dir.join("moments")))
     }
 
+    /// Returns the supplements of the views that this node computes.
+    pub(crate) fn supplements(&self) -> Arc<tamga_site::view::Supplements> {
+        Arc::clone(self.parts.ledger.views.supplements())
+    }
+
     /// Returns the executor for blocking reads of the ledger.
     pub(crate) fn blocking(&self) -> &Arc<dyn Blocking> {
         &self.parts.context.seams.blocking

@@ -6,8 +6,8 @@ mod store;
 
 pub(crate) use store::caught;
 pub use store::{MemViews, SledViews, ViewStore, ViewStoreError};
-pub(crate) use tamga_site::view::Views;
 pub use tamga_site::view::{
     About, ActView, CaseView, ConstituencyTurnout, CountersignedView, Decisions, Hour, PieceView, ProtocolView,
     TableView, Turnout, Unequal, UnitEquipment, UnitView, View,
 };
+pub(crate) use tamga_site::view::{Supplement, UnitDetails, Views};

@@ -19,7 +19,7 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::panic_text;
 
-use super::{Decisions, PieceView, Turnout, UnitView, View};
+use super::{Decisions, PieceView, Supplement, Turnout, UnitDetails, UnitView, View};
 
 /// The version of the key layout. A cache with a different version is rebuilt.
 const LAYOUT: u32 = 6;
@@ -70,6 +70,20 @@ pub trait ViewStore: Debug + Send + Sync + 'static {
     /// # Errors
     /// [`ViewStoreError`] if the database cannot be read or cleared.
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError>;
+    /// Like [`put`](Self::put), and also stores the view's supplement if this store can.
+    ///
+    /// # Errors
+    /// [`ViewStoreError`] if the view cannot be written or synced.
+    fn put_with_supplement(&self, view: &Arc<View>, _supplement: &Arc<Supplement>) -> Result<(), ViewStoreError> {
+        self.put(view)
+    }
+    /// Returns the stored supplement if it is complete and matches `head`.
+    ///
+    /// # Errors
+    /// [`ViewStoreError`] if the database cannot be read.
+    fn load_supplement(&self, _head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
+        Ok(None)
+    }
 }
 
 /// An in-memory view store.
@@ -97,6 +111,8 @@ pub struct SledViews {
     disk: Arc<dyn Disk>,
     /// The last view written, so that the next write can skip unchanged parts.
     last: Mutex<Option<Arc<View>>>,
+    /// The last supplement written, for the same purpose.
+    last_supplement: Mutex<Arc<Supplement>>,
 }
 
 /// Runs `work` and converts a database panic into an error, which is safe because the cache can be rebuilt.
@@ -135,6 +151,14 @@ struct Meta {
     pieces: u64,
 }
 
+/// A supplement without its units, which have keys of their own.
+#[derive(Debug, Serialize, Deserialize)]
+struct StoredSupplement {
+    head: TreeHead,
+    units: u64,
+    rest: Supplement,
+}
+
 impl SledViews {
     /// Opens or creates the database in `folder`.
     ///
@@ -148,7 +172,13 @@ impl SledViews {
             .flush_every_ms(None)
             .mode(sled::Mode::LowSpace);
         let database = config.open().map_err(|source| ViewStoreError::Database { path: folder.to_owned(), source })?;
-        Ok(Self { database, folder: folder.to_owned(), disk, last: Mutex::default() })
+        Ok(Self {
+            database,
+            folder: folder.to_owned(),
+            disk,
+            last: Mutex::default(),
+            last_supplement: Mutex::default(),
+        })
     }
 
     /// Like [`SledViews::open`], but deletes and recreates the database, once, if it cannot be opened. If sled is
@@ -292,12 +322,31 @@ impl SledViews {
         }
         Ok(batch)
     }
-}
 
-impl ViewStore for SledViews {
-    fn put(&self, view: &Arc<View>) -> Result<(), ViewStoreError> {
+    /// Adds the writes that turn `last` into `supplement`.
+    fn add_supplement(
+        batch: &mut sled::Batch,
+        head: TreeHead,
+        supplement: &Supplement,
+        last: &Supplement,
+    ) -> Result<(), ViewStoreError> {
+        let mut rest = supplement.clone();
+        let units = std::mem::take(&mut rest.units);
+        batch.insert("supplement", serde_json::to_vec(&StoredSupplement { head, units: units.len() as u64, rest })?);
+        for details in units.iter().filter(|details| last.unit(details.unit) != Some(*details)) {
+            let UnitId { station, unit } = details.unit;
+            batch.insert(format!("details/{station:010}/{unit:010}").as_bytes(), serde_json::to_vec(&**details)?);
+        }
+        Ok(())
+    }
+
+    fn write(&self, view: &Arc<View>, supplement: Option<&Arc<Supplement>>) -> Result<(), ViewStoreError> {
         let mut last = self.last.lock();
-        let batch = Self::changes(view, last.as_deref())?;
+        let mut last_supplement = self.last_supplement.lock();
+        let mut batch = Self::changes(view, last.as_deref())?;
+        if let Some(supplement) = supplement {
+            Self::add_supplement(&mut batch, view.head, supplement, &last_supplement)?;
+        }
         // A crash here is safe: the batch is atomic, and the stored view is only used if its size and roots match.
         self.database.apply_batch(batch).map_err(self.error())?;
         self.database.flush().map_err(self.error())?;
@@ -305,7 +354,26 @@ impl ViewStore for SledViews {
         let synced = self.disk.open(&path, Open::ReadWrite).and_then(|file| file.sync_data());
         synced.map_err(|source| ViewStoreError::Io { path, source })?;
         *last = Some(Arc::clone(view));
+        *last_supplement = supplement.cloned().unwrap_or_default();
         Ok(())
+    }
+}
+
+impl ViewStore for SledViews {
+    fn put(&self, view: &Arc<View>) -> Result<(), ViewStoreError> {
+        self.write(view, None)
+    }
+
+    fn put_with_supplement(&self, view: &Arc<View>, supplement: &Arc<Supplement>) -> Result<(), ViewStoreError> {
+        self.write(view, Some(supplement))
+    }
+
+    fn load_supplement(&self, head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
+        let stored = self.read::<StoredSupplement>("supplement")?.filter(|stored| stored.head == *head);
+        let (Some(stored), Some(units)) = (stored, self.read_all::<UnitDetails>("details/")?) else { return Ok(None) };
+        let mut supplement = stored.rest;
+        supplement.units = units.into_iter().map(Arc::new).collect();
+        Ok((supplement.units.len() as u64 == stored.units).then(|| Arc::new(supplement)))
     }
 
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError> {
@@ -314,6 +382,7 @@ impl ViewStore for SledViews {
             self.database.clear().map_err(self.error())?;
         }
         *self.last.lock() = view.clone();
+        *self.last_supplement.lock() = Arc::default();
         Ok(view)
     }
 }

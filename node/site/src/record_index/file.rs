@@ -16,7 +16,7 @@ use super::{Lists, RecordIndex};
 
 /// Identifies the writer, because another release may index differently. Increment the first number whenever the lists'
 /// contents change.
-const WRITER: &str = concat!("1 ", env!("CARGO_PKG_VERSION"));
+const WRITER: &str = concat!("2 ", env!("CARGO_PKG_VERSION"));
 /// An upper bound on the size of the largest possible lists.
 const BYTES_MAX: u64 = 512 << 20;
 

@@ -60,7 +60,7 @@ pub struct Line {
     /// Number of the refusal; 0 for none.
     #[n(7)]
     pub refusal: u16,
-    /// A bit for each flag, by its number.
+    /// A bit for each flag below 64, by its number. [`Lists::remarks_of`] also has the others.
     #[n(8)]
     pub flags: u64,
 }
@@ -99,6 +99,9 @@ pub struct Lists {
     kept: usize,
     #[n(9)]
     dropped: u64,
+    /// The flags that do not fit into [`Line::flags`], by leaf.
+    #[n(10)]
+    high_flags: BTreeMap<u64, Vec<u16>>,
 }
 
 fn shared_definition<C>(
@@ -161,6 +164,11 @@ impl Lists {
         &self.remarks
     }
 
+    /// Returns a line's refusal and all its flags, including those that [`Line::remarks`] cannot hold.
+    pub fn remarks_of(&self, line: &Line) -> impl Iterator<Item = u16> + use<'_> {
+        line.remarks().chain(self.high_flags.get(&line.leaf).into_iter().flatten().copied())
+    }
+
     fn add(&mut self, leaf: u64, bytes: &[u8]) -> Option<Line> {
         // Skip entries that this version cannot decode. They remain available in the tiles.
         let entry = Entry::from_bytes(bytes).ok()?;
@@ -186,8 +194,13 @@ impl Lists {
         let flags =
             entry.verdict.flags().iter().filter(|flag| flag.code < 64).fold(0, |all, flag| all | 1 << flag.code);
         let line = Line { leaf, time_ms: entry.time_ms, kind, verdict, detail, station, unit, refusal, flags };
-        for code in line.remarks() {
+        let high_flags: Vec<u16> =
+            entry.verdict.flags().iter().map(|flag| flag.code).filter(|code| *code >= 64).collect();
+        for code in line.remarks().chain(high_flags.iter().copied()) {
             *self.remarks.entry((kind, code)).or_default() += 1;
+        }
+        if !high_flags.is_empty() && self.kept < LINES_MAX {
+            self.high_flags.insert(leaf, high_flags);
         }
         if kind == Kind::Protocol as u16 && verdict < 2 {
             self.by_code.insert(paper_code(&entry.record_id()), leaf);
@@ -264,6 +277,11 @@ impl RecordIndex {
     /// Returns a read guard on the current lists.
     pub fn now(&self) -> RwLockReadGuard<'_, Lists> {
         self.0.read()
+    }
+
+    /// Like [`Lists::remarks_of`]. The caller may already hold the guard from [`now`](Self::now).
+    pub(crate) fn remarks_of(&self, line: &Line) -> Vec<u16> {
+        self.0.read_recursive().remarks_of(line).collect()
     }
 
     /// Indexes entries starting at leaf `from`, which must be where the lists end. Calls `seen` for each decodable

@@ -16,14 +16,19 @@ use tamga_platform::panic_text;
 
 use super::decisions::decisions;
 use super::equipment::Pieces;
-use super::{ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Turnout, UnitView, View};
+use super::{
+    ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Supplements, Turnout, UnitView, View,
+};
 
 /// How long to wait, in sequenced time, before computing figures again after a failure.
 const TRY_AGAIN_MS: u64 = 60_000;
 
 /// Computes successive views, reusing unchanged parts.
 #[derive(Debug, Default)]
-pub struct Views(Mutex<Last>);
+pub struct Views {
+    last: Mutex<Last>,
+    supplements: Arc<Supplements>,
+}
 
 #[derive(Debug, Default)]
 struct Last {
@@ -31,9 +36,11 @@ struct Last {
     pieces: Pieces,
     /// Cached results and decisions, keyed by the entry counts of the kinds they depend on and by the acts in force.
     /// The acts are part of the key because they can take effect through time alone.
-    results: Option<([u64; 11], Vec<u64>, Results)>,
+    results: Option<([u64; 15], Vec<u64>, Results)>,
     /// The last view whose figures were computed.
     whole: Option<Arc<View>>,
+    /// The supplement of that view.
+    supplement: Arc<Supplement>,
     /// No figures are computed before this sequenced time.
     rests_until_ms: u64,
 }
@@ -41,7 +48,19 @@ struct Last {
 type Results = (Arc<Tally>, Arc<Decisions>);
 
 impl Views {
-    /// The view at the state's size.
+    /// Creates a computer of views that registers their supplements in `supplements`.
+    #[must_use]
+    pub fn with_supplements(supplements: Arc<Supplements>) -> Self {
+        Self { last: Mutex::default(), supplements }
+    }
+
+    /// Returns the supplements of the views computed here.
+    #[must_use]
+    pub const fn supplements(&self) -> &Arc<Supplements> {
+        &self.supplements
+    }
+
+    /// Computes the view at the state's size, and registers its supplement.
     pub fn compute(&self, state: &State) -> Arc<View> {
         self.compute_with(state, Last::figures)
     }
@@ -49,9 +68,15 @@ impl Views {
     /// Computes a view, falling back to the previous figures on a panic. This runs in the judge, so a bad entry would
     /// panic on every node at once. That must only freeze the figures, not stop the election.
     fn compute_with(&self, state: &State, figures: impl FnOnce(&mut Last, &State) -> View) -> Arc<View> {
-        let mut last = self.0.lock();
+        let mut last = self.last.lock();
+        let view = Self::compute_or_reuse(&mut last, state, figures);
+        self.supplements.attach(&view, Arc::clone(&last.supplement));
+        view
+    }
+
+    fn compute_or_reuse(last: &mut Last, state: &State, figures: impl FnOnce(&mut Last, &State) -> View) -> Arc<View> {
         if state.time_ms() >= last.rests_until_ms {
-            match catch_unwind(AssertUnwindSafe(|| figures(&mut last, state))) {
+            match catch_unwind(AssertUnwindSafe(|| figures(last, state))) {
                 Ok(view) => {
                     let view = Arc::new(view);
                     last.whole = Some(Arc::clone(&view));
@@ -63,7 +88,7 @@ impl Views {
                     metrics::counter!("tamga_figures_failures_total").increment(1);
                     // Discard the caches, which the panic may have left half updated.
                     let (whole, rests_until_ms) = (last.whole.take(), state.time_ms().saturating_add(TRY_AGAIN_MS));
-                    *last = Last { whole, rests_until_ms, ..Last::default() };
+                    *last = Last { whole, supplement: Arc::clone(&last.supplement), rests_until_ms, ..Last::default() };
                 }
             }
         }
@@ -98,7 +123,11 @@ impl Last {
     fn figures(&mut self, state: &State) -> View {
         let (results, decisions) = self.results(state);
         let equipment = self.pieces.follow(state);
-        View { turnout: turnout(state), results, decisions, equipment, units: self.units(state), ..bare(state) }
+        let units = self.units(state);
+        let view = View { turnout: turnout(state), results, decisions, equipment, units, ..bare(state) };
+        // This comes last, so that a panic leaves the supplement of the previous figures in place.
+        self.supplement = Arc::new(Supplement::compute(state, &view.results, &self.supplement));
+        view
     }
 
     fn results(&mut self, state: &State) -> Results {
@@ -115,6 +144,11 @@ impl Last {
             Kind::UnitClosure,
             Kind::UnitSetup,
             Kind::Seal,
+            // These change the opened totals or the bound on uncounted ballots.
+            Kind::CellProof,
+            Kind::ShareComplaint,
+            Kind::Release,
+            Kind::AdmissionTable,
         ];
         let entries = inputs.map(|kind| state.counts().by_kind.get(&kind).map_or(0, |counts| counts.iter().sum()));
         let acts: Vec<u64> = in_force(state.acts(), state.time_ms()).iter().map(|act| act.leaf).collect();
@@ -203,7 +237,8 @@ fn countersigned(unit: &UnitState) -> CountersignedView {
     view
 }
 
-/// Builds a protocol's view. Protocols are immutable, so the previous view is reused for the same leaf.
+/// Builds a protocol's view. Protocols are immutable, so the previous view is reused for the same leaf. Only `blocked`
+/// can change, because the Voting seal and legal acts set the unit's capacity.
 fn protocol_view(
     state: &State,
     unit: UnitId,
@@ -211,7 +246,7 @@ fn protocol_view(
     before: Option<&ProtocolView>,
 ) -> ProtocolView {
     if let Some(before) = before.filter(|before| before.leaf == protocol.leaf) {
-        return before.clone();
+        return ProtocolView { blocked: protocol.blocked, ..before.clone() };
     }
     let many = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     ProtocolView {

@@ -2,10 +2,10 @@
 //! sources.
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::kinds::{ActEffect, CaseState, Issuer};
+use tamga_ledger::kinds::{ActEffect, CaseState, Issuer, SummaryTable};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, RecordedAct, RecordedCase, State};
-use tamga_ledger::summary::{TableInForce, check_table};
+use tamga_ledger::summary::{TableCheck, TableInForce, check_table};
 
 /// Acts, cases and tables at one size, each list in the order of recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -203,16 +203,28 @@ fn case(found: &RecordedCase) -> CaseView {
 
 fn table(state: &State, legal: &Legal, id: String, found: &TableInForce) -> TableView {
     let check = check_table(state, found.scope, &found.table, legal);
-    TableView {
-        leaf: found.leaf,
-        id,
-        constituency: About::from(found.scope).constituency,
-        sources: u32::try_from(found.table.sources.len()).unwrap_or(u32::MAX),
-        holds: check.holds(),
-        lines: check.lines.iter().map(|(code, stated, due)| unequal(code, *stated, *due)).collect(),
-        counts: check.counts.iter().map(|(position, stated, due)| unequal(position, *stated, *due)).collect(),
-        void_sources: check.void_sources.iter().map(ToString::to_string).collect(),
-        uncovered: check.uncovered,
+    TableView::from_check(found.leaf, id, About::from(found.scope).constituency, &found.table, check)
+}
+
+impl TableView {
+    pub(super) fn from_check(
+        leaf: u64,
+        id: String,
+        constituency: Option<u32>,
+        table: &SummaryTable,
+        check: TableCheck,
+    ) -> Self {
+        Self {
+            leaf,
+            id,
+            constituency,
+            sources: u32::try_from(table.sources.len()).unwrap_or(u32::MAX),
+            holds: check.holds(),
+            lines: check.lines.iter().map(|(code, stated, due)| unequal(code, *stated, *due)).collect(),
+            counts: check.counts.iter().map(|(position, stated, due)| unequal(position, *stated, *due)).collect(),
+            void_sources: check.void_sources.iter().map(ToString::to_string).collect(),
+            uncovered: check.uncovered,
+        }
     }
 }
 

@@ -5,16 +5,24 @@
 //! | `compute` | computes a [`View`] from the judging state at a pending checkpoint |
 //! | `decisions` | acts, cases and summary tables |
 //! | `equipment` | equipment in custody, by item and by unit |
+//! | `supplement`, `unit_details` | [`Supplement`]: certain results, territories, releases, details of units |
+//! | `supplements` | [`Supplements`]: finds the supplement of a view |
 //!
 //! A view is a pure function of the entries below its size.
 
 mod compute;
 mod decisions;
 mod equipment;
+mod supplement;
+mod supplements;
+mod unit_details;
 
 pub use compute::Views;
 pub use decisions::{About, ActView, CaseView, Decisions, TableView, Unequal};
 pub use equipment::{PieceView, UnitEquipment};
+pub use supplement::{HolderView, HoldersView, ReleaseStage, ReleaseView, Supplement, TotalView};
+pub use supplements::Supplements;
+pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetails};
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -226,7 +234,7 @@ pub struct ProtocolView {
     pub leaf: u64,
     /// Its record id, hexadecimal.
     pub id: String,
-    /// Whether a broken hard relation excludes it from all totals.
+    /// Whether it is excluded from all totals, because it breaks a hard relation or exceeds the unit's capacity.
     pub blocked: bool,
     /// Its lines.
     pub lines: Vec<LineValue>,

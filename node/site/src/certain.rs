@@ -1,0 +1,165 @@
+//! Renders a certain result: the outcome, the ballots that cannot be counted, and what would resolve them.
+//!
+//! The sentences are shared with the command line (`tamga_words::results`).
+
+use maud::{Markup, html};
+use tamga_ledger::tally::{Cause, CertainResult, Outcome, UnitBallots};
+use tamga_words::{results as sentences, say};
+
+use super::Scene;
+use super::race::Race;
+
+/// The most units that a constituency's card names for one cause. Its own page names all that the view has.
+const CARD_UNITS_MAX: usize = 5;
+
+/// Returns the sentence that states the outcome.
+pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'static str {
+    let names_nobody = result.elected.is_empty() && result.advancing.is_empty();
+    if matches!(result.outcome, Outcome::Elected | Outcome::SecondRound) && names_nobody {
+        return scene.say("Nobody is elected: no candidate who can win has any votes");
+    }
+    sentences::outcome(result.outcome.slug(), scene.lang.language())
+}
+
+/// Explains an outcome that is not decided, one statement per line. Returns nothing for a decided one.
+pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &CertainResult) -> Vec<String> {
+    if result.is_decided() {
+        return Vec::new();
+    }
+    let mut lines = vec![describe_outcome(scene, result).to_owned()];
+    if result.second_round {
+        lines.push(scene.say("Nobody can reach a majority, so there will be a second round").to_owned());
+    }
+    // Early in the count everybody is a contender, and a list of all candidates says nothing.
+    let is_everybody = result.contenders.len() == race.constituency.candidates.len();
+    let names = race.names(scene, result.contenders.iter().copied());
+    if result.outcome == Outcome::Tied {
+        lines.push(say!(scene, "In the lot: {names}", names));
+    } else if !result.contenders.is_empty() && !is_everybody {
+        lines.push(say!(scene, "Still in contention: {names}", names));
+    }
+    lines
+}
+
+/// Renders the causes that keep a seat open, folded away, for a constituency's card.
+pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        @if let Some(result) = race.certain.filter(|result| !result.is_decided() && !result.bound.causes.is_empty()) {
+            details {
+                summary { (scene.say("Uncounted ballots")) ": " (scene.lang.number(result.bound.total())) }
+                (causes(scene, result, CARD_UNITS_MAX))
+            }
+        }
+    }
+}
+
+/// Renders the section on a binding result's uncounted ballots. It is empty if the counts are exact.
+pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        @if let Some(result) = race.certain.filter(|result| !result.bound.causes.is_empty()) {
+            section aria-labelledby="uncounted" {
+                h2 #uncounted { (scene.say("Uncounted ballots")) }
+                (bound(scene, result))
+            }
+        }
+    }
+}
+
+/// Renders the advisory result of a ledger under rules versions 1 to 3, apart from that ledger's own result.
+pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
+    let result = scene.supplement.certain_result(race.constituency.number);
+    let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {
+        return html! {};
+    };
+    let named = if result.second_round { &result.advancing } else { &result.elected };
+    let names = race.names(scene, named.iter().map(|one| one.position));
+    html! {
+        section.advisory aria-labelledby="advisory" {
+            h2 #advisory { (scene.say("Advisory result")) }
+            p.aside {
+                (scene.say(
+                    "Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots"
+                )) "."
+            }
+            @if result.remote_unproven {
+                p.flag {
+                    (scene.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers")) "."
+                }
+            }
+            @if result.is_decided() {
+                p { (describe_outcome(scene, result)) @if !named.is_empty() { ": " (names) } }
+            } @else {
+                @for line in explain_open_outcome(scene, race, result) { p { (line) } }
+                @if !named.is_empty() {
+                    @if result.second_round { p { (say!(scene, "Certain to be in the second round: {names}", names)) } }
+                    @else { p { (say!(scene, "Certain to be elected: {names}", names)) } }
+                }
+            }
+            @if !result.bound.causes.is_empty() { (bound(scene, result)) }
+        }
+    }
+}
+
+fn bound(scene: &Scene, result: &CertainResult) -> Markup {
+    let rows = [
+        (scene.say("Ballots that may be missing"), result.bound.missing),
+        (scene.say("Ballots that may be wrongly counted"), result.bound.excess),
+    ];
+    html! {
+        dl.figures {
+            @for (label, ballots) in rows.into_iter().filter(|(_, ballots)| *ballots > 0) {
+                div { dt { (label) } dd { strong { (scene.lang.number(ballots)) } } }
+            }
+        }
+        @if result.is_decided() { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
+        (causes(scene, result, usize::MAX))
+        p.aside {
+            (scene.say("For a unit without a usable protocol, the figure is the most ballots that it can have."))
+        }
+    }
+}
+
+fn causes(scene: &Scene, result: &CertainResult, units_max: usize) -> Markup {
+    let language = scene.lang.language();
+    html! {
+        ul.causes {
+            @for cause in &result.bound.causes {
+                li {
+                    p {
+                        strong { (sentences::reason(cause.reason.slug(), language)) }
+                        " (" (sentences::effect(cause.effect.slug(), language)) ": " (scene.lang.number(cause.ballots)) ")"
+                    }
+                    (units(scene, cause, units_max))
+                    @if !result.is_decided() {
+                        p { (scene.say("Remedy")) ": " (sentences::remedy(cause.remedy.slug(), language)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn units(scene: &Scene, cause: &Cause, units_max: usize) -> Markup {
+    let named = cause.units.len().min(units_max);
+    let unnamed = cause.unit_count.saturating_sub(named as u64);
+    html! {
+        p.units {
+            (say!(scene, "Stations and mobile boxes: {count}.", count = scene.lang.number(cause.unit_count))) " "
+            @for (index, one) in cause.units.iter().take(named).enumerate() {
+                @if index > 0 { ", " }
+                (unit_link(scene, one))
+            }
+            @if unnamed > 0 { " " (say!(scene, "and {count} more", count = scene.lang.number(unnamed))) }
+        }
+    }
+}
+
+fn unit_link(scene: &Scene, one: &UnitBallots) -> Markup {
+    let unit = one.unit;
+    html! {
+        a href=(scene.link(&format!("stations/{}", unit.station))) {
+            "№\u{a0}" (unit.station) @if unit.is_mobile() { "/" (unit.unit) }
+        }
+        "\u{a0}(" (scene.lang.number(one.ballots)) ")"
+    }
+}

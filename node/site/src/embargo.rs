@@ -1,0 +1,116 @@
+//! Tells readers when counts will appear. Under rules version 4, each station may have its own embargo.
+
+use maud::{Markup, html};
+use tamga_ledger::definition::EmbargoRule;
+use tamga_ledger::record::UnitId;
+use tamga_words::say;
+
+use super::frame::Page;
+use super::{Response, Scene, find, words};
+use crate::view::{NoticeView, Supplement};
+
+/// Returns when the last embargo ends. Totals of hidden cells always wait for it.
+fn last_end_ms(scene: &Scene) -> u64 {
+    scene.supplement.last_embargo_ms.unwrap_or_else(|| scene.site.core.trust().election().embargo_ms)
+}
+
+fn unit_end_ms(scene: &Scene, unit: UnitId) -> u64 {
+    scene.supplement.unit(unit).map_or_else(|| last_end_ms(scene), |details| details.embargo_ms)
+}
+
+/// Returns whether a unit's counts may not be published yet.
+pub(super) fn applies_to(scene: &Scene, unit: UnitId) -> bool {
+    scene.published.sequenced_ms < unit_end_ms(scene, unit)
+}
+
+/// Returns whether counts appear as each station closes.
+pub(super) fn is_per_station(scene: &Scene) -> bool {
+    scene.definition.choices().embargo == EmbargoRule::OwnStation
+}
+
+/// Renders what still waits for the last station. It is empty once the last embargo has ended.
+pub(super) fn for_election(scene: &Scene) -> Markup {
+    let end_ms = last_end_ms(scene);
+    if !is_per_station(scene) {
+        return until(scene, end_ms);
+    }
+    html! {
+        @if scene.published.sequenced_ms < end_ms {
+            p.aside {
+                (scene.say(
+                    "Each polling station's results appear after it closes. Totals of hidden ballots wait until:"
+                ))
+                " " (scene.lang.time(end_ms))
+            }
+        }
+    }
+}
+
+/// Renders when a unit's embargo ends. It is empty once it has ended.
+pub(super) fn for_unit(scene: &Scene, unit: UnitId) -> Markup {
+    until(scene, unit_end_ms(scene, unit))
+}
+
+fn until(scene: &Scene, end_ms: u64) -> Markup {
+    html! {
+        @if scene.published.sequenced_ms < end_ms {
+            p.aside {
+                (scene.say("Counts by candidate are not shown before the embargo ends:")) " " (scene.lang.time(end_ms))
+            }
+        }
+    }
+}
+
+/// Finds the notice that announces the protocol with this short code.
+pub(super) fn find_notice<'a>(supplement: &'a Supplement, code: &str) -> Option<(UnitId, &'a NoticeView)> {
+    let mut units = supplement.units.iter();
+    units.find_map(|details| Some((details.unit, details.notices.iter().find(|notice| notice.code == code)?)))
+}
+
+/// Renders links to the protocols that a unit has announced and not yet published. A mirror finds their pages by these
+/// links.
+pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
+    let size = scene.published.checkpoint.size.get();
+    let is_pending = |notice: &&NoticeView| super::paper::place(scene, &notice.code).is_none_or(|leaf| leaf >= size);
+    let notices = scene.supplement.unit(unit).map_or(&[][..], |details| &details.notices);
+    html! {
+        @for notice in notices.iter().filter(is_pending) {
+            p {
+                (scene.say("Signed, but not published yet:")) " "
+                a href=(scene.link(&format!("p/{}", notice.code))) { (scene.t(words::PROTOCOL)) " " (notice.code) }
+            }
+        }
+    }
+}
+
+/// Renders the page that the QR code of an announced protocol leads to until that protocol is published.
+pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> Response {
+    let station = unit.station;
+    let time = scene.lang.clock_text(unit_end_ms(scene, unit));
+    let main = html! {
+        p { a href=(scene.link(&format!("stations/{station}"))) { (find::station(scene, station)) } }
+        @if applies_to(scene, unit) {
+            p.note {
+                (say!(
+                    scene,
+                    "The polling station has signed this protocol. Its figures will appear here after the embargo ends \
+                     at {time} (UTC+6).",
+                    time
+                ))
+            }
+        } @else {
+            p.note.preliminary {
+                (say!(
+                    scene,
+                    "The polling station announced this protocol, but has not published it. The embargo ended at \
+                     {time} (UTC+6). If it is still missing an hour after that, ask the polling station and tell \
+                     observers.",
+                    time
+                ))
+            }
+        }
+        p { a href=(scene.link(&format!("records/{}", notice.leaf))) { (scene.t(words::VERIFY_RECORD)) } }
+    };
+    let title = format!("{} {}", scene.t(words::PROTOCOL), notice.code);
+    Page::new(&format!("p/{}", notice.code), &title, main).answer(scene)
+}

@@ -1,0 +1,54 @@
+//! JSON responses of the HTTP API that are built from a view. Nodes serve them, and mirrors write some as files.
+
+use serde_json::{Value, json};
+use tamga_ledger::definition::{Definition, Territory};
+
+use crate::view::Supplement;
+use crate::{Published, Source};
+
+/// Returns the response of `/api/v1/results`.
+#[must_use]
+pub fn results(published: &Published, supplement: &Supplement) -> Value {
+    let view = &published.view;
+    json!({
+        "checkpoint": Source::of(published),
+        // Machine counts are always preliminary. The overall result is too, while any hand count is missing or being
+        // recounted.
+        "preliminary": !supplement.is_counted(view),
+        "results": view.results,
+        "certain": supplement.certain,
+    })
+}
+
+/// Returns the response of `/api/v1/territories`: all territories, or only territory `within` and its districts.
+#[must_use]
+pub fn territories(
+    published: &Published,
+    supplement: &Supplement,
+    definition: &Definition,
+    within: Option<u32>,
+) -> Value {
+    let is_wanted =
+        |territory: &&Territory| within.is_none_or(|within| territory.number == within || territory.parent == within);
+    let item = |territory: &Territory| {
+        json!({
+            "number": territory.number,
+            "region": (!territory.is_region()).then_some(territory.parent),
+            "title": territory.title,
+            "result": supplement.territory(territory.number),
+        })
+    };
+    let items: Vec<Value> = definition.territories().iter().filter(is_wanted).map(item).collect();
+    json!({ "checkpoint": Source::of(published), "items": items })
+}
+
+/// Returns the response of `/api/v1/totals`: the holders and the releases of each total of hidden cells.
+#[must_use]
+pub fn totals(published: &Published, supplement: &Supplement) -> Value {
+    json!({
+        "checkpoint": Source::of(published),
+        "holders": supplement.holders,
+        "last_embargo_ms": supplement.last_embargo_ms,
+        "totals": supplement.totals,
+    })
+}

@@ -1,0 +1,123 @@
+//! Candidates' shares, and the base that they are divided by. No page shows a share without naming its base.
+
+use maud::{Markup, html};
+use tamga_ledger::tally::{BaseKind, ConstituencyResult, ShareBase, Shares, WHOLE, shares_of};
+use tamga_words::{results as sentences, say};
+
+use super::race::Race;
+use super::{Scene, words};
+
+/// A column of shares.
+#[derive(Debug, Clone)]
+pub(super) struct ShareColumn {
+    kind: BaseKind,
+    /// The value of the base.
+    base: u64,
+    /// One share for each candidate, followed by "against all". Empty if the shares are withheld.
+    hundredths: Vec<u32>,
+}
+
+impl ShareColumn {
+    pub(super) fn new(base: ShareBase, shares: &Shares) -> Self {
+        Self::from_parts(base.kind, base.value, shares)
+    }
+
+    /// Returns the shares of a race's hand count or machine count.
+    pub(super) fn for_race(scene: &Scene, race: &Race<'_>, by_hand: bool) -> Self {
+        let (kind, roll) = match race.certain {
+            Some(result) if by_hand => return Self::new(result.base, &result.shares),
+            Some(result) => (result.base.kind, result.base.value),
+            None if scene.definition.needs_majority() => (BaseKind::AllBallots, 0),
+            None => (BaseKind::ValidBallots, 0),
+        };
+        Self::from_tally(race.row, by_hand, kind, roll)
+    }
+
+    /// `roll` is only used if the base is the roll. A scanner's count has no protocol lines, so all ballots take the
+    /// place of a line.
+    fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
+        let basis = if by_hand { &row.hand } else { &row.machine };
+        let valid = row.valid_of(basis);
+        let sum = |counts: &[u64]| counts.iter().copied().fold(0, u64::saturating_add);
+        let (kind, base) = match kind {
+            BaseKind::ValidBallots => (kind, sum(&valid)),
+            BaseKind::Roll => (kind, roll),
+            _ => (BaseKind::AllBallots, sum(&basis.counts)),
+        };
+        Self::from_parts(kind, base, &shares_of(&valid, base))
+    }
+
+    fn from_parts(kind: BaseKind, base: u64, shares: &Shares) -> Self {
+        let hundredths = match shares {
+            Shares::Shown { hundredths } => hundredths.clone(),
+            Shares::Withheld { .. } => Vec::new(),
+        };
+        Self { kind, base, hundredths }
+    }
+
+    /// Returns the share at an index of the ballot, in hundredths of a per cent.
+    pub(super) fn get(&self, place: usize) -> Option<u32> {
+        self.hundredths.get(place).copied()
+    }
+
+    /// Formats the share at an index of the ballot, or a dash if there is none.
+    pub(super) fn format(&self, scene: &Scene, place: usize) -> String {
+        self.get(place).map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
+    }
+
+    /// Returns the column's heading, which names the base.
+    pub(super) fn heading(&self, scene: &Scene) -> &'static str {
+        match self.kind {
+            BaseKind::ValidBallots => scene.t(words::SHARE_OF_VALID),
+            BaseKind::Roll => scene.t(words::SHARE_OF_ROLL),
+            BaseKind::AllBallots if scene.has_rules_4() => scene.say("Share of all ballots"),
+            BaseKind::AllBallots => scene.t(words::SHARE_OF_VOTERS),
+            _ => scene.say("Share of the voters who took part"),
+        }
+    }
+
+    /// Returns a sentence that defines the base and gives its value.
+    pub(super) fn describe_base(&self, scene: &Scene) -> String {
+        let base = sentences::base(self.kind.slug(), scene.lang.language());
+        say!(scene, "Base of the shares: {base} ({value}).", base, value = scene.lang.number(self.base))
+    }
+
+    /// Returns a sentence that explains the 50 % line.
+    pub(super) fn describe_majority(&self, scene: &Scene) -> String {
+        let needed = scene.lang.number(self.base / 2 + 1);
+        say!(scene, "The line marks 50 %. Votes needed for a majority on this count: {needed}.", needed)
+    }
+
+    /// Draws a share as a bar, optionally against the 50 % line. It is decorative, because the figure stands next to
+    /// it.
+    pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Markup {
+        html! {
+            svg.share.majority[has_half_line] viewBox="0 0 10000 100" preserveAspectRatio="none" aria-hidden="true" {
+                rect width=(self.get(place).unwrap_or(0)) height="100" {}
+                @if has_half_line { line.half x1=(WHOLE / 2) x2=(WHOLE / 2) y1="-40" y2="140" {} }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tamga_ledger::tally::BasisResult;
+
+    use super::*;
+
+    #[test]
+    fn equal_votes_have_equal_shares_and_each_base_gives_its_own() {
+        let column = |kind, counts: &[u64]| {
+            let machine = BasisResult { counts: counts.to_vec(), ..BasisResult::default() };
+            ShareColumn::from_tally(&ConstituencyResult { machine, ..ConstituencyResult::default() }, false, kind, 400)
+        };
+        assert_eq!(column(BaseKind::ValidBallots, &[8, 8, 8, 0, 5]).hundredths, [3_333, 3_333, 3_333, 0]);
+        // 92 is more than half of the 183 valid votes, but not of the 187 voters.
+        assert_eq!(column(BaseKind::ValidBallots, &[92, 91, 0, 4]).get(0), Some(5_027));
+        assert_eq!(column(BaseKind::AllBallots, &[92, 91, 0, 4]).get(0), Some(4_920));
+        assert_eq!(column(BaseKind::Roll, &[92, 91, 0, 4]).get(0), Some(2_300));
+        assert_eq!(column(BaseKind::ProtocolLine, &[92, 91, 0, 4]).kind, BaseKind::AllBallots);
+        assert_eq!(column(BaseKind::AllBallots, &[0, 0, 0, 0]).get(0), None);
+    }
+}

@@ -1,0 +1,92 @@
+//! The downloadable tables by territory. Like the pages, they hold shown counts only.
+
+use tamga_ledger::definition::Territory;
+use tamga_ledger::tally::TerritoryResult;
+use tamga_tables::write::{Cell, Table};
+
+use super::{new, number, size};
+use crate::shares::ShareColumn;
+use crate::{Scene, constituency, race, words};
+
+/// Returns each territory with its figures.
+fn rows(scene: &Scene) -> impl Iterator<Item = (&Territory, &TerritoryResult)> {
+    let results = scene.supplement.territories.iter();
+    results.filter_map(|result| Some((scene.definition.territory(result.territory)?, result)))
+}
+
+/// The first columns of both tables. The region lets readers avoid adding a region to its own districts.
+const fn territory_columns(scene: &Scene) -> [(&'static str, &'static str); 3] {
+    [("territory", "№"), ("territory_title", scene.say("Territory")), ("region", scene.say("Part of region"))]
+}
+
+fn territory_cells(scene: &Scene, territory: &Territory) -> [Cell; 3] {
+    let name = |territory: &Territory| Cell::Text(scene.lang.title(&territory.title).to_owned());
+    let region = scene.definition.territory(territory.parent);
+    [number(territory.number.into()), name(territory), region.map_or(Cell::Empty, name)]
+}
+
+/// Builds the table with one row for each territory.
+pub(super) fn turnout(scene: &Scene) -> Table {
+    let columns = [
+        ("stations", scene.t(words::STATIONS)),
+        ("roll", scene.t(words::ON_ROLL)),
+        ("voters", scene.say("Voters who took part")),
+        ("share", scene.t(words::SHARE_OF_ROLL)),
+        ("hand_protocols", scene.say("Protocols of the hand count")),
+        ("protocols", scene.say("Protocols in all")),
+        ("hidden_ballots", scene.say("Hidden ballots")),
+    ];
+    let mut table = new(scene, "territories", &[&territory_columns(scene)[..], &columns].concat());
+    for (territory, result) in rows(scene) {
+        let figures = [
+            number(result.stations.into()),
+            number(result.turnout.roll),
+            number(result.turnout.voters),
+            result.turnout.hundredths.map_or(Cell::Empty, Cell::Share),
+            number(result.protocols.n.into()),
+            number(result.protocols.of.into()),
+            number(result.hidden_ballots),
+            size(scene),
+        ];
+        table.push(territory_cells(scene, territory).into_iter().chain(figures));
+    }
+    table
+}
+
+/// Builds the table with one row for each territory and candidate.
+pub(super) fn votes(scene: &Scene) -> Table {
+    let first = rows(scene).find_map(|(_, result)| result.constituencies.first());
+    let heading = first.map(|shown| ShareColumn::new(shown.base, &shown.shares).heading(scene));
+    let columns = [
+        ("constituency", scene.t(words::CONSTITUENCY)),
+        ("name", scene.t(words::CANDIDATE)),
+        ("hand", scene.say("Votes counted by hand, without hidden ballots")),
+        ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
+        ("hand_protocols", scene.say("Protocols of the hand count")),
+        ("protocols", scene.say("Protocols in all")),
+        ("struck", constituency::struck_out(scene)),
+    ];
+    let mut table = new(scene, "territory-votes", &[&territory_columns(scene)[..], &columns].concat());
+    for (territory, result) in rows(scene) {
+        for shown in &result.constituencies {
+            let Some(constituency) = scene.definition.constituency(shown.constituency) else { continue };
+            let shares = ShareColumn::new(shown.base, &shown.shares);
+            let struck = race::struck(scene.view(), constituency.number);
+            let is_counted = shown.counts.iter().any(|count| *count > 0);
+            for (place, (position, name)) in scene.lang.counted(&constituency.candidates).enumerate() {
+                let figures = [
+                    Cell::Text(scene.constituency_name(constituency)),
+                    Cell::Text(name),
+                    shown.counts.get(place).filter(|_| is_counted).map_or(Cell::Empty, |votes| number(*votes)),
+                    shares.get(place).filter(|_| is_counted).map_or(Cell::Empty, Cell::Share),
+                    number(result.protocols.n.into()),
+                    number(result.protocols.of.into()),
+                    Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
+                    size(scene),
+                ];
+                table.push(territory_cells(scene, territory).into_iter().chain(figures));
+            }
+        }
+    }
+    table
+}

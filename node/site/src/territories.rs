@@ -1,0 +1,207 @@
+//! Results and turnout by region and district.
+//!
+//! These pages add up shown counts only, and say so. They never name a winner: a territory elects nobody.
+
+use maud::{Markup, html};
+use tamga_ledger::definition::Territory;
+use tamga_ledger::kinds::Candidate;
+use tamga_ledger::tally::{TerritoryCounts, TerritoryResult};
+use tamga_words::say;
+
+use super::frame::{Page, not_found};
+use super::ranking::RankingTable;
+use super::shares::ShareColumn;
+use super::{Response, Scene, decisions, embargo, overview, race, tables, words};
+
+/// `GET /{lang}/territories`.
+pub(super) fn list(scene: Scene) -> Response {
+    if scene.definition.territories().is_empty() {
+        return not_found(&scene);
+    }
+    let main = html! {
+        (table(&scene, scene.t(words::TERRITORIES), regions(&scene)))
+        (notes(&scene))
+        (downloads(&scene))
+    };
+    Page::new("territories", scene.t(words::TERRITORIES), main).json("/api/v1/territories").answer(&scene)
+}
+
+/// `GET /{lang}/territories/{number}`.
+pub(super) fn page(scene: Scene) -> Response {
+    let number = scene.segment("number").parse().ok();
+    let Some(territory) = number.and_then(|number| scene.definition.territory(number)) else {
+        return not_found(&scene);
+    };
+    let number = territory.number;
+    let districts: Vec<&Territory> = scene.definition.districts_of(number).collect();
+    let main = html! {
+        p {
+            a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) }
+            @if let Some(region) = scene.definition.territory(territory.parent) { " › " (link(&scene, region)) }
+        }
+        @if let Some(result) = scene.supplement.territory(number) { (figures(&scene, result)) }
+        (notes(&scene))
+        @if !districts.is_empty() {
+            section aria-labelledby="districts" {
+                h2 #districts { (scene.say("Districts")) }
+                (table(&scene, scene.say("Districts"), districts.into_iter()))
+            }
+        }
+        p { a href=(scene.link(&format!("stations?territory={number}"))) { (scene.t(words::STATIONS)) " →" } }
+        (decisions::territorial_tables(&scene, number))
+        (downloads(&scene))
+    };
+    let path = format!("territories/{number}");
+    let json = if scene.site.is_mirror { String::new() } else { format!("?territory={number}") };
+    let json = format!("/api/v1/territories{json}");
+    Page::new(&path, scene.lang.title(&territory.title), main).json(&json).answer(&scene)
+}
+
+/// Renders the table of regions for the home page. It is empty if the definition has no territories.
+pub(super) fn overview_section(scene: &Scene) -> Markup {
+    html! {
+        @if !scene.definition.territories().is_empty() {
+            section aria-labelledby="regions" {
+                h2 #regions { a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) } }
+                (table(scene, scene.t(words::TERRITORIES), regions(scene)))
+                (notes(scene))
+            }
+        }
+    }
+}
+
+/// Renders a territory's name as a link to its page.
+pub(super) fn link(scene: &Scene, territory: &Territory) -> Markup {
+    html! { a href=(scene.link(&format!("territories/{}", territory.number))) { (scene.lang.title(&territory.title)) } }
+}
+
+fn regions(scene: &Scene) -> impl Iterator<Item = &Territory> {
+    scene.definition.territories().iter().filter(|territory| territory.is_region())
+}
+
+fn downloads(scene: &Scene) -> Markup {
+    html! {
+        @for name in ["territories", "territory-votes"] {
+            h2 { (tables::title(scene, name)) }
+            (tables::links(scene, name))
+        }
+    }
+}
+
+fn notes(scene: &Scene) -> Markup {
+    html! {
+        p.aside {
+            (scene.say(
+                "Territorial results add up only the counts that stations show. Hidden ballots are left out, because \
+                 subtracting one total from another could reveal them."
+            ))
+            " " (scene.say("Visitors count towards the turnout of the territory where they voted."))
+            " " (overview::describe_turnout_base(scene))
+        }
+    }
+}
+
+fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String {
+    result.turnout.hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
+}
+
+fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
+    let lang = scene.lang;
+    let counted: Vec<&TerritoryCounts> = result.constituencies.iter().filter(|shown| has_votes(shown)).collect();
+    html! {
+        p {
+            (say!(
+                scene,
+                "Turnout: {share} ({voters} of {roll})",
+                share = format_turnout(scene, result),
+                voters = lang.number(result.turnout.voters),
+                roll = lang.number(result.turnout.roll)
+            ))
+            br;
+            (overview::counted(scene, result.protocols))
+        }
+        @if counted.is_empty() {
+            p.note { (scene.say("No count has been published yet.")) }
+            (embargo::for_election(scene))
+        }
+        @for shown in counted { (ranking(scene, shown)) }
+        @if result.hidden_ballots > 0 {
+            p {
+                (say!(
+                    scene,
+                    "Hidden ballots, which are counted only in the national total: {ballots}",
+                    ballots = lang.number(result.hidden_ballots)
+                ))
+            }
+        }
+    }
+}
+
+fn has_votes(shown: &TerritoryCounts) -> bool {
+    shown.counts.iter().any(|count| *count > 0)
+}
+
+fn ranking(scene: &Scene, shown: &TerritoryCounts) -> Markup {
+    let Some(constituency) = scene.definition.constituency(shown.constituency) else { return html! {} };
+    let ranking = RankingTable {
+        caption: scene.say("Votes counted by hand, without hidden ballots"),
+        constituency,
+        counts: &shown.counts,
+        shares: ShareColumn::new(shown.base, &shown.shares),
+        race: None,
+    };
+    html! {
+        @if !scene.is_single_office() {
+            h2 { a href=(scene.constituency_link(constituency.number)) { (scene.lang.constituency(constituency)) } }
+        }
+        (ranking.render(scene))
+    }
+}
+
+/// Names the candidates with the most shown votes, and that number. Struck candidates are left out.
+fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
+    let [shown] = &result.constituencies[..] else { return None };
+    let struck = race::struck(scene.view(), shown.constituency);
+    let candidates = scene.definition.constituency(shown.constituency)?.candidates.iter();
+    let running: Vec<(&Candidate, &u64)> =
+        candidates.zip(&shown.counts).filter(|(candidate, _)| !struck.contains(&candidate.position)).collect();
+    let most = running.iter().map(|(_, votes)| **votes).max().filter(|most| *most > 0)?;
+    let leaders = running.iter().filter(|(_, votes)| **votes == most);
+    let names: Vec<_> = leaders.map(|(candidate, _)| scene.lang.candidate(candidate)).collect();
+    Some(format!("{} ({})", names.join(", "), scene.lang.number(most)))
+}
+
+fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a Territory>) -> Markup {
+    let supplement = &scene.supplement;
+    let rows = territories.filter_map(|territory| Some((territory, supplement.territory(territory.number)?)));
+    let has_leaders = scene.definition.constituencies().len() == 1 && scene.view().results.hand_protocols.n > 0;
+    let turnout = scene.t(words::SHARE_OF_ROLL);
+    let voters = scene.say("Voters who took part");
+    let protocols = scene.say("Protocols of the hand count");
+    let leaders = scene.say("Most votes here");
+    html! {
+        table.stack {
+            caption.unseen { (caption) }
+            thead {
+                tr {
+                    th scope="col" { (scene.say("Territory")) }
+                    @for heading in [voters, turnout, protocols] { th.n scope="col" { (scene.hyphenate(heading)) } }
+                    @if has_leaders { th scope="col" { (leaders) } }
+                }
+            }
+            tbody {
+                @for (territory, result) in rows {
+                    tr {
+                        th scope="row" { (link(scene, territory)) }
+                        td.n data-of=(voters) { (scene.lang.number(result.turnout.voters)) }
+                        td.n data-of=(turnout) { (format_turnout(scene, result)) }
+                        td.n data-of=(protocols) { (scene.lang.coverage(result.protocols)) }
+                        @if has_leaders {
+                            td data-of=(leaders) { (describe_leaders(scene, result).unwrap_or_else(|| "–".to_owned())) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

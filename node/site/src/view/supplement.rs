@@ -1,0 +1,226 @@
+//! The figures that accompany a view: certain results, territories, holders, releases and details of units.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::remote::TotalRelease;
+use tamga_ledger::state::{Legal, State};
+use tamga_ledger::summary::check_territorial_table;
+use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certain_results_under, territory_results};
+
+use super::unit_details::describe_units;
+use super::{TableView, UnitDetails, View};
+
+/// The most units that a view names for one cause of uncertainty. Right after the Voting seal, every unit is a cause in
+/// every constituency, so the full lists would dwarf the rest of the view.
+const CAUSE_UNITS_MAX: usize = 20;
+
+/// The figures that accompany a [`View`], at the same size. Like the view, they are a pure function of the
+/// entries. Views that older programs saved have an empty supplement.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Supplement {
+    /// Each constituency's certain result, in ascending order. Under rules versions 1 to 3 these are advisory, and the
+    /// list is empty until the first hand protocol or the Voting seal.
+    pub certain: Vec<CertainResult>,
+    /// The shown counts and the turnout of each territory, in ascending order.
+    pub territories: Vec<TerritoryResult>,
+    /// The territorial summary tables in force, each with the number of its territory.
+    pub territorial_tables: Vec<(u32, TableView)>,
+    /// The holders of shares, once they are appointed.
+    pub holders: Option<HoldersView>,
+    /// The releases of each constituency's total of hidden cells. Empty before rules version 4.
+    pub totals: Vec<TotalView>,
+    /// When the last embargo ends, including extensions, in Unix milliseconds. `None` before rules version 4.
+    pub last_embargo_ms: Option<u64>,
+    /// The details of all units, in ascending order. Empty before rules version 4.
+    pub units: Vec<Arc<UnitDetails>>,
+}
+
+/// The holders, who open the totals of hidden cells.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HoldersView {
+    /// The leaf of the record that appointed them.
+    pub leaf: u64,
+    /// How many of them are needed to open a total.
+    pub threshold: u8,
+    /// The holders, in order of number.
+    pub holders: Vec<HolderView>,
+}
+
+/// One holder.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HolderView {
+    /// The holder's number, from 1.
+    pub number: u8,
+    /// The name of its organisation in the genesis record.
+    pub organisation: String,
+    /// Whether it has passed the key test.
+    pub key_tested: bool,
+}
+
+/// The progress of one constituency's total of hidden cells.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TotalView {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// The releases, oldest first, followed by the proposals that still lack approvals.
+    pub releases: Vec<ReleaseView>,
+}
+
+/// How far a release has progressed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ReleaseStage {
+    /// A holder has proposed the set of cells, and too few have approved it.
+    Proposed,
+    /// The set is fixed, and too few holders have submitted their sums.
+    Approved,
+    /// The total is public.
+    Opened,
+}
+
+/// A release or a pending proposal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReleaseView {
+    /// Its stage.
+    pub stage: ReleaseStage,
+    /// The leaf of the record with which it reached that stage.
+    pub leaf: u64,
+    /// The number of units whose cells it covers.
+    pub units: u64,
+    /// The ballots in those cells.
+    pub ballots: u64,
+    /// The numbers of the holders who have approved it.
+    pub approvals: BTreeSet<u8>,
+    /// The numbers of the holders who have submitted their sums.
+    pub sums: BTreeSet<u8>,
+}
+
+impl Supplement {
+    /// Computes the supplement. `tally` must be the tally of the same state. Unchanged units are shared with
+    /// `previous`.
+    pub(super) fn compute(state: &State, tally: &Tally, previous: &Self) -> Self {
+        let legal = &state.legal();
+        if state.election().is_none_or(|election| election.rules_version < 4) {
+            let is_counting = tally.hand_protocols.n > 0 || state.seal(Stage::Voting).is_some();
+            let certain = if is_counting { compute_certain(state, legal) } else { Vec::new() };
+            return Self { certain, ..Self::default() };
+        }
+        let constituencies = state.definition().constituencies();
+        Self {
+            certain: compute_certain(state, legal),
+            territories: territory_results(state, legal),
+            territorial_tables: check_territorial_tables(state, legal),
+            holders: describe_holders(state),
+            totals: constituencies.iter().map(|one| describe_total(state, one.number)).collect(),
+            last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
+            units: describe_units(state, legal, previous),
+        }
+    }
+
+    /// Returns a constituency's certain result, whether it is binding or advisory.
+    #[must_use]
+    pub fn certain_result(&self, constituency: u32) -> Option<&CertainResult> {
+        let place = self.certain.binary_search_by_key(&constituency, |result| result.constituency).ok()?;
+        self.certain.get(place)
+    }
+
+    /// Returns a territory's figures.
+    #[must_use]
+    pub fn territory(&self, number: u32) -> Option<&TerritoryResult> {
+        let place = self.territories.binary_search_by_key(&number, |result| result.territory).ok()?;
+        self.territories.get(place)
+    }
+
+    /// Returns the details of a station's units.
+    #[must_use]
+    pub fn units_of(&self, station: u32) -> &[Arc<UnitDetails>] {
+        let start = self.units.partition_point(|details| details.unit.station < station);
+        let end = self.units.partition_point(|details| details.unit.station <= station);
+        self.units.get(start..end).unwrap_or_default()
+    }
+
+    /// Returns a unit's details.
+    #[must_use]
+    pub fn unit(&self, unit: UnitId) -> Option<&Arc<UnitDetails>> {
+        self.units.get(self.units.binary_search_by_key(&unit, |details| details.unit).ok()?)
+    }
+
+    /// Returns whether the certain results are binding and uncounted ballots can change none of them.
+    pub(crate) fn is_decided(&self) -> bool {
+        !self.certain.is_empty() && self.certain.iter().all(|result| !result.advisory && result.is_decided())
+    }
+
+    /// Like [`View::is_counted`], but also false while a binding result may lack ballots or include some wrongly.
+    pub(crate) fn is_counted(&self, view: &View) -> bool {
+        let is_inexact = |result: &CertainResult| match result.outcome {
+            Outcome::Voting => true,
+            Outcome::Annulled | Outcome::NoVote => false,
+            _ => result.bound.total() > 0,
+        };
+        view.is_counted() && self.certain.iter().all(|result| result.advisory || !is_inexact(result))
+    }
+}
+
+fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
+    let mut results = certain_results_under(state, legal);
+    results.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
+    results
+}
+
+fn check_territorial_tables(state: &State, legal: &Legal) -> Vec<(u32, TableView)> {
+    let mut tables = Vec::new();
+    for table in state.territorial_tables() {
+        let body = &table.body;
+        let check = check_territorial_table(state, body, legal);
+        let view = TableView::from_check(table.leaf, table.id.to_string(), Some(body.constituency), &body.table, check);
+        tables.push((body.territory, view));
+    }
+    tables
+}
+
+fn describe_holders(state: &State) -> Option<HoldersView> {
+    let recorded = state.holders()?;
+    let untested = state.untested_holders();
+    let holders = recorded.holders.iter().zip(1..=u8::MAX).map(|(holder, number)| HolderView {
+        number,
+        organisation: holder.organisation.clone(),
+        key_tested: !untested.contains(&number),
+    });
+    Some(HoldersView { leaf: recorded.leaf, threshold: recorded.threshold, holders: holders.collect() })
+}
+
+fn describe_total(state: &State, constituency: u32) -> TotalView {
+    let holders = state.holders().map_or(0, |recorded| recorded.holders.len());
+    let releases = state.total_releases(constituency).iter().map(|release| describe_release(release, holders));
+    let proposals = state.proposals(constituency).iter().map(|proposal| ReleaseView {
+        stage: ReleaseStage::Proposed,
+        leaf: proposal.leaf,
+        units: proposal.set.cells.len() as u64,
+        ballots: proposal.set.ballots(),
+        approvals: proposal.approvals.clone(),
+        sums: BTreeSet::new(),
+    });
+    TotalView { constituency, releases: releases.chain(proposals).collect() }
+}
+
+fn describe_release(release: &TotalRelease, holders: usize) -> ReleaseView {
+    ReleaseView {
+        stage: if release.opened.is_some() { ReleaseStage::Opened } else { ReleaseStage::Approved },
+        leaf: release.opened.as_ref().map_or(release.leaf, |total| total.leaf),
+        units: release.set.cells.len() as u64,
+        ballots: release.set.ballots(),
+        approvals: release.approvals.clone(),
+        sums: (1..=u8::MAX).take(holders).filter(|holder| release.has_sum_of(*holder)).collect(),
+    }
+}

@@ -1,0 +1,162 @@
+//! A unit's details under rules version 4: its scanner, embargo, announced protocols and hidden cells.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use tamga_ledger::definition::EmbargoRule;
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::remote::CellStatus;
+use tamga_ledger::state::{BlockReason, Legal, State};
+use tamga_ledger::summary::paper_code;
+
+use super::Supplement;
+
+/// A unit's state under rules version 4.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UnitDetails {
+    /// The unit's id.
+    pub unit: UnitId,
+    /// Whether it has a working ballot scanner.
+    pub scanner: Scanner,
+    /// Whether it is a mobile box that was declared unused.
+    pub unused: bool,
+    /// When its counts may be published, in Unix milliseconds.
+    pub embargo_ms: u64,
+    /// Whether that time is still to come.
+    pub embargoed: bool,
+    /// The protocols that its members have announced, oldest first. They may have been published since.
+    pub notices: Vec<NoticeView>,
+    /// Why its hand protocol is blocked, if it is.
+    pub blocked: Option<BlockReason>,
+    /// The non-empty hidden cells of its hand protocol, if it has that protocol.
+    pub hidden: Option<HiddenCells>,
+}
+
+/// Whether a unit has a ballot scanner.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Scanner {
+    /// It has one, and no failure was reported.
+    Present,
+    /// It was set up without one.
+    Absent,
+    /// Its members reported that the scanner failed.
+    Failed,
+}
+
+/// The announcement of a protocol that was signed during the embargo.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NoticeView {
+    /// The leaf of the notice.
+    pub leaf: u64,
+    /// The short code printed on the protocol's paper copy.
+    pub code: String,
+}
+
+/// A summary of the non-empty hidden cells of one hand protocol.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HiddenCells {
+    /// The leaf of the protocol.
+    pub protocol_leaf: u64,
+    /// The leaf of the unit's newest proof or of the newest complaint about one, whichever is later.
+    pub latest_leaf: Option<u64>,
+    /// The ballots in all these cells.
+    pub ballots: u64,
+    /// The ballots in cells that have no proof.
+    pub unproven: u64,
+    /// The ballots in cells whose newest proof gave a holder a bad share.
+    pub complained: u64,
+}
+
+/// Computes the details of all units, reusing those of `previous` that have not changed.
+pub(super) fn describe_units(state: &State, legal: &Legal, previous: &Supplement) -> Vec<Arc<UnitDetails>> {
+    let mut builder = DetailsBuilder::new(state, legal);
+    let describe = |unit: UnitId| {
+        let before = previous.unit(unit);
+        let details = builder.build(unit, before.map(|before| &**before));
+        before.filter(|before| ***before == details).map_or_else(|| Arc::new(details), Arc::clone)
+    };
+    state.definition().units().map(describe).collect()
+}
+
+/// Holds the work that would otherwise be repeated for each unit.
+struct DetailsBuilder<'a> {
+    state: &'a State,
+    last_embargo_ms: u64,
+    extended_stations: BTreeSet<u32>,
+    notices: BTreeMap<UnitId, Vec<NoticeView>>,
+}
+
+impl<'a> DetailsBuilder<'a> {
+    fn new(state: &'a State, legal: &Legal) -> Self {
+        let mut notices: BTreeMap<UnitId, Vec<NoticeView>> = BTreeMap::new();
+        for (unit, protocol, leaf) in state.protocol_notices() {
+            notices.entry(unit).or_default().push(NoticeView { leaf, code: paper_code(&protocol) });
+        }
+        Self {
+            state,
+            last_embargo_ms: state.embargo_end_ms(Scope::Election, state.time_ms()),
+            extended_stations: legal.extended_until_ms.keys().map(|unit| unit.station).collect(),
+            notices,
+        }
+    }
+
+    /// Computes a unit's details. `previous` is its details in the preceding view.
+    fn build(&mut self, unit: UnitId, previous: Option<&UnitDetails>) -> UnitDetails {
+        let state = self.state;
+        let scanner = match (state.has_scanner(unit), state.scanner_failed(unit)) {
+            (false, _) => Scanner::Absent,
+            (true, true) => Scanner::Failed,
+            (true, false) => Scanner::Present,
+        };
+        let embargo_ms = self.embargo_ms(unit.station);
+        UnitDetails {
+            unit,
+            scanner,
+            unused: state.is_unused(unit),
+            embargo_ms,
+            embargoed: state.time_ms() < embargo_ms,
+            notices: self.notices.remove(&unit).unwrap_or_default(),
+            blocked: state.block_reason(unit),
+            hidden: summarise_hidden_cells(state, unit, previous.and_then(|previous| previous.hidden)),
+        }
+    }
+
+    /// Equals [`State::embargo_end_ms`], which reads every act and station and is too slow to call for each unit.
+    fn embargo_ms(&self, station: u32) -> u64 {
+        let definition = self.state.definition();
+        if definition.choices().embargo != EmbargoRule::OwnStation {
+            self.last_embargo_ms
+        } else if self.extended_stations.contains(&station) {
+            self.state.embargo_end_ms(Scope::Station(station), self.state.time_ms())
+        } else {
+            definition.station(station).map_or(self.last_embargo_ms, |station| station.closes_ms)
+        }
+    }
+}
+
+/// Reuses `previous` unless the unit has a newer protocol, proof or complaint.
+fn summarise_hidden_cells(state: &State, unit: UnitId, previous: Option<HiddenCells>) -> Option<HiddenCells> {
+    let protocol = state.unit(unit)?.protocol(Basis::Hand)?;
+    let latest_leaf = state.cell_proofs(unit).map(|proof| proof.complaint.unwrap_or(proof.leaf)).max();
+    if previous.is_some_and(|cells| cells.protocol_leaf == protocol.leaf && cells.latest_leaf == latest_leaf) {
+        return previous;
+    }
+    let mut summary = HiddenCells { protocol_leaf: protocol.leaf, latest_leaf, ..HiddenCells::default() };
+    for cell in protocol.cells.keys().filter_map(|constituency| state.hidden_cell_in_force(unit, *constituency)) {
+        let ballots = u64::from(cell.ballots);
+        summary.ballots += ballots;
+        match cell.status {
+            CellStatus::Proven => {}
+            CellStatus::Unproven => summary.unproven += ballots,
+            CellStatus::Complained => summary.complained += ballots,
+        }
+    }
+    Some(summary)
+}

@@ -1,0 +1,28 @@
+//! Results by territory, and the holders and releases of the totals of hidden cells.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::Response;
+use http::{HeaderMap, Uri};
+use tamga_site::json;
+
+use super::catalogue::{lazy_figures, listed, small};
+use super::problem::Problem;
+use super::{SiteState, parameters};
+
+/// `GET /api/v1/territories?territory=`.
+pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+    let given = parameters(&uri, &["territory"])?;
+    let within = given.get("territory").map(|text| small("territory", text)).transpose()?;
+    let published = site.published()?;
+    let definition = Arc::clone(site.record_index.now().definition());
+    let answer = json::territories(&published, &site.pages.supplement(&published), &definition, within);
+    Ok(listed(&headers, &published, "territories", definition.territories().len() as u64, answer))
+}
+
+/// `GET /api/v1/totals`.
+pub(super) async fn totals(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
+    let published = site.published()?;
+    Ok(lazy_figures(&headers, &published, "totals", || json::totals(&published, &site.pages.supplement(&published))))
+}
