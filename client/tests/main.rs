@@ -9,6 +9,7 @@ mod common;
 mod anomalies;
 mod audit;
 mod ceremony;
+mod certain;
 mod cli;
 mod copies;
 mod counting;

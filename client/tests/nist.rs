@@ -39,6 +39,16 @@ fn schema() -> Option<PathBuf> {
     Some(file)
 }
 
+/// Checks a report against the schema, if that is available.
+pub(crate) fn assert_valid(report: &Value) {
+    let Some(file) = schema() else { return };
+    let mut schemas = boon::Schemas::new();
+    let mut compiler = boon::Compiler::new();
+    compiler.add_resource("nist.json", serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap()).unwrap();
+    let schema = compiler.compile("nist.json", &mut schemas).unwrap();
+    assert_eq!(schemas.validate(report, schema).map_err(|error| error.to_string()), Ok(()));
+}
+
 #[test]
 fn the_nist_export_is_valid_by_the_schema_of_the_standard() {
     let Some(file) = schema() else { return };

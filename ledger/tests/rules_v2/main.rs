@@ -22,6 +22,7 @@
 
 use tamga_test_election as kit;
 
+mod advisory;
 mod authors;
 mod backdated;
 mod corrections;

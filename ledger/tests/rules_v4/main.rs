@@ -8,6 +8,7 @@ mod admissions;
 mod capacity;
 mod carry_over;
 mod cell_proofs;
+mod certain;
 mod clock;
 mod court;
 mod definitions;

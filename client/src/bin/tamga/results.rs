@@ -19,7 +19,9 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::evidence::Language;
-use tamga_client::report::{Stamp, SurvivingCopy, all_result_tables, surviving_copies};
+use tamga_client::report::{
+    Stamp, SurvivingCopy, all_result_tables, is_single_office, surviving_copies, withheld_word_v4,
+};
 use tamga_client::verify::{CertainView, Opened, ResultsView, cited, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
@@ -157,7 +159,7 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
     }
     if let Some(number) = arguments.territory {
         let details = territories::details(&certain.territories, number, definition, language);
-        return format!("{text}\n{details}{}", places(results, language));
+        return format!("{text}\n{details}{}", places(results, certain, language));
     }
     let on_roll = language.say("voters on the roll");
     let _ = writeln!(text, "\n{} ({on_roll}: {})", language.say("Turnout"), results.roll);
@@ -203,11 +205,11 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
         }
     }
     if arguments.constituency.is_some() {
-        text += &places(results, language);
+        text += &places(results, certain, language);
     } else {
         text += &territories::overview(&certain.territories, 0, definition, language);
     }
-    text += &differences(results, arguments.differences, language);
+    text += &differences(results, definition, arguments.differences, language);
     text
 }
 
@@ -253,7 +255,8 @@ fn list<T: ToString>(items: impl Iterator<Item = T>) -> String {
 }
 
 /// Formats each unit's counts for its own constituency.
-fn places(results: &ResultsView, language: Language) -> String {
+fn places(results: &ResultsView, certain: &CertainView, language: Language) -> String {
+    let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
     let own = language.say("Units (own papers)");
     let mut text = format!("{own}\n");
     let (by_hand, by_machine) = (language.say("hand"), language.say("machine"));
@@ -262,9 +265,9 @@ fn places(results: &ResultsView, language: Language) -> String {
             |counts: &Option<Vec<u64>>| counts.as_ref().map_or_else(|| "-".to_owned(), |counts| list(counts.iter()));
         let annulled =
             if unit.annulled_by.is_empty() { String::new() } else { format!("  {}", language.say("ANNULLED")) };
-        let why = unit.withheld.map_or_else(String::new, |why| {
-            format!("  {}: {}", language.say("withheld"), withheld_word(why, language))
-        });
+        let why = unit
+            .withheld
+            .map_or_else(String::new, |why| format!("  {}: {}", language.say("withheld"), explain(why, language)));
         let (hand, machine) = (shown(&unit.hand), shown(&unit.machine));
         let _ =
             writeln!(text, "  {:<8} {by_hand} {hand}  {by_machine} {machine}{why}{annulled}", unit.unit.to_string());
@@ -273,15 +276,21 @@ fn places(results: &ResultsView, language: Language) -> String {
     text
 }
 
-fn differences(results: &ResultsView, most: usize, language: Language) -> String {
-    let (differ, n, all) = (results.differences.len(), results.compared.n, results.compared.of);
-    let mut text = say!(
-        language,
-        "Machine against hand: {differ} of {n} units that could be compared differ ({all} have an own constituency)\n",
-        differ,
-        n,
-        all
-    );
+fn differences(results: &ResultsView, definition: &Definition, most: usize, language: Language) -> String {
+    let differ = results.differences.len();
+    let Coverage { n, of: all } = results.compared;
+    let mut text = if is_single_office(definition) {
+        say!(language, "Machine and hand counts differ in {differ} of the {n} units that could be compared", differ, n)
+            + "\n"
+    } else {
+        say!(
+            language,
+            "Machine against hand: {differ} of {n} units that could be compared differ ({all} have an own constituency)\n",
+            differ,
+            n,
+            all
+        )
+    };
     for one in results.differences.iter().take(most) {
         let swap = match one.swap {
             true => language.say(", moved between positions"),

@@ -3,7 +3,7 @@
 
 mod certain;
 
-use super::words::{about_word, effect_word, issuer_word, outcome, withheld_word};
+use super::words::{about_word, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
 use tamga_ledger::definition::Definition;
@@ -144,6 +144,10 @@ impl Make<'_> {
         tables
     }
 
+    fn is_official(&self) -> bool {
+        self.certain.is_some_and(CertainView::is_official)
+    }
+
     /// Returns a constituency's certain result if it is the official one.
     fn official(&self, number: u32) -> Option<&CertainResult> {
         self.certain?.official(number)
@@ -189,7 +193,7 @@ impl Make<'_> {
 
     fn candidates(&self) -> Sheet {
         let language = self.language;
-        let is_official = self.results.tally.constituencies.iter().any(|row| self.official(row.constituency).is_some());
+        let is_official = self.is_official();
         let share =
             if is_official { language.say_as("votes", "Share") } else { language.say("Share of the valid votes") };
         let mut columns = vec![
@@ -315,6 +319,7 @@ impl Make<'_> {
             Column::new("withheld", language.say("Why no counts are shown")),
             Column::new("annulled", language.say("Annulled")),
         ];
+        let explain = if self.is_official() { withheld_word_v4 } else { withheld_word };
         let mut rows = Vec::new();
         for unit in &self.results.units {
             let known = self.definition.constituency(unit.constituency);
@@ -330,7 +335,7 @@ impl Make<'_> {
                     place.map(|place| place + 1).into(),
                     machine.into(),
                     hand.into(),
-                    code(unit.withheld, |why| withheld_word(why, language)),
+                    code(unit.withheld, |why| explain(why, language)),
                     (!unit.annulled_by.is_empty()).into(),
                 ]
             };

@@ -45,4 +45,4 @@ pub use tamga_tables::write::no_formula;
 pub use unit::{
     Change, Figure, PhaseLine, TableReport, UnitReport, Version, Word, changes, table_reports, unit_report,
 };
-pub use words::{about_word, effect_word, issuer_word, withheld_word};
+pub use words::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};

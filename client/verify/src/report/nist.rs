@@ -93,7 +93,7 @@ pub fn nist_report_with(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
-    let certain = Some(certain).filter(|certain| certain.constituencies.iter().all(|result| !result.advisory));
+    let certain = Some(certain).filter(|certain| certain.is_official());
     build_report(results, certain, definition, election, stamp, made_ms)
 }
 

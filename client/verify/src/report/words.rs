@@ -66,6 +66,15 @@ pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static st
     }
 }
 
+/// Like [`withheld_word`], for a ledger of rules version 4, where exceeding a capacity also blocks a protocol.
+#[must_use]
+pub const fn withheld_word_v4(why: UnitWithheld, language: Language) -> &'static str {
+    match why {
+        UnitWithheld::RelationBroken => language.say("The hand protocol is blocked"),
+        _ => withheld_word(why, language),
+    }
+}
+
 /// Returns a constituency's outcome as (machine-readable name, translated description).
 pub(super) const fn outcome(row: &ConstituencyResult, language: Language) -> (&'static str, &'static str) {
     if row.standing.second_round.is_some() {

@@ -22,13 +22,19 @@ impl CertainView {
         Self { constituencies: certain_results_under(state, &legal), territories: territory_results(state, &legal) }
     }
 
+    /// Returns whether the certain results are the official ones, as they are since rules version 4.
+    #[must_use]
+    pub fn is_official(&self) -> bool {
+        self.constituencies.iter().any(|result| !result.advisory)
+    }
+
     /// Looks up a constituency's certain result, whether or not it is advisory.
     #[must_use]
     pub fn constituency(&self, number: u32) -> Option<&CertainResult> {
         self.constituencies.iter().find(|result| result.constituency == number)
     }
 
-    /// Looks up a constituency's certain result if it is the official one, as it is since rules version 4.
+    /// Looks up a constituency's certain result if it is the official one.
     #[must_use]
     pub fn official(&self, number: u32) -> Option<&CertainResult> {
         self.constituency(number).filter(|result| !result.advisory)

@@ -42,13 +42,14 @@ impl Section<'_> {
     pub(super) fn text(&self) -> String {
         let Self { definition, known, row, view, certain, language } = *self;
         let mut lines = vec![heading(known, definition, language)];
-        let lacking = missing(&view.missing_by_hand, "; ", language);
-        lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), basis(&row.hand, language)));
-        let machine = match certain.advisory {
-            true => basis(&row.machine, language),
-            // Version 4 opens no machine total of hidden cells, so there is nothing to wait for.
-            false => format!("{} {}", language.say("units"), coverage(row.machine.coverage)),
+        let reported = |result: &BasisResult| match certain.advisory {
+            true => basis(result, language),
+            // Version 4 opens no machine total, and its bound says whether the hand total is outstanding.
+            false => format!("{} {}", language.say("units"), coverage(result.coverage)),
         };
+        let lacking = missing(&view.missing_by_hand, "; ", language);
+        lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), reported(&row.hand)));
+        let machine = reported(&row.machine);
         let lacking = missing(&view.missing_by_machine, "; ", language);
         let preliminary = language.say("preliminary");
         lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));

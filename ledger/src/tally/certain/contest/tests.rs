@@ -164,9 +164,11 @@ fn check_random_contest(random: &mut ChaCha20Rng) -> Outcome {
     };
     let annulled = below(3) * below(6);
     let limit = CancellationLimit { numerator: 1, denominator: 2 + below(2) as u32, includes_struck: below(2) == 0 };
+    // Only exact counts can be tied, so a quarter of the contests get no bound at all.
+    let bound_end = if below(4) == 0 { 1 } else { 3 };
     let rules = BoundedContest {
-        missing: below(3),
-        excess: below(3),
+        missing: below(bound_end),
+        excess: below(bound_end),
         annulled: Interval { min: annulled, max: annulled + below(2) * below(3) },
         struck: &struck,
         without_seat: &without_seat,
