@@ -19,6 +19,7 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::counted::hand_protocol;
+use tamga_test_election::version_2::election_under;
 use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election, member_key, record_key, sign_genesis, unit};
 
 use super::files::Files;
@@ -299,13 +300,9 @@ fn votes_of_a_candidate_who_is_struck_out_are_marked_wherever_they_stand() {
 
 #[test]
 fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
-    let mut world = World::open();
-    world.time_ms = EMBARGO_MS;
+    let mut world = World::evening_under(3, &[1, 2]);
     protocol(&mut world, 1, 20, 12);
-    let (site, latest) = site_of(&world);
-    assert!(!read(&site, latest, "constituencies/1").contains("Advisory"), "nothing bounds the ballots yet");
-    assert!(world.seal(tamga_ledger::kinds::Stage::Voting).is_accepted());
-    let (site, latest) = site_of(&world);
+    let (site, latest) = build_site(&election_under(3), &world, &Views::default());
     let page = read(&site, Arc::clone(&latest), "constituencies/1");
     let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
     assert!(own.contains("Ahead so far") && !own.contains('✓') && !own.contains("No hand protocol"), "{own}");

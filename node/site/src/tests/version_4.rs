@@ -175,7 +175,7 @@ fn a_station_says_that_it_has_no_scanner_and_why_its_protocol_is_blocked() {
     assert!(election.world.file_protocol(1, &protocol_4(1, &[30, 0, 0, 0, 0], &NO_BALLOTS)).is_accepted());
     let blocked = "it has more ballots (30) than the voters admitted here allow (23)";
     election.assert_page("stations/1", &[blocked], &["control relation does not hold"]);
-    election.assert_page("constituencies/1", &["The hand protocol is blocked"], &["✓"]);
+    election.assert_page("constituencies/1", &["The hand protocol is blocked", "Not decided"], &[]);
     assert_json_is_documented(&election);
 
     // The act unblocks the same protocol, so its cached view must not be reused.
@@ -266,9 +266,9 @@ fn results_appear_as_stations_close_and_an_announced_code_says_when() {
     let mut election = Election::open(plan);
     election.assert_page("", &["Each polling station's results appear after it closes."], &[]);
     (1..=2).for_each(|station| election.world.admit(station, station, 0..20));
+    (1..=2).for_each(|station| election.world.close_4(station, [20, 0]));
     let extended_ms = CLOSES_MS + 3_600_000;
     assert!(election.world.act(2, "1", ActEffect::Extend { until_ms: extended_ms }).is_accepted());
-    (1..=2).for_each(|station| election.world.close_4(station, [20, 0]));
     count(&mut election, 1, [16, 2, 1, 0, 1]);
     election.assert_page("", &["80.00 %", "Nobody can be named before the voting is sealed"], &["Winner"]);
     election.assert_page("stations/1", &["Most votes here"], &["embargo"]);
@@ -301,8 +301,10 @@ fn results_appear_as_stations_close_and_an_announced_code_says_when() {
 #[test]
 fn a_flag_above_63_is_listed() {
     let mut election = Election::open(Plan4::new());
-    election.world.time_ms -= 1_000;
-    assert!(election.world.act(1, "1", ActEffect::Recount).is_accepted());
+    for (number, time_ms) in [("1", CLOSES_MS + 10_800_000), ("2", CLOSES_MS)] {
+        election.world.time_ms = time_ms;
+        assert!(election.world.act(1, number, ActEffect::Recount).is_accepted());
+    }
     election.assert_page("irregularities", &["irregularities?what=64"], &[]);
     assert_eq!(election.page("irregularities?what=64").matches("dated before the previous one").count(), 2);
 }
