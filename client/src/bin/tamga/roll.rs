@@ -18,13 +18,14 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{Scribe, time_in_words};
 use tamga_client::device::Question;
-use tamga_client::election::{ElectionFile, Folder, shipped_election};
+use tamga_client::election::{ElectionFile, ElectionPlan, Folder, shipped_election};
 use tamga_client::evidence::Language;
 use tamga_client::registry::{
     ImportedRoll, PersonalNumber, RegistryAdapter as _, RollFault, RollFile, RollFileError, RollRead,
 };
 use tamga_client::streams::{FileReader, StagedFile};
 use tamga_client::verify::{Opened, Weight, prove};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_ledger::record::{Scope, UnitId};
@@ -49,21 +50,22 @@ pub(crate) fn run(arguments: &Roll, disk: &Arc<dyn Disk>, output: &Output) -> Do
     }
 }
 
-fn definition_of(disk: &dyn Disk, definition: &Path) -> Result<ElectionFile, Failure> {
+fn definition_of(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, Failure> {
     let read = match definition.to_str().and_then(shipped_election) {
-        Some(shipped) => ElectionFile::shipped(shipped.code),
+        Some(shipped) => ElectionPlan::shipped(shipped.code),
         None => {
             let main = if definition.is_dir() { definition.join(MAIN_FILE) } else { definition.to_owned() };
             let (folder, name) = Folder::of(disk, &main);
-            ElectionFile::read(&folder, &name)
+            ElectionPlan::read(&folder, &name)
         }
     };
     read.map_err(|problems| said!("the definition cannot be used\n{problems}", problems))
 }
 
-/// Returns the stations that have their own voter roll.
-fn stations_of(election: &ElectionFile) -> BTreeSet<u32> {
-    election.definition.stations.iter().filter(|one| one.constituency != 0).map(|one| one.number).collect()
+/// Returns the stations that may have their own voter roll: those whose voters' ballot is known. Where everybody gets
+/// the same ballot, this includes stations abroad, which can therefore keep a consular roll.
+fn stations_with_ballot(definition: &Definition) -> BTreeSet<u32> {
+    definition.stations().keys().copied().filter(|station| definition.shown_constituency(*station) != 0).collect()
 }
 
 /// A summary of an imported roll.
@@ -208,10 +210,10 @@ fn make_keys(arguments: &RollImport, election: Option<&ElectionFile>, disk: &dyn
 fn import(arguments: &RollImport, disk: &dyn Disk, output: &Output) -> Done {
     let election = arguments.definition.as_deref().map(|definition| definition_of(disk, definition)).transpose()?;
     if arguments.new_keys {
-        make_keys(arguments, election.as_ref(), disk)?;
+        make_keys(arguments, election.as_ref().map(ElectionPlan::file), disk)?;
     }
     let keys = tag_keys(disk, &arguments.keys, output)?;
-    let known = election.as_ref().map(stations_of);
+    let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
     let earlier = match &arguments.earlier {
         Some(path) => Some(read_roll_for(path, &arguments.keys.pinned.genesis, disk)?),
         None => None,
@@ -291,11 +293,12 @@ fn submit(arguments: &RollSubmit, disk: &Arc<dyn Disk>, output: &Output) -> Done
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
     let roll = read_roll_of(&arguments.roll, &opened, disk)?;
     let known = known_definition(&opened)?;
-    let own: BTreeSet<u32> =
-        known.stations().values().filter(|one| one.constituency != 0).map(|one| one.number).collect();
-    if let Some(other) = roll.stations().keys().find(|station| !own.contains(station)) {
+    let allowed = stations_with_ballot(&known);
+    if let Some(other) = roll.stations().keys().find(|station| !allowed.contains(station)) {
         return Err(said!("station {other} of this roll has no roll in the election's definition", other));
     }
+    let ordinary = known.stations().values().filter(|one| one.constituency != 0).map(|one| one.number);
+    let own: BTreeSet<u32> = ordinary.chain(roll.stations().keys().copied()).collect();
     let empty: Vec<u32> = own.iter().copied().filter(|station| !roll.stations().contains_key(station)).collect();
     if !empty.is_empty() {
         without_voters(&empty, arguments.yes, output.language())?;

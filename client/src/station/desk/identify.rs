@@ -124,7 +124,7 @@ impl Desk {
     ) -> Result<Answer, DeskError> {
         let Attested { voter: entry, attestation } = attested;
         let home = self.definition.station(entry.home_station);
-        let constituency = home.map_or(0, |home| home.constituency);
+        let constituency = self.definition.shown_constituency(entry.home_station);
         let remote = entry.home_station != self.unit.station;
         let is_served = match self.has_rules_4() {
             true => self.definition.admits(self.unit.station, entry.home_station),
@@ -158,7 +158,7 @@ impl Desk {
         if let Some(answer) = day.visits.get(&voter).and_then(answer_of) {
             return Ok((answer, Some(voter)));
         }
-        let constituency = self.station.constituency;
+        let constituency = self.definition.shown_constituency(self.unit.station);
         // If the connection or the power failed after a record was stored but before the journal had its outcome, reuse
         // that record. A second one would count the voter twice.
         let asked = day.visits.get(&voter).filter(|visit| visit.progress() == Progress::Asked);
