@@ -244,6 +244,11 @@ fn merge(arguments: &CeremonyMerge, disk: &Arc<dyn Disk>, output: &Output) -> Do
     let draft = GenesisDraft::from_bytes(&read(disk, &path, RECORD_BYTES_MAX as u64)?).map_err(failed)?;
     let out = arguments.out.clone().or_else(|| folder.as_ref().map(Folder::genesis));
     let out = out.ok_or_else(|| no_out("genesis.cbor"))?;
+    let missing = folder.as_ref().filter(|_| arguments.shares.is_empty()).map(|folder| folder.unsigned(&draft));
+    if let Some(missing) = missing.filter(|missing| !missing.is_empty()) {
+        let names = missing.join(", ");
+        return Err(said!("these organisations have not signed this draft yet: {names}", names));
+    }
     let founded = Founded::of(&draft.election_id());
     merged(draft, &shares, &out, disk)?;
     let (language, out, id) = (output.language(), out.display(), &founded.read_aloud);

@@ -2,6 +2,7 @@
 
 use crate::day::known_definition;
 use crate::failure::{Done, Failure, said};
+use crate::second_signature::has_rules_4;
 use tamga_client::author::{TypedTime, time_in_words};
 use tamga_client::evidence::Language;
 use tamga_client::verify::{Opened, definition};
@@ -38,11 +39,11 @@ pub(crate) fn extended_until(until: TypedTime, scope: Scope, opened: &Opened<'_>
     ))
 }
 
-/// Warns if voting would outlast the embargo on counts. The embargo is fixed in the genesis record, and no act can move
-/// it.
+/// Warns if voting would outlast the embargo on counts. Before rules version 4, the embargo is fixed in the genesis
+/// record, and no act can move it.
 pub(crate) fn warn_of_early_counts(until_ms: u64, opened: &Opened<'_>, language: Language) {
     let embargo_ms = opened.trust.election().embargo_ms;
-    if until_ms > embargo_ms {
+    if until_ms > embargo_ms && !has_rules_4(opened) {
         let (until, embargo) = (time_in_words(until_ms), time_in_words(embargo_ms));
         eprintln!(
             "tamga: {}",

@@ -215,7 +215,8 @@ async fn has_ballot(State(site): State<Arc<Site>>, Path(code): Path<String>, For
 
 async fn admitted(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
     let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let counted = figure(&fields, "own", language).and_then(|own| Ok([own, figure(&fields, "other", language)?]));
+    let typed = |name| figure(&site, &fields, name, language);
+    let counted = typed("own").and_then(|own| Ok([own, typed("other")?]));
     let corrected = |counted| site.desk().correct_admitted(counted).map_err(|error| language.fault(&error.to_string()));
     written(&site, language, counted.and_then(corrected))
 }

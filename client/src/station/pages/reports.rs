@@ -213,7 +213,7 @@ pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) ->
 fn opening(sheet: &ReportForm<'_>) -> Markup {
     let language = sheet.language;
     let desk = sheet.site.desk();
-    // Stations abroad and stations for remote voting have no roll.
+    // Stations abroad and stations for remote voting usually have no roll.
     let listed = desk.listed().or((desk.station().constituency == 0).then_some(0)).map(|listed| listed.to_string());
     sheet.form(
         language.say("Open the unit"),
@@ -499,16 +499,29 @@ fn roles(keys: &[(usize, Key)]) -> Vec<MemberRole> {
     keys.iter().map(role).collect()
 }
 
-/// Parses a typed number, allowing spaces between digit groups.
-pub(super) fn figure(fields: &Fields, name: &str, language: Language) -> Result<u32, String> {
+/// Returns the label that the forms show for a numeric field.
+fn figure_label(site: &Site, name: &str, language: Language) -> &'static str {
+    match (Figure::ALL.into_iter().find(|figure| figure.field() == name), name) {
+        (Some(figure), _) => figure.text(site, language),
+        (None, "own") => language.say("Voters of this station admitted"),
+        (None, "other") => visitors_label(site, language),
+        (None, _) => language.say("Voters on the paper list"),
+    }
+}
+
+/// Parses a typed number, allowing spaces between digit groups. The error names the field.
+pub(super) fn figure(site: &Site, fields: &Fields, name: &str, language: Language) -> Result<u32, String> {
     let typed = fields.get(name).map_or("", String::as_str).trim();
     let digits: String = typed.split_whitespace().collect();
-    digits.parse::<u32>().map_err(|_| say!(language, "“{typed}” is not a number. Nothing was signed.", typed))
+    digits.parse::<u32>().map_err(|_| {
+        let problem = say!(language, "“{typed}” is not a number. Nothing was signed.", typed);
+        format!("{}: {problem}", figure_label(site, name, language))
+    })
 }
 
 fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language) -> Result<StationPhase, String> {
     let typed = |name: &str| fields.get(name).map_or("", String::as_str).trim();
-    let figure = |name: &str| figure(fields, name, language);
+    let figure = |name: &str| figure(site, fields, name, language);
     // Split on commas too. Otherwise a trailing comma would make the seal number differ in the evening.
     let listed = |name: &str| {
         let numbers = typed(name).split(|sign: char| sign.is_whitespace() || sign == ',' || sign == ';');
