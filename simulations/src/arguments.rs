@@ -1,19 +1,60 @@
 //! The arguments of `election-day`.
 
-use clap::Parser;
+use clap::{Parser, ValueEnum};
+use serde::Serialize;
 use std::path::PathBuf;
 
-/// A national election day on real nodes: keys, five organisations' nodes, the day, the results, an offline audit.
-///
-/// Exit codes: 0 all nodes agree, the audit passes and every opened total equals what the simulated voters cast; 1 one of
-/// these does not hold; 2 the day could not be run.
+const ABOUT: &str = "Runs a national election on real nodes, from the keys to an offline audit";
+const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes and every total equals what the voters cast; \
+                          1 a check failed; 2 the election could not be run.";
+
+/// The whole command line of `election-day`.
 #[derive(Debug, Clone, Parser)]
-#[command(version, long_about = None, after_help = "Exit codes: 0 everything holds, 1 something does not hold, 2 the day could not be run.")]
+#[command(name = "election-day", version, about = ABOUT, long_about = None, after_help = EXIT_CODES)]
+#[non_exhaustive]
+pub struct Options {
+    /// The election to run.
+    #[arg(long, value_enum, default_value_t = ElectionKind::Parliament)]
+    pub election: ElectionKind,
+    /// The size of the day, and where its output goes.
+    #[command(flatten)]
+    pub day: Arguments,
+    /// The rules version. Version 3 has no proofs and no holders, and only runs the parliamentary election.
+    #[arg(long, value_name = "VERSION", default_value_t = 4, value_parser = clap::value_parser!(u32).range(3..=4))]
+    pub rules: u32,
+    /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
+    #[arg(long)]
+    pub all_stations: bool,
+    /// Run this many anonymous readers during the day. Each fetches a page, table or tile about once a second.
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=10_000))]
+    pub readers: u32,
+}
+
+impl From<Arguments> for Options {
+    fn from(day: Arguments) -> Self {
+        Self { election: ElectionKind::Parliament, day, rules: 4, all_stations: false, readers: 0 }
+    }
+}
+
+/// An election that the program can run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ElectionKind {
+    /// 30 constituencies with three seats each.
+    Parliament,
+    /// One seat, territories, and a second round.
+    President,
+}
+
+/// The size of a day, and where its output goes.
+#[derive(Debug, Clone, Parser)]
 pub struct Arguments {
     /// Fraction of the voters and stations of 30 November 2025, from 0.0005 to 1.
     #[arg(long, value_name = "F", default_value_t = 0.01)]
     pub scale: f64,
-    /// Nodes, one an organisation.
+    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules version 4 adds a fourth organisation whose
+    /// node is switched off.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = nodes_possible)]
     pub nodes: u32,
     /// The same seed gives the same voters and the same votes.
@@ -58,6 +99,16 @@ mod tests {
         assert_eq!((arguments.nodes, arguments.seed, arguments.rate, arguments.serve), (5, 2025, None, false));
         assert_eq!(parse("election-day --nodes 7 --rate 200").unwrap().rate, Some(200.0));
         for wrong in ["--nodes 4", "--rate 0", "--rate fast", "--scale x"] {
+            assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn the_default_is_a_parliamentary_election_under_version_4() {
+        let parse = |line: &str| Options::try_parse_from(line.split(' '));
+        let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
+        assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 4, 3));
+        for wrong in ["--rules 2", "--rules 5", "--election mayor", "--readers 10001"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
         }
     }

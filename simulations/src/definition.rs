@@ -71,12 +71,14 @@ pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
     let remote = of_kind(StationKind::Remote, size.remote);
     let abroad = of_kind(StationKind::Abroad, size.abroad);
     let all = ordinary.chain(remote).chain(abroad).zip(1..);
-    let here = |(station, number): (&Station, u32)| {
-        let abroad = station.station_kind == StationKind::Abroad as u8;
-        let closes_ms = if abroad { schedule.embargo_ms() } else { schedule.closes_ms() };
-        Station { number, opens_ms: schedule.opens_ms, closes_ms, ..station.clone() }
-    };
-    all.map(here).collect()
+    all.map(|(station, number)| Station { number, ..reschedule(station, schedule) }).collect()
+}
+
+/// Returns a copy of the station that is open for the hours of the run.
+pub(crate) fn reschedule(station: &Station, schedule: &Schedule) -> Station {
+    let is_abroad = station.station_kind == StationKind::Abroad as u8;
+    let closes_ms = if is_abroad { schedule.embargo_ms() } else { schedule.closes_ms() };
+    Station { opens_ms: schedule.opens_ms, closes_ms, ..station.clone() }
 }
 
 /// What station `number` of a run is for.
@@ -116,12 +118,17 @@ pub fn plan(size: &Size, schedule: &Schedule) -> DefinitionPlan {
 /// What the genesis record of a run is drafted from: the shipped definition with the hours of the run.
 #[must_use]
 pub fn genesis_plan(schedule: &Schedule, organisations: Vec<Organisation>) -> GenesisPlan {
+    reschedule_genesis(election().genesis_plan(organisations), schedule)
+}
+
+/// Replaces the times in a genesis plan with those of the run.
+pub(crate) fn reschedule_genesis(plan: GenesisPlan, schedule: &Schedule) -> GenesisPlan {
     let hour = |(label, at_ms): (&str, u64)| OfficialHour { label: label.to_owned(), at_ms };
     GenesisPlan {
         // Nodes remember used attestations for so long. In a run the shipped ten minutes would hold half of the country.
         attestation_validity_ms: ATTESTATION_VALIDITY_MS,
         embargo_ms: schedule.embargo_ms(),
         official_hours: schedule.hours().map(hour).collect(),
-        ..election().genesis_plan(organisations)
+        ..plan
     }
 }

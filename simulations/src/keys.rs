@@ -1,7 +1,7 @@
 //! Keys of the simulated authors: devices, scanners, members of precinct commissions, and the registry.
 //!
-//! They all derive from 32 secret bytes of this run, so that twenty thousand keys need no table. A real commission makes
-//! each key where it is used; a rehearsal's keys are worth nothing after it.
+//! They all derive from this run's secret seeds, so that twenty thousand keys need no table. A real commission
+//! generates each key where it is used.
 
 use crate::scale::Size;
 use ed25519_dalek::SigningKey;
@@ -9,7 +9,7 @@ use tamga_client::author::Grant;
 use tamga_client::counting::UnitSeed;
 use tamga_client::registry::{CommissionKey, RegistryKey};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{HolderClass, KeyGrant};
+use tamga_ledger::kinds::{HolderClass, KeyGrant, territory_scope};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::entropy::{Entropy, random_bytes};
 
@@ -21,7 +21,19 @@ pub const MEMBER_QUORUM: u32 = 3;
 const CONTEXT: &str = "tamga 2025 simulated author keys v1";
 
 /// All authors' keys of one run.
-pub struct Keyring([u8; 32]);
+pub struct Keyring {
+    /// The seed of the signing keys, which a second round carries over.
+    signing_seed: [u8; 32],
+    /// The seed of voter tags and blinding factors, which are fresh in each round.
+    round_seed: [u8; 32],
+}
+
+fn derive(seed: &[u8; 32], purpose: &str, station: u32, number: u32) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new_derive_key(CONTEXT);
+    hasher.update(seed).update(purpose.as_bytes()).update(&[0]);
+    hasher.update(&station.to_be_bytes()).update(&number.to_be_bytes());
+    *hasher.finalize().as_bytes()
+}
 
 impl std::fmt::Debug for Keyring {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -33,18 +45,20 @@ impl Keyring {
     /// New keys.
     #[must_use]
     pub fn new(entropy: &dyn Entropy) -> Self {
-        Self(random_bytes(entropy))
+        Self { signing_seed: random_bytes(entropy), round_seed: random_bytes(entropy) }
+    }
+
+    /// Returns the keys of a second round: the same signing keys, with fresh tag keys and unit seeds.
+    pub(crate) fn next_round(&self, entropy: &dyn Entropy) -> Self {
+        Self { signing_seed: self.signing_seed, round_seed: random_bytes(entropy) }
     }
 
     fn secret(&self, purpose: &str, station: u32, number: u32) -> [u8; 32] {
-        let mut hasher = blake3::Hasher::new_derive_key(CONTEXT);
-        hasher.update(&self.0).update(purpose.as_bytes()).update(&[0]);
-        hasher.update(&station.to_be_bytes()).update(&number.to_be_bytes());
-        *hasher.finalize().as_bytes()
+        derive(&self.round_seed, purpose, station, number)
     }
 
     fn key(&self, purpose: &str, station: u32, number: u32) -> SigningKey {
-        SigningKey::from_bytes(&self.secret(purpose, station, number))
+        SigningKey::from_bytes(&derive(&self.signing_seed, purpose, station, number))
     }
 
     /// The registry's key.
@@ -112,6 +126,16 @@ impl Keyring {
     #[must_use]
     pub fn registry_grant(&self, election: &ElectionId) -> KeyGrant {
         Grant::new(HolderClass::Registry, Scope::Election).possess(election, &self.registry())
+    }
+
+    /// Returns the key of a territorial commission.
+    pub(crate) fn territory(&self, number: u32) -> SigningKey {
+        self.key("territory", 0, number)
+    }
+
+    /// Returns the request to register that key.
+    pub(crate) fn territory_grant(&self, election: &ElectionId, number: u32) -> KeyGrant {
+        Grant::new(HolderClass::Territorial, territory_scope(number)).possess(election, &self.territory(number))
     }
 
     /// How many keys a day of this size registers.

@@ -71,6 +71,13 @@ pub enum NodesError {
     },
 }
 
+impl NodesError {
+    /// Returns whether the nodes only ran out of time, so that the same record may be sent again.
+    pub(crate) const fn is_timeout(&self) -> bool {
+        matches!(self, Self::NoVerdict { .. } | Self::Delivery(DeliveryError::Nodes(DeviceError::Deadline { .. })))
+    }
+}
+
 /// One node's way in.
 #[derive(Debug)]
 struct Way {
@@ -126,6 +133,11 @@ impl Nodes {
 
     fn way(&self, via: usize) -> Result<&Way, DeviceError> {
         self.ways.get(via % self.ways.len().max(1)).ok_or(DeviceError::NoNodes)
+    }
+
+    /// Returns a client of its own for a party that is not a station. It starts with the node at index `first`.
+    pub(crate) fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
+        Ok(self.way(first)?.client.for_another_device())
     }
 
     /// Devices of the commission's office.

@@ -26,6 +26,8 @@ const ROLL_US: f64 = 1.0;
 const START_S: f64 = 0.3;
 /// Electing a leader and waiting for the checkpoints that seals speak about, s.
 const ROUNDS_S: f64 = 3.5;
+/// The extra setup under rules version 4, in which holders are named and test their keys.
+pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
 /// How much of the machine is counted on.
 const SHARE: f64 = 0.9;
 /// The longest that voting is laid out for: this, and so much more for the whole country. A machine that is busy for a

@@ -1,9 +1,127 @@
-//! The report for programs. Its fields are fixed; whatever else is worth knowing is for the eyes ([`crate::tables`]).
+//! The JSON report. Fields are only ever added. [`crate::tables`] formats the same figures for people.
 
 use crate::aftermath::AuditReport;
+use crate::arguments::ElectionKind;
 use crate::measure::{Measures, Percentiles};
+use crate::tables::name_of;
 use serde::Serialize;
+use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::VerifiedCheckpoint;
+use tamga_ledger::state::State;
+use tamga_ledger::tally::{CertainResult, Elected, Outcome, certain_results};
+
+/// The report of one round. The first round's report is the top level of the JSON file.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct RoundReport {
+    #[serde(flatten)]
+    pub(crate) day: Report,
+    pub(crate) election: ElectionKind,
+    pub(crate) election_id: String,
+    pub(crate) rules: u32,
+    pub(crate) organisations: usize,
+    pub(crate) territories: usize,
+    pub(crate) stations_without_scanner: usize,
+    /// The number of keys taken over from the first round.
+    pub(crate) carried_keys: usize,
+    /// The peak memory of each running node.
+    pub(crate) node_rss_mib: Vec<u64>,
+    pub(crate) proofs: Option<ProofFigures>,
+    pub(crate) holders: Vec<HolderFigures>,
+    pub(crate) readers: Option<ReaderFigures>,
+    pub(crate) results: Vec<ConstituencyReport>,
+    pub(crate) second_round: Option<Box<Self>>,
+}
+
+/// The cost of proving the hidden cells.
+#[derive(Debug, Clone, Default, Serialize)]
+pub(crate) struct ProofFigures {
+    /// The number of stations that had something to prove.
+    pub(crate) stations: u64,
+    pub(crate) records: u64,
+    pub(crate) prove_seconds_max: f64,
+    pub(crate) prove_seconds_mean: f64,
+    /// The time from the last proof being ready until all hand protocols and proofs were accepted.
+    pub(crate) accept_seconds: f64,
+    /// The size of the proofs' entries in the public ledger.
+    pub(crate) public_bytes: u64,
+    /// The size of the encrypted shares that each node stores.
+    pub(crate) share_bytes: u64,
+}
+
+/// The time that one holder took.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct HolderFigures {
+    pub(crate) organisation: String,
+    /// The time spent auditing the ledger before the release.
+    pub(crate) audit_seconds: f64,
+    /// The time from an up-to-date audit until all totals were open, or `None` if the holder was absent.
+    pub(crate) release_seconds: Option<f64>,
+}
+
+/// The responses that anonymous readers got.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct ReaderFigures {
+    pub(crate) readers: u64,
+    pub(crate) served: u64,
+    /// Requests that a node asked to repeat later.
+    pub(crate) busy: u64,
+    pub(crate) failed: u64,
+    /// The latency of the requests that were served.
+    pub(crate) latency_ms: Percentiles,
+}
+
+/// One constituency's outcome, according to the audit.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct ConstituencyReport {
+    pub(crate) constituency: u32,
+    pub(crate) outcome: Outcome,
+    pub(crate) seats: u32,
+    pub(crate) elected: Vec<CandidateReport>,
+    pub(crate) advancing: Vec<CandidateReport>,
+    /// The bound on the ballots that could not be counted.
+    pub(crate) uncounted_ballots: u64,
+}
+
+/// A candidate who is elected or advances to the second round.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct CandidateReport {
+    pub(crate) position: u32,
+    pub(crate) name: String,
+    pub(crate) votes: u64,
+    /// The figure that the candidate's share is based on.
+    pub(crate) share_base: u64,
+}
+
+impl ConstituencyReport {
+    pub(crate) fn from_state(state: &State) -> Vec<Self> {
+        let constituencies = state.definition().constituencies().iter();
+        constituencies.zip(certain_results(state)).map(|(known, result)| Self::new(known, &result)).collect()
+    }
+
+    fn new(constituency: &Constituency, result: &CertainResult) -> Self {
+        let describe = |&Elected { position, votes }: &Elected| CandidateReport {
+            position,
+            name: name_of(&constituency.candidates, position).to_owned(),
+            votes,
+            share_base: result.base.value,
+        };
+        Self {
+            constituency: constituency.number,
+            outcome: result.outcome,
+            seats: constituency.seats,
+            elected: result.elected.iter().map(describe).collect(),
+            advancing: result.advancing.iter().map(describe).collect(),
+            uncounted_ballots: result.bound.total(),
+        }
+    }
+}
+
+impl RoundReport {
+    /// Iterates over this round and the one that follows it, if any.
+    pub(crate) fn rounds(&self) -> impl Iterator<Item = &Self> {
+        std::iter::successors(Some(self), |round| round.second_round.as_deref())
+    }
+}
 
 /// The whole day in numbers.
 #[derive(Debug, Clone, Serialize)]

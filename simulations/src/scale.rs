@@ -59,6 +59,12 @@ impl Size {
         })
     }
 
+    /// Returns the same numbers of voters, spread over all stations of the real day.
+    #[must_use]
+    pub const fn with_all_stations(self) -> Self {
+        Self { ordinary: ORDINARY_2025 as u32, remote: REMOTE_STATIONS_2025 as u32, abroad: ABROAD_2025 as u32, ..self }
+    }
+
     /// All stations.
     #[must_use]
     pub const fn stations(&self) -> u32 {

@@ -8,10 +8,12 @@ use crate::truth::ledger_hours;
 use crate::world::World;
 use std::fmt::Write as _;
 use tamga_client::evidence::Language;
-use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::kinds::{Basis, Candidate, Constituency};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{ConstituencyResult, Elected, Seats, share, tally};
+use tamga_ledger::tally::{
+    CertainResult, ConstituencyResult, Elected, Outcome, Seats, certain_results, share, tally, territory_results,
+};
 
 /// Turnout at each official hour of the simulated day.
 #[must_use]
@@ -47,7 +49,7 @@ fn format_turnout(arrivals: &[u64; INTERVALS], by_wall_clock: &[u64; INTERVALS],
 }
 
 /// A share in per cent; a dash where there is none to give.
-fn percent(part: u64, whole: u64) -> String {
+pub(crate) fn percent(part: u64, whole: u64) -> String {
     share(part, whole).map_or_else(|_| "-".to_owned(), |share| Language::En.share(share))
 }
 
@@ -61,8 +63,14 @@ pub fn results(state: &State) -> String {
         "  {:<26} {:>9} {:>6} {:>9} {:>7} {:>8}  elected",
         "constituency", "coverage", "remote", "votes", "invalid", "Δmachine"
     );
-    for (row, constituency) in tally.constituencies.iter().zip(state.definition().constituencies()) {
-        let _ = writeln!(out, "{}", result_line(row, constituency));
+    let rows = tally.constituencies.iter().zip(certain_results(state));
+    for ((row, certain), constituency) in rows.zip(state.definition().constituencies()) {
+        let elected = match certain.outcome {
+            Outcome::Undecided if !certain.advisory => format_undecided(&certain, &constituency.candidates),
+            _ => format_seats(&row.seats, &constituency.candidates),
+        };
+        let figures = format_figures(row, constituency, count_moved_votes(state, constituency.number));
+        let _ = writeln!(out, "{figures}  {elected}");
     }
     if !tally.blocked.is_empty() {
         let _ = writeln!(out, "  blocked protocols: {}", tally.blocked.len());
@@ -70,16 +78,50 @@ pub fn results(state: &State) -> String {
     out
 }
 
-fn result_line(row: &ConstituencyResult, constituency: &Constituency) -> String {
+/// Returns how many votes the hand count moved, summed over the units that show both counts.
+fn count_moved_votes(state: &State, constituency: u32) -> u64 {
+    let units =
+        state.units().iter().filter(|(id, _)| state.definition().shown_constituency(id.station) == constituency);
+    let both = units.filter_map(|(_, unit)| Some((&unit.protocol(Basis::Hand)?.counts, unit.own_opening.as_ref()?)));
+    let pairs = both.flat_map(|(hand, machine)| hand.iter().zip(machine));
+    pairs.map(|(hand, machine)| hand.abs_diff(*machine)).sum::<u64>() / 2
+}
+
+/// Formats the result of an election with a single seat: every candidate's votes, and then the votes by region.
+pub(crate) fn presidential_results(state: &State) -> String {
+    let mut out = String::from("Results by hand count (rehearsal; every name is invented)\n");
+    let definition = state.definition();
+    for (constituency, result) in definition.constituencies().iter().zip(certain_results(state)) {
+        let candidates = constituency.candidates.iter().map(|candidate| candidate.name_ru.as_str());
+        for (name, votes) in candidates.chain(["Against all", "Invalid"]).zip(&result.counts) {
+            let _ = writeln!(out, "  {name:<26} {votes:>9} {:>9}", percent(*votes, result.base.value));
+        }
+    }
+    out.push_str("\nBy region, in the same order (without the hidden counts of very small stations)\n");
+    for (territory, result) in definition.territories().iter().zip(territory_results(state, &state.legal())) {
+        if territory.is_region() {
+            let counts = result.constituencies.iter().flat_map(|row| &row.counts);
+            let counts: Vec<String> = counts.map(|votes| format!("{votes:>8}")).collect();
+            let _ = writeln!(out, "  {:<26} {}", clip(&territory.title.en, 26), counts.join(" "));
+        }
+    }
+    out
+}
+
+fn format_figures(row: &ConstituencyResult, constituency: &Constituency, delta: u64) -> String {
     let hand = &row.hand;
     let (invalid, votes) = (hand.counts.last().copied().unwrap_or(0), hand.counts.iter().sum::<u64>());
-    let moved: u64 = hand.counts.iter().zip(&row.machine.counts).map(|(hand, machine)| hand.abs_diff(*machine)).sum();
     let coverage = format!("{} of {}", hand.coverage.n, hand.coverage.of);
     let remote = if hand.remote_opened { "in" } else { "closed" };
     let title = clip(constituency.title.en.trim_start_matches("Constituency "), 26);
-    let elected = format_seats(&row.seats, &constituency.candidates);
-    let delta = moved / 2;
-    format!("  {title:<26} {coverage:>9} {remote:>6} {votes:>9} {invalid:>7} {delta:>8}  {elected}")
+    format!("  {title:<26} {coverage:>9} {remote:>6} {votes:>9} {invalid:>7} {delta:>8}")
+}
+
+/// Names the winners who are certain, and says why the other seats are open.
+fn format_undecided(result: &CertainResult, candidates: &[Candidate]) -> String {
+    let certain = result.elected.iter().map(|one| format!("{} {}", name_of(candidates, one.position), one.votes));
+    let reason = format!("undecided: {} ballots stay hidden", result.bound.total());
+    certain.chain([reason]).collect::<Vec<_>>().join(", ")
 }
 
 fn format_seats(seats: &Seats, candidates: &[Candidate]) -> String {
@@ -91,13 +133,13 @@ fn format_seats(seats: &Seats, candidates: &[Candidate]) -> String {
             let lot = format!("tied, to be decided by lot: {}", tied.join(" / "));
             elected.iter().map(with_votes).chain([lot]).collect::<Vec<_>>().join(", ")
         }
-        Seats::Incomplete => "not complete".to_owned(),
+        Seats::Incomplete => "undecided: some ballots are not counted".to_owned(),
         Seats::Annulled => "annulled".to_owned(),
-        Seats::Uncertain { papers } => format!("{papers} ballots of annulled units may decide"),
+        Seats::Uncertain { papers } => format!("undecided: {papers} uncounted ballots could change it"),
     }
 }
 
-fn name_of(candidates: &[Candidate], position: u32) -> &str {
+pub(crate) fn name_of(candidates: &[Candidate], position: u32) -> &str {
     candidates.iter().find(|one| one.position == position).map_or("?", |one| &one.name_ru)
 }
 
@@ -108,6 +150,12 @@ fn clip(text: &str, most: usize) -> String {
 /// Latencies, sizes, the checkpoint with its cosigners, and the verdicts.
 #[must_use]
 pub fn summary(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
+    let seconds = report.wall_seconds;
+    format!("{}\n{}The whole day took {seconds:.1} s\n", details(report, disk, checkpoint), checks(&[report]))
+}
+
+/// Formats latencies, sizes, and the checkpoint with its cosigners.
+pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
     let mut out = String::from("Latency, ms\n");
     let _ = writeln!(out, "  {:>8}  {:>9}  {:>9}  {:>9}", "", "p50", "p99", "max");
     for (what, times) in [("verdict", report.verdict_ms), ("receipt", report.receipt_ms)] {
@@ -141,21 +189,25 @@ pub fn summary(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint)
         let of = one.organisation.as_ref().map_or("nobody the policy counts", |name| name.as_str());
         let _ = writeln!(out, "  cosigned by {} for {of}", one.cosigner.as_str());
     }
-    let verdict = |good: bool| if good { "yes" } else { "NO" };
-    let audit = &report.audit;
-    let rate = audit.entries as f64 / audit.seconds.max(1e-9);
-    let _ = writeln!(out, "\nAll nodes publish the same: {}", verdict(report.nodes_agree));
-    let _ = writeln!(
-        out,
-        "Audit of a downloaded copy passes: {} ({} entries in {:.1} s, {rate:.0}/s, {} findings)",
-        verdict(audit.ok),
-        audit.entries,
-        audit.seconds,
-        audit.findings.len()
-    );
-    let _ = writeln!(out, "Every total equals what the voters cast: {}", verdict(report.results_match_simulation));
-    let _ = writeln!(out, "The whole day took {:.1} s", report.wall_seconds);
     out
+}
+
+/// Formats the three checks that decide the exit code, over all rounds.
+pub(crate) fn checks(rounds: &[&Report]) -> String {
+    let answer = |holds: fn(&Report) -> bool| if rounds.iter().all(|round| holds(round)) { "yes" } else { "NO" };
+    let describe_audit = |round: &&Report| {
+        let audit = &round.audit;
+        format!("{} entries in {:.1} s, {} findings", audit.entries, audit.seconds, audit.findings.len())
+    };
+    let audits: Vec<String> = rounds.iter().map(describe_audit).collect();
+    format!(
+        "All nodes publish the same: {}\nAudit of a downloaded copy passes: {} ({})\n\
+         Every total equals what the voters cast: {}\n",
+        answer(|round| round.nodes_agree),
+        answer(|round| round.audit.ok),
+        audits.join("; "),
+        answer(|round| round.results_match_simulation)
+    )
 }
 
 fn mib(bytes: u64) -> f64 {

@@ -1,5 +1,7 @@
 //! What the ledger must come to, computed from the simulated voters alone, and the comparison with what it says.
 
+mod version_4;
+
 use crate::measure::Measures;
 use crate::population::{Expected, add};
 use crate::schedule::INTERVALS;
@@ -34,7 +36,7 @@ impl Truth {
     fn elsewhere(&self, constituency: u32) -> Vec<u64> {
         let at = constituency as usize - 1;
         let mut sum = self.expected.remote.get(at).cloned().unwrap_or_default();
-        let own = self.expected.own.iter().skip(at).step_by(crate::scale::CONSTITUENCIES as usize);
+        let own = self.expected.own.iter().skip(at).step_by(self.expected.machine.len());
         for own in own.filter(|own| own.iter().sum::<u64>() < self.cell_papers_min) {
             add(&mut sum, own);
         }
@@ -58,7 +60,7 @@ impl Truth {
         counts
     }
 
-    /// The tally as far as its digest needs it.
+    /// Returns the tally under rules version 3, as far as its digest needs it.
     #[must_use]
     pub fn tally(&self) -> Tally {
         let row = |constituency| ConstituencyResult {
@@ -74,8 +76,13 @@ impl Truth {
     #[must_use]
     pub fn differences(&self, world: &World, measures: &Measures, state: &State) -> Vec<String> {
         let mut found = Vec::new();
-        self.compare_tally(world, state, &mut found);
-        self.compare_openings(world, state, &mut found);
+        if world.has_rules_4() {
+            self.compare_results(world, state, &mut found);
+        } else {
+            self.compare_tally(world, state, &mut found);
+            self.compare_remote_openings(world, state, &mut found);
+        }
+        self.compare_own_openings(world, state, &mut found);
         compare_identifications(world, measures, state, &mut found);
         found
     }
@@ -119,15 +126,18 @@ impl Truth {
         }
     }
 
-    fn compare_openings(&self, world: &World, state: &State, found: &mut Vec<String>) {
+    fn compare_own_openings(&self, world: &World, state: &State, found: &mut Vec<String>) {
         for desk in &world.desks {
             let (station, unit) = (desk.unit.station, state.unit(desk.unit));
             let opened = unit.and_then(|unit| unit.own_opening.as_ref());
-            let due = self.shown(station).filter(|_| desk.home.is_some());
+            let due = self.shown(station).filter(|_| desk.home.is_some() && desk.has_scanner());
             if opened != due {
                 found.push(format!("station {station}: opened {opened:?}, voters cast {due:?}"));
             }
         }
+    }
+
+    fn compare_remote_openings(&self, world: &World, state: &State, found: &mut Vec<String>) {
         for constituency in world.definition.constituencies() {
             let elsewhere = self.elsewhere(constituency.number);
             let due = Some(elsewhere).filter(|elsewhere| self.opens(elsewhere));
@@ -150,7 +160,8 @@ fn compare_identifications(world: &World, measures: &Measures, state: &State, fo
     };
     let (counts, size) = (state.counts(), world.population.size());
     differ("voters on the roll", counts.roll, size.roll);
-    differ("papers in batches", counts.papers, size.voting);
+    let unscanned: u64 = world.desks.iter().filter(|desk| !desk.has_scanner()).map(|desk| desk.admitted()).sum();
+    differ("ballots in batches", counts.papers + unscanned, size.voting);
     differ(
         "second attempts refused",
         counts.second_attempts,

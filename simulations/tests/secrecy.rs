@@ -14,7 +14,7 @@ use tamga_ledger::ids::{Digest, Maybe, Nonce, RollLeaf};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
-use tamga_simulations::attack::{Report, Seen, Truth, attack, score};
+use tamga_simulations::attack::{CapturedHolder, Report, Seen, Truth, attack, attack_with_holders, score};
 use tamga_simulations::population::Voter;
 
 /// A day as bytes, and the truth about it.
@@ -34,8 +34,12 @@ fn number(voter: u64) -> String {
 
 impl Day {
     fn of(seed: u64, scale: f64) -> Self {
+        Self::with_rules(3, seed, scale)
+    }
+
+    fn with_rules(rules: u32, seed: u64, scale: f64) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut dry = Dry::new(seed, scale, folder.path());
+        let mut dry = Dry::with_rules(rules, seed, scale, folder.path());
         dry.set_up();
         dry.vote();
         dry.count();
@@ -144,6 +148,49 @@ fn nothing_is_gained_at_any_checkpoint_nor_from_what_a_node_stores() {
 #[ignore = "a larger day, for a release build: some minutes"]
 fn nothing_is_gained_on_a_larger_day() {
     nothing_is_gained(12, 0.02);
+}
+
+/// One test, because proving the day's cells takes most of its time.
+#[test]
+fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() {
+    let day = Day::with_rules(4, 19, 0.002);
+    let Dry { world, measures, state, .. } = &day.dry;
+    let differences = tamga_simulations::truth::Truth::of(world).differences(world, measures, state);
+    assert_eq!(differences, Vec::<String>::new());
+    let released = (1..=30).filter(|constituency| state.opened_total(*constituency).is_some()).count();
+    assert!((1..30).contains(&released), "the day should have both open and closed totals, but {released} are open");
+
+    let mut seen = day.nothing_seen();
+    day.read(&mut seen, 0..day.entries.len(), true);
+    let totals = seen.statements.iter().filter(|one| one.basis == Basis::Hand && one.blinding.is_some());
+    assert_eq!(totals.count(), released, "the attacker should compute every released total");
+    let run = |holders: &[CapturedHolder]| {
+        let claims = attack_with_holders(&seen, &day.register, holders);
+        let report = score(&seen, &claims, &day.truth, day.entries.iter().map(Vec::as_slice));
+        (claims, report)
+    };
+    let capture = |number| CapturedHolder::new(Dry::share_seed(number), vec![day.dry.journal(number)]);
+
+    let (_, alone) = run(&[capture(2)]);
+    assert!(alone.is_secret(), "one holder: {alone}");
+
+    let (claims, together) = run(&[capture(2), capture(3)]);
+    assert!(together.right > together.by_guessing, "two holders: {together}");
+    let hidden = |unit| (1..=30).filter_map(move |constituency| state.hidden_cell_in_force(unit, constituency));
+    assert_eq!(claims.opened.len(), state.definition().units().flat_map(hidden).count());
+    for cell in &claims.opened {
+        let station = cell.units.first().unwrap().station;
+        let voters = day.dry.admitted.iter().filter(|(_, visit)| visit.station == station);
+        let mut cast = vec![0; cell.counts.len()];
+        for (_, visit) in voters.filter(|(_, visit)| world.population.home(visit.voter) == cell.constituency) {
+            cast[world.population.choice(visit.voter)] += 1;
+        }
+        assert_eq!(cell.counts, cast, "station {station}, constituency {}", cell.constituency);
+    }
+
+    let careless_file = [&b"backup: "[..], &Dry::share_seed(1)].concat();
+    let (_, leaked) = run(&[CapturedHolder::new(Dry::share_seed(2), vec![careless_file])]);
+    assert_eq!(leaked.opened, together.opened, "another holder's key in a file should be found");
 }
 
 /// Hand protocol of a station whose unit also has cells of a few papers.

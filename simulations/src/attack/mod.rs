@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `seen` | what the attacker reads out of bytes: public ones, or with the bodies that a node stores |
 //! | `cells` | opening cells: by subtraction, by weak or leaked blinding factors |
+//! | `shares` | opening cells under rules version 4, with the keys and files of some holders |
 //! | `people` | naming people: tags, rolls, who stayed at home |
 //! | `score` | the comparison with the truth, and with guessing |
 //!
@@ -18,11 +19,13 @@ mod cells;
 mod people;
 mod score;
 mod seen;
+mod shares;
 
 pub use cells::{Opened, opened};
 pub use people::{Named, named};
 pub use score::{Report, Truth, score};
 pub use seen::{Identified, Seen, Statement};
+pub use shares::CapturedHolder;
 
 /// What the attack claims.
 #[derive(Debug, Default)]
@@ -36,5 +39,13 @@ pub struct Claims {
 /// Runs the whole attack. `register` are personal numbers that the attacker has from elsewhere: all of them.
 #[must_use]
 pub fn attack(seen: &Seen, register: &[String]) -> Claims {
-    Claims { opened: opened(seen), named: named(seen, register) }
+    attack_with_holders(seen, register, &[])
+}
+
+/// Like [`attack`], for an attacker who also has everything that these holders know.
+#[must_use]
+pub fn attack_with_holders(seen: &Seen, register: &[String], holders: &[CapturedHolder]) -> Claims {
+    let mut opened = opened(seen);
+    opened.extend(shares::open_with_shares(seen, holders));
+    Claims { opened, named: named(seen, register) }
 }

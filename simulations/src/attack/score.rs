@@ -100,7 +100,9 @@ struct Guess<'s> {
 impl<'s> Guess<'s> {
     fn new(seen: &'s Seen, claims: &Claims) -> Self {
         let (mut by_unit, mut elsewhere) = (BTreeMap::new(), BTreeMap::new());
-        for one in seen.statements.iter().filter(|one| one.basis == Basis::Machine) {
+        // Machine counts come last and so take precedence. Under rules version 4, some ballots only have a hand count.
+        let of_basis = |basis| seen.statements.iter().filter(move |one| one.basis == basis);
+        for one in of_basis(Basis::Hand).chain(of_basis(Basis::Machine)) {
             match one.units.first() {
                 Some(unit) if one.units.len() == 1 => {
                     drop(by_unit.insert((*unit, one.constituency), one.counts.clone()))

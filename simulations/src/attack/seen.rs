@@ -1,5 +1,6 @@
 //! Reading bytes as an attacker does: no signatures are checked, whatever can be read is taken.
 
+use super::shares::SeenShares;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::codec;
 use tamga_ledger::commitment::Commitment;
@@ -71,6 +72,7 @@ pub struct Seen {
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
     /// Protocols that show no counts, and a line that says how papers were filled in.
     pub(super) telling_lines: Vec<(UnitId, u64)>,
+    pub(super) shares: SeenShares,
     annulled: BTreeMap<RecordId, Vec<UnitId>>,
     tables: BTreeMap<RecordId, UnitId>,
 }
@@ -89,6 +91,7 @@ impl Seen {
             cells: BTreeMap::new(),
             strings: BTreeMap::new(),
             telling_lines: Vec::new(),
+            shares: SeenShares::default(),
             annulled: BTreeMap::new(),
             tables: BTreeMap::new(),
         }
@@ -159,12 +162,15 @@ impl Seen {
                 }
             }
             (Some(Kind::LegalAct), scope) => self.act(id, scope, body),
+            (Some(Kind::Holders), _) => self.shares.read_holders(id, record),
+            (Some(Kind::CellProof), Scope::Unit(unit)) => self.shares.read_proof(unit, body, confidential),
+            (Some(Kind::Release), _) => self.read_release(record),
             _ => {}
         }
     }
 
     pub(super) fn home(&self, unit: UnitId) -> u32 {
-        self.definition.station(unit.station).map_or(0, |station| station.constituency)
+        self.definition.shown_constituency(unit.station)
     }
 
     fn state(
@@ -215,6 +221,16 @@ impl Seen {
             _ => self.covered(basis, opening.constituency),
         };
         self.state(basis, opening.constituency, units, &opening.counts, Some(opening.blinding.0));
+    }
+
+    /// Reads a holder's published sums, and computes each total that has enough of them.
+    fn read_release(&mut self, record: &Record) {
+        for constituency in self.shares.read_sums(record) {
+            let units = self.covered(Basis::Hand, constituency);
+            if let Some((counts, blinding)) = self.shares.open_total(constituency, &units) {
+                self.state(Basis::Hand, constituency, units, &counts, Some(blinding));
+            }
+        }
     }
 
     /// Papers of a unit for a constituency.

@@ -3,9 +3,9 @@
 use clap::Parser as _;
 use std::process::ExitCode;
 use std::sync::OnceLock;
-use tamga_simulations::arguments::Arguments;
+use tamga_simulations::arguments::Options;
 use tamga_simulations::console::Console;
-use tamga_simulations::election_day::run;
+use tamga_simulations::election_day::run_election;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Thousands of devices in one process spend a fifth of its time in the system's allocator, and take it from the nodes. Nodes
@@ -19,13 +19,13 @@ const REFUTED: u8 = 1;
 const FAILED: u8 = 2;
 
 fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let options = Options::parse();
     let (console, verdict) = (Console::default(), OnceLock::new());
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return failed(&console, &error),
     };
-    runtime.block_on(async {
+    let code = runtime.block_on(async {
         let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
         else {
             return failed(&console, &"signals cannot be caught, so nodes could be left behind");
@@ -41,13 +41,16 @@ fn main() -> ExitCode {
                     None => ExitCode::from(FAILED),
                 }
             }
-            done = run(&arguments, &console, &verdict) => match done {
+            done = run_election(&options, &console, &verdict) => match done {
                 Ok(true) => ExitCode::SUCCESS,
                 Ok(false) => ExitCode::from(REFUTED),
                 Err(error) => failed(&console, &error),
             },
         }
-    })
+    });
+    // After an interrupt, a holder's thread may still be waiting for the nodes that were just stopped.
+    runtime.shutdown_background();
+    code
 }
 
 async fn either(interrupt: &mut Signal, terminate: &mut Signal) {

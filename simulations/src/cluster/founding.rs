@@ -1,12 +1,12 @@
 //! The ceremony: keys and certificates of every organisation, the definition's parts, the genesis record signed by all.
 
-use crate::definition;
+use crate::blueprint::Blueprint;
 use crate::population::Population;
 use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, GenesisDraft};
+use tamga_client::author::{AuthorError, GenesisDraft, GenesisPlan};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{DefinitionPart, Title};
 use tamga_ledger::submission::Submission;
@@ -71,7 +71,7 @@ pub enum FoundingError {
     Trust(#[from] TrustError),
 }
 
-/// Founds the rehearsal with `nodes` organisations and writes their record keys below `folder`.
+/// Founds the parliamentary rehearsal under rules version 3. See [`found_election`].
 ///
 /// # Errors
 /// [`FoundingError`].
@@ -82,8 +82,20 @@ pub fn found(
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
 ) -> Result<Founded, FoundingError> {
-    let plan = definition::plan(population.size(), schedule);
-    let (parts, definition) = plan.into_parts()?;
+    found_election(Blueprint::parliament(population.size(), schedule, 3)?, nodes, folder, entropy)
+}
+
+/// Founds an election with `nodes` organisations and writes their record keys below `folder`.
+///
+/// # Errors
+/// [`FoundingError`] if a key cannot be written or the ledger would reject the genesis record.
+pub fn found_election(
+    blueprint: Blueprint,
+    nodes: u32,
+    folder: &Path,
+    entropy: &Arc<dyn Entropy>,
+) -> Result<Founded, FoundingError> {
+    let Blueprint { rules, parts, definition, genesis } = blueprint;
     let (mut generated, mut organisations, mut listed) = (Vec::new(), Vec::new(), Vec::new());
     for (id, (name, ky, ru, en)) in (1..=nodes).zip(ORGANISATIONS) {
         let title = Title { ky: ky.to_owned(), ru: ru.to_owned(), en: en.to_owned() };
@@ -94,9 +106,8 @@ pub fn found(
         organisations.push(organisation);
         generated.push(node);
     }
-    // A rehearsal shows the rules that elections are founded under next.
-    let plan = definition::genesis_plan(schedule, listed);
-    let draft = GenesisDraft::under(3, plan, &parts, &**entropy)?;
+    let plan = GenesisPlan { organisations: listed, ..genesis };
+    let draft = GenesisDraft::under(rules, plan, &parts, &**entropy)?;
     let shares = organisations.iter().map(|organisation| draft.share(&organisation.record));
     let shares = shares.collect::<Result<Vec<_>, _>>()?;
     let genesis = draft.merge(&shares)?;
@@ -107,6 +118,7 @@ pub fn found(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::definition;
     use crate::scale::Size;
     use tamga_platform::entropy::SeededEntropy;
 

@@ -15,7 +15,7 @@ mod probe;
 mod process;
 
 pub use binary::{BinaryError, node_binary, program};
-pub use founding::{Founded, FoundingError, found};
+pub use founding::{Founded, FoundingError, found, found_election};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
 

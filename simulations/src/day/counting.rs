@@ -4,7 +4,7 @@ use super::crew::for_each;
 use super::{Day, DayError, STATIONS_AT_ONCE};
 use crate::console::Console;
 use crate::truth::Truth;
-use crate::world::{Sums, WorldError};
+use crate::world::{Desk, Sums, WorldError};
 use std::sync::Arc;
 use tamga_client::author::{results_seal, voting_seal_of_units};
 use tamga_ledger::ids::Nonce;
@@ -20,6 +20,9 @@ impl Day {
         let salt = Nonce(self.world.random());
         let report = self.world.closing(desk, salt)?;
         self.send_from(desk, "a final report", &report).await?;
+        for unused in self.world.unused_boxes(desk)? {
+            self.send_from(desk, "the report of an unused mobile box", &unused).await?;
+        }
         Ok(())
     }
 
@@ -53,15 +56,21 @@ impl Day {
 
     async fn count_one(&self, place: usize, sums: &Sums) -> Result<(), DayError> {
         let desk = self.desk_at(place)?;
+        self.send_machine_count(desk).await?;
+        let hand = self.world.hand_protocol(desk, sums)?;
+        self.send_from(desk, "a hand protocol", &hand).await?;
+        self.measures.hand_protocols.count();
+        Ok(())
+    }
+
+    /// Submits a station's machine protocol, and opens its scanner's count if that is large enough to be shown.
+    pub(super) async fn send_machine_count(&self, desk: &Desk) -> Result<(), DayError> {
         self.send_from(desk, "a machine protocol", &self.world.machine_protocol(desk)?).await?;
         self.measures.machine_protocols.count();
         if let Some(opening) = self.world.own_opening(desk)? {
             self.send_from(desk, "an own opening", &opening).await?;
             self.measures.own_openings.count();
         }
-        let hand = self.world.hand_protocol(desk, sums)?;
-        self.send_from(desk, "a hand protocol", &hand).await?;
-        self.measures.hand_protocols.count();
         Ok(())
     }
 
@@ -90,7 +99,7 @@ impl Day {
         let phase = console.phase("Voting seal", 1);
         let head = self.head().await?;
         let world = &self.world;
-        // Every station of the simulated country opens.
+        // Every simulated station opens, and declares its mobile boxes unused.
         let seal = voting_seal_of_units(&head, world.admitted_root(), Vec::new());
         let seal = world.scribe.seal_voting(&world.commission, &seal).map_err(WorldError::from)?;
         self.send("the Voting seal", &seal).await?;

@@ -6,15 +6,22 @@
 //! | `voting` | zero reports, identifications along the curve, batches at the official hours |
 //! | `identify` | one voter before one device, or before two at once |
 //! | `counting` | final reports, protocols, openings, the last two seals |
+//! | `version_4` | the order of phases under rules version 4, with the holders and the territorial tables |
+//! | `proving` | hand protocols with the proofs of their hidden cells |
 //! | `crew` | many tasks at once, but not too many |
 
 mod counting;
 mod crew;
 mod identify;
+mod proving;
 mod setup;
+mod version_4;
 mod voting;
 
+pub(crate) use version_4::ProvenDay;
+
 use crate::console::Console;
+use crate::holders::HolderError;
 use crate::measure::Measures;
 use crate::nodes::{Nodes, NodesError};
 use crate::world::{Desk, World, WorldError};
@@ -25,6 +32,7 @@ use std::time::Duration;
 use tamga_ledger::kinds::DefinitionPart;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeHead};
+use tamga_ledger::verdict::FlagCode;
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 use tokio_util::task::TaskTracker;
@@ -49,6 +57,18 @@ pub enum DayError {
     /// A task of this program.
     #[error("a task of the simulation failed: {0}")]
     Task(#[from] tokio::task::JoinError),
+    /// A holder could not do its work.
+    #[error("a holder failed: {0}")]
+    Holder(#[source] Box<dyn std::error::Error + Send + Sync>),
+    /// Proven protocols could not be stored until their submission.
+    #[error("cannot store proven protocols: {0}")]
+    Storage(#[source] std::io::Error),
+}
+
+impl From<HolderError> for DayError {
+    fn from(error: HolderError) -> Self {
+        Self::Holder(Box::new(error))
+    }
 }
 
 /// One day and everybody in it. Cheap to clone.
@@ -87,7 +107,7 @@ impl Day {
         }
     }
 
-    /// Runs all phases; returns the leaf of the last record.
+    /// Runs all phases of an election under rules version 3, and returns the leaf of the last record.
     ///
     /// # Errors
     /// [`DayError`] for whatever keeps the day from going on. What merely must not happen becomes a problem in
@@ -125,7 +145,14 @@ impl Day {
     /// As [`run`](Self::run).
     pub async fn prepare(&self, parts: &[DefinitionPart], console: &Console) -> Result<(), DayError> {
         self.define(parts, console).await?;
-        self.register_keys(console).await?;
+        self.enrol_and_open(console).await
+    }
+
+    async fn enrol_and_open(&self, console: &Console) -> Result<(), DayError> {
+        // A second round has its keys in the definition.
+        if self.world.definition.carried_keys().is_none() {
+            self.register_keys(console).await?;
+        }
         self.load_roll(console).await?;
         self.seal_roll(console).await?;
         self.open_stations(console).await
@@ -149,15 +176,23 @@ impl Day {
         what: &'static str,
         submission: &Submission,
     ) -> Result<LeafIndex, DayError> {
-        let leaf = self.nodes.accepted(what, device, submission).await?.leaf;
+        let judged = self.nodes.accepted(what, device, submission).await?;
+        let leaf = judged.leaf;
+        // A slow machine falls behind the compressed hours. Nothing else on an honest day deserves a flag.
+        if judged.verdict.flags().iter().any(|flag| flag.code != FlagCode::OutsideHours.number()) {
+            self.measures.problem(format!("{what} at leaf {leaf} was flagged: {}", judged.verdict));
+        }
         self.last_leaf.fetch_max(leaf.get(), Ordering::Relaxed);
         Ok(leaf)
     }
 
     /// The head of a published checkpoint that covers everything sent so far: what a seal speaks about.
     async fn head(&self) -> Result<TreeHead, DayError> {
-        let last = self.last_leaf.load(Ordering::Relaxed);
-        Ok(self.nodes.checkpoint_over(last).await?.checkpoint().head())
+        Ok(self.nodes.checkpoint_over(self.last_leaf()).await?.checkpoint().head())
+    }
+
+    fn last_leaf(&self) -> u64 {
+        self.last_leaf.load(Ordering::Relaxed)
     }
 
     /// A station by its place in the list.

@@ -3,13 +3,15 @@
 use super::crew::for_each;
 use super::{Day, DayError};
 use crate::console::Console;
-use crate::keys::Keyring;
-use crate::world::WorldError;
+use crate::keys::MEMBERS;
+use crate::world::{Desk, WorldError};
 use tamga_client::author::roll_seal;
 use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 
 /// Records of one author in flight: the ledger remembers the last 256 numbers of each.
 const AT_ONCE: usize = 32;
+/// The number of stations whose members, device and scanner fit into one Key record.
+const STATIONS_PER_REGISTRATION: usize = GRANTS_MAX / (MEMBERS as usize + 2);
 
 impl Day {
     /// The parts must follow in their order, so one after the other.
@@ -25,29 +27,33 @@ impl Day {
         Ok(())
     }
 
+    /// Registers the national keys and then the stations' keys. Territorial commissions, if any, sign the latter.
     pub(super) async fn register_keys(&self, console: &Console) -> Result<(), DayError> {
-        let size = *self.world.population.size();
-        let phase = console.phase("keys", Keyring::count(&size));
-        let election = *self.world.scribe.election();
-        let keys = &self.world.keys;
-        let first = std::iter::once_with(|| keys.registry_grant(&election));
-        let mut grants = first.chain((1..=size.stations()).flat_map(|station| keys.station_grants(&election, station)));
-        let registrations = std::iter::from_fn(|| {
-            let grants: Vec<KeyGrant> = grants.by_ref().take(GRANTS_MAX).collect();
-            (!grants.is_empty()).then_some(grants)
-        });
-        for_each(Some(&phase), registrations, AT_ONCE, |grants| {
+        let world = &self.world;
+        let phase = console.phase("keys", world.desks.len() as u64);
+        self.register(None, &world.national_grants()).await?;
+        let territory_of = |desk: &Desk| world.definition.territory_of(desk.unit.station).map(|own| own.number);
+        let territories = world.desks.chunk_by(|one, next| territory_of(one) == territory_of(next));
+        let groups = territories.flat_map(|desks| desks.chunks(STATIONS_PER_REGISTRATION));
+        for_each(Some(&phase), groups, AT_ONCE, |desks| {
             let day = self.clone();
+            let territory = desks.first().and_then(territory_of);
+            let grants: Vec<KeyGrant> = desks.iter().flat_map(|desk| world.station_grants(desk)).collect();
+            let stations = desks.len() as u64;
             async move {
-                let records = day.world.scribe.register_keys(&day.world.commission, &grants);
-                for record in records.map_err(WorldError::from)? {
-                    day.send("a registration of keys", &record).await?;
-                }
-                Ok(grants.len() as u64)
+                day.register(territory, &grants).await?;
+                Ok(stations)
             }
         })
         .await?;
         phase.finish("");
+        Ok(())
+    }
+
+    async fn register(&self, territory: Option<u32>, grants: &[KeyGrant]) -> Result<(), DayError> {
+        for record in self.world.register_keys(territory, grants)? {
+            self.send("a registration of keys", &record).await?;
+        }
         Ok(())
     }
 

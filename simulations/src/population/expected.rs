@@ -9,7 +9,7 @@ pub struct Expected {
     pub machine: Vec<Vec<u64>>,
     /// Hand counts, where every station's own count is shown.
     pub hand: Vec<Vec<u64>>,
-    /// Own counts of each ordinary station (index 0 is station 1) by machine.
+    /// Machine counts of each station that shows a constituency (index 0 is station 1).
     pub own: Vec<Vec<u64>>,
     /// Ballots cast elsewhere by constituency and position.
     pub remote: Vec<Vec<u64>>,
@@ -29,13 +29,13 @@ impl Population {
     pub fn expected(&self, cell_papers_min: u64) -> Expected {
         let zeros = |constituency: u32| vec![0_u64; self.positions(constituency)];
         let mut remote: Vec<Vec<u64>> = (1..=self.constituencies.len() as u32).map(zeros).collect();
-        let stations = 1..=self.size.ordinary;
-        let home_of = |station: u32| crate::definition::constituency_of(&self.size, station);
+        let stations = 1..=if self.has_single_ballot { self.size.stations() } else { self.size.ordinary };
+        let home_of = |station: u32| self.shown_constituency(station);
         let mut own: Vec<Vec<u64>> = stations.clone().map(|station| zeros(home_of(station))).collect();
         for place in 0..self.size.voting {
             let visit = self.visit(place);
             let choice = self.choice(visit.voter);
-            let row = if visit.remote {
+            let row = if visit.remote && !self.has_single_ballot {
                 remote.get_mut(self.home(visit.voter) as usize - 1)
             } else {
                 own.get_mut(visit.station as usize - 1)

@@ -21,10 +21,11 @@ pub(crate) use expected::add;
 pub use hand::hand_count;
 
 use crate::chance::{Chance, Permutation, below};
-use crate::definition::{self, StationKind, constituency_of, kind_of};
+use crate::definition::{self, StationKind, kind_of};
 use crate::scale::{REMOTE_2025, Size, VOTED_2025};
 use crate::schedule::{CURVE, HOURS, INTERVALS, cumulative};
 use popularity::Popularity;
+use tamga_ledger::definition::{Definition, VisitorCounts};
 use tamga_ledger::kinds::Constituency;
 
 /// Spoiled and reprinted ballots, of a million printed.
@@ -40,6 +41,8 @@ pub struct Population {
     chance: Chance,
     size: Size,
     constituencies: Vec<Constituency>,
+    /// Whether everybody gets the same ballot. Every station then serves every voter and shows all its counts.
+    has_single_ballot: bool,
     /// First voter of each ordinary station, and one past the last.
     first_voter: Vec<u64>,
     order: Permutation,
@@ -51,8 +54,23 @@ impl Population {
     /// The voters that belong to a seed and a size.
     #[must_use]
     pub fn new(seed: u64, size: Size) -> Self {
+        Self::with_constituencies(seed, size, definition::constituencies().to_vec())
+    }
+
+    /// Returns the voters of the election with this definition. A second round has the same rolls as the first, but a
+    /// different selection of voters turns out.
+    #[must_use]
+    pub fn with_definition(seed: u64, size: Size, definition: &Definition) -> Self {
+        let mut population = Self::with_constituencies(seed, size, definition.constituencies().to_vec());
+        population.has_single_ballot = definition.choices().visitor_counts == VisitorCounts::Joined;
+        if definition.is_second_round() {
+            population.order = Permutation::new(&population.chance, "order of voters in the second round", size.roll);
+        }
+        population
+    }
+
+    fn with_constituencies(seed: u64, size: Size, constituencies: Vec<Constituency>) -> Self {
         let chance = Chance::new(seed);
-        let constituencies = definition::constituencies().to_vec();
         let popularity = constituencies.iter().map(|one| Popularity::draw(&chance, one)).collect();
         Self {
             chance,
@@ -62,6 +80,7 @@ impl Population {
             cumulative: cumulative(&size),
             popularity,
             constituencies,
+            has_single_ballot: false,
         }
     }
 
@@ -111,7 +130,12 @@ impl Population {
     /// A voter's constituency.
     #[must_use]
     pub fn home(&self, voter: Voter) -> u32 {
-        constituency_of(&self.size, self.home_station(voter))
+        self.shown_constituency(self.home_station(voter))
+    }
+
+    /// Returns the constituency whose counts a station shows, or 0 if it shows none.
+    pub(crate) const fn shown_constituency(&self, station: u32) -> u32 {
+        if self.has_single_ballot { 1 } else { definition::constituency_of(&self.size, station) }
     }
 
     /// Position of the count vector that this voter's ballot adds to.
@@ -175,7 +199,10 @@ impl Population {
             0..60 => {
                 let station = self.nth(StationKind::Ordinary, pick);
                 // Neighbours in number lie in different constituencies.
-                let same = constituency_of(&self.size, station) == home;
+                let same = match self.has_single_ballot {
+                    true => station == self.home_station(voter),
+                    false => self.shown_constituency(station) == home,
+                };
                 if same { station % self.size.ordinary + 1 } else { station }
             }
             60..80 => self.nth(StationKind::Remote, pick),
@@ -222,6 +249,7 @@ fn station_rolls(chance: &Chance, size: &Size) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::definition::constituency_of;
 
     fn population(seed: u64) -> Population {
         Population::new(seed, Size::at(0.01).unwrap())

@@ -14,12 +14,13 @@ use tamga_ledger::record::UnitId;
 pub struct Desk {
     /// Its unit.
     pub unit: UnitId,
-    /// Its constituency; none for remote stations and those abroad.
+    /// The constituency whose counts it shows, if any.
     pub home: Option<u32>,
     /// Whether it is abroad and closes last.
     pub abroad: bool,
     /// The identification device. It serves one voter at a time, so its records reach the ledger in order.
     pub device: tokio::sync::Mutex<Device>,
+    has_scanner: bool,
     boxes: Mutex<Boxes>,
 }
 
@@ -38,7 +39,7 @@ pub(super) struct Boxes {
     pub(super) builder: BatchBuilder,
     /// Papers since the last batch.
     pub(super) pending: CountsByConstituency,
-    /// Papers in all batches.
+    /// The ballots in all batches or, without a scanner, in the box.
     pub(super) counted: CountsByConstituency,
     pub(super) counters: Counters,
     /// Made at the close, sent when the embargo ends.
@@ -65,13 +66,21 @@ impl Desk {
             counters: Counters::default(),
             machine_protocol: None,
         };
+        let unit = UnitId { station: number, unit: 1 };
         Ok(Self {
-            unit: UnitId { station: number, unit: 1 },
-            home: (station.constituency != 0).then_some(station.constituency),
+            unit,
+            home: Some(definition.shown_constituency(number)).filter(|home| *home != 0),
+            has_scanner: definition.has_scanner(unit),
             abroad: station.station_kind == crate::definition::StationKind::Abroad as u8,
             device: tokio::sync::Mutex::new(Device { key: keys.device(number), counter: 0 }),
             boxes: Mutex::new(boxes),
         })
+    }
+
+    /// Returns whether the station has a ballot scanner. Without one it sends no batches and no machine protocol.
+    #[must_use]
+    pub const fn has_scanner(&self) -> bool {
+        self.has_scanner
     }
 
     pub(super) fn boxes(&self) -> MutexGuard<'_, Boxes> {
@@ -80,7 +89,8 @@ impl Desk {
 
     pub(super) fn cast(&self, ballot: &Ballot) {
         let mut boxes = self.boxes();
-        let row = boxes.pending.entry(ballot.constituency).or_insert_with(|| vec![0; ballot.positions]);
+        let counts = if self.has_scanner { &mut boxes.pending } else { &mut boxes.counted };
+        let row = counts.entry(ballot.constituency).or_insert_with(|| vec![0; ballot.positions]);
         if let Some(count) = row.get_mut(ballot.choice) {
             *count += 1;
         }
@@ -96,7 +106,7 @@ impl Desk {
         counters.slips += 1;
         counters.signatures += 1;
         counters.spoiled += spoiled;
-        counters.scanned += 1;
+        counters.scanned += u32::from(self.has_scanner);
     }
 
     /// The scanner commits what it took since its last batch.

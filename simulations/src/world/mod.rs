@@ -4,15 +4,19 @@
 //! |---|---|
 //! | `desk` | one station: its device, its boxes, its count |
 //! | `paper` | the records a station's members sign: closing, protocols, openings |
-//! | `commission` | the nationwide sums that are opened |
+//! | `commission` | the nationwide sums that the commission opens under rules version 3 |
+//! | `organisations` | the records of rules version 4 that organisations and territorial commissions sign |
 
 mod commission;
 mod desk;
+mod organisations;
 mod paper;
 
 pub use commission::Sums;
 pub use desk::{Desk, Device};
+pub use organisations::{HOLDERS, THRESHOLD};
 
+use crate::definition::{FORM, FORM_VERSION};
 use crate::keys::Keyring;
 use crate::population::{Population, Visit, Voter};
 use crate::schedule::Schedule;
@@ -73,6 +77,8 @@ pub struct World {
     pub desks: Vec<Desk>,
     /// Fewest papers whose distribution may be shown.
     pub cell_papers_min: u64,
+    /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
+    organisations: Vec<SigningKey>,
     tags: TagKeys,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
@@ -103,12 +109,15 @@ impl World {
         let (registry_half, commission_half) = keys.tags();
         let stations = definition.stations().values();
         let desks = stations.map(|station| Desk::new(&keys, station, &definition)).collect::<Result<_, _>>()?;
+        // The parliamentary definition has several forms, and the presidential one has only its own.
+        let form = definition.form(FORM, FORM_VERSION).or_else(|| definition.forms().values().next());
         Ok(Self {
             scribe: Scribe::new(election, Arc::clone(&entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(&entropy)),
             tags: TagKeys::new(election, registry_half, commission_half),
             cell_papers_min: u64::from(trust.election().cell_papers_min),
-            form: crate::definition::form(),
+            form: form.cloned().ok_or(WorldError::Order("no protocol form"))?,
+            organisations: Vec::new(),
             population,
             schedule,
             definition,
@@ -119,6 +128,12 @@ impl World {
             clock,
             entropy,
         })
+    }
+
+    /// Returns whether the election runs under rules version 4.
+    #[must_use]
+    pub fn has_rules_4(&self) -> bool {
+        self.trust.election().rules_version >= 4
     }
 
     /// A station.

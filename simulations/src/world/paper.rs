@@ -2,18 +2,26 @@
 
 use super::desk::{Boxes, Desk};
 use super::{Sums, World, WorldError};
-use crate::definition::{FORM, FORM_VERSION};
+use crate::definition::FORM;
 use crate::population::hand_count;
 use ed25519_dalek::SigningKey;
 use tamga_client::author::{close_phase, lines_of, open_phase};
-use tamga_client::counting::commit_cells;
+use tamga_client::counting::{CountsByConstituency, Opening, ShareRecipients, commit_cells, hide_cells};
 use tamga_ledger::ids::{Digest, Maybe, Nonce};
-use tamga_ledger::kinds::{Basis, Cell, MemberRole, Protocol};
+use tamga_ledger::kinds::{Basis, Cell, MemberRole, Protocol, Setup, UnitSetup};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
 /// Number of the hand protocol among the protocols of its unit; a correction would take the next.
 const HAND_PROTOCOL: u64 = 1;
+
+/// A station's hand count, split into the part that its protocol shows and the part that it hides.
+struct HandCount {
+    shown_constituency: Option<u32>,
+    shown: Vec<u64>,
+    hidden: CountsByConstituency,
+}
 
 impl World {
     fn members(&self, desk: &Desk) -> Vec<SigningKey> {
@@ -36,7 +44,8 @@ impl World {
         let mut phase = open_phase(self.list_total(desk));
         phase.checkpoint_size_seen = checkpoint_size_seen;
         phase.seals = vec![format!("{:06}-A", desk.unit.station), format!("{:06}-B", desk.unit.station)];
-        phase.equipment = vec![format!("ID-{:05}", desk.unit.station), format!("SC-{:05}", desk.unit.station)];
+        phase.equipment = vec![format!("ID-{:05}", desk.unit.station)];
+        phase.equipment.extend(desk.has_scanner().then(|| format!("SC-{:05}", desk.unit.station)));
         let roles = members.iter().zip(1..);
         phase.roles = roles.map(|(key, role)| MemberRole { key: sign::public_key(key).id(), role }).collect();
         Ok(self.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase)?)
@@ -51,7 +60,7 @@ impl World {
         Ok(self.scribe.ballot_batch(&self.keys.scanner(desk.unit.station), desk.unit, &batch)?)
     }
 
-    /// The final report, after the last batch. It carries the salted digest of the machine protocol.
+    /// The final report, after the last batch. It carries the salted digest of the machine protocol, if any.
     ///
     /// # Errors
     /// [`WorldError::Author`].
@@ -61,10 +70,24 @@ impl World {
         let own = self.shown(desk, &boxes);
         let mut protocol = self.protocol(desk, &boxes, Basis::Machine, own.unwrap_or_default(), Vec::new(), &members);
         protocol.closing_salt = Maybe(Some(salt));
-        let phase = close_phase(self.list_total(desk), boxes.counters, Some(protocol.closing_digest()));
-        boxes.machine_protocol = Some(protocol);
+        boxes.machine_protocol = desk.has_scanner().then_some(protocol);
+        let digest = boxes.machine_protocol.as_ref().map(Protocol::closing_digest);
+        let phase = close_phase(self.list_total(desk), boxes.counters, digest);
         drop(boxes);
         Ok(self.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase)?)
+    }
+
+    /// Builds the records that declare the station's mobile boxes unused. No simulated voter votes at home.
+    pub(crate) fn unused_boxes(&self, desk: &Desk) -> Result<Vec<Submission>, WorldError> {
+        let members = self.members(desk);
+        let members: Vec<&SigningKey> = members.iter().collect();
+        let numbers = self.definition.station(desk.unit.station).map_or(&[][..], |station| &station.units);
+        let boxes = numbers.iter().filter(|number| **number != desk.unit.unit);
+        let declare = |number: &u32| {
+            let scope = Scope::Unit(UnitId { unit: *number, ..desk.unit });
+            self.scribe.write(scope, &members, &UnitSetup { setup: Setup::Unused as u8 })
+        };
+        Ok(boxes.map(declare).collect::<Result<_, _>>()?)
     }
 
     /// The machine protocol whose digest the final report carried.
@@ -98,17 +121,10 @@ impl World {
     /// # Errors
     /// [`WorldError`].
     pub fn hand_protocol(&self, desk: &Desk, sums: &Sums) -> Result<Submission, WorldError> {
-        let members = self.members(desk);
         let boxes = desk.boxes();
-        let shown = self.shown(desk, &boxes);
-        let mut counts = boxes.counted.clone();
-        let own_home = desk.home.filter(|_| shown.is_some());
-        let own = shown.map(|machine| hand_count(self.population.chance(), desk.unit.station, &machine));
-        if let Some(home) = own_home {
-            counts.remove(&home);
-        }
+        let HandCount { shown_constituency: own_home, shown, hidden } = self.count_by_hand(desk, &boxes);
         let seed = self.keys.unit_seed(desk.unit.station);
-        let (cells, openings) = commit_cells(&seed, HAND_PROTOCOL, &self.definition, &counts, own_home)?;
+        let (cells, openings) = commit_cells(&seed, HAND_PROTOCOL, &self.definition, &hidden, own_home)?;
         for opening in &openings {
             sums.add(opening)?;
         }
@@ -116,16 +132,73 @@ impl World {
             let opening = boxes.builder.opening(constituency.number);
             sums.add(&opening.ok_or(WorldError::Order("a hand count before the last batch"))?)?;
         }
-        let protocol = self.protocol(desk, &boxes, Basis::Hand, own.unwrap_or_default(), cells, &members);
-        drop(boxes);
-        let members: Vec<&SigningKey> = members.iter().collect();
-        Ok(self.scribe.protocol(&members, desk.unit, &self.form, &protocol, None)?)
+        self.sign_hand_protocol(desk, &boxes, shown, cells)
+    }
+
+    /// Builds the hand protocol under rules version 4, followed by the proofs of its hidden cells, if it has any.
+    ///
+    /// # Errors
+    /// [`WorldError`] if a cell cannot be proven or a record cannot be signed.
+    pub fn prove_hand_count(&self, desk: &Desk, recipients: &ShareRecipients) -> Result<Vec<Submission>, WorldError> {
+        let (protocol, openings) = self.hide_hand_count(desk)?;
+        let members = self.members(desk);
+        let proofs = self.scribe.cell_proofs(&members.iter().collect::<Vec<_>>(), desk.unit, recipients, &openings)?;
+        Ok(std::iter::once(protocol).chain(proofs).collect())
+    }
+
+    fn hide_hand_count(&self, desk: &Desk) -> Result<(Submission, Vec<Opening>), WorldError> {
+        let boxes = desk.boxes();
+        let HandCount { shown_constituency, shown, hidden } = self.count_by_hand(desk, &boxes);
+        let seed = self.keys.unit_seed(desk.unit.station);
+        let election = self.scribe.election();
+        let (cells, openings) = hide_cells(&seed, election, desk.unit, &self.definition, &hidden, shown_constituency)?;
+        Ok((self.sign_hand_protocol(desk, &boxes, shown, cells)?, openings))
+    }
+
+    fn count_by_hand(&self, desk: &Desk, boxes: &Boxes) -> HandCount {
+        let machine = self.shown(desk, boxes);
+        let shown_constituency = desk.home.filter(|_| machine.is_some());
+        let shown = machine.map(|machine| hand_count(self.population.chance(), desk.unit.station, &machine));
+        let mut hidden = boxes.counted.clone();
+        hidden.retain(|constituency, _| Some(*constituency) != shown_constituency);
+        HandCount { shown_constituency, shown: shown.unwrap_or_default(), hidden }
+    }
+
+    fn sign_hand_protocol(
+        &self,
+        desk: &Desk,
+        boxes: &Boxes,
+        shown: Vec<u64>,
+        cells: Vec<Cell>,
+    ) -> Result<Submission, WorldError> {
+        let members = self.members(desk);
+        let protocol = self.protocol(desk, boxes, Basis::Hand, shown, cells, &members);
+        Ok(self.scribe.protocol(&members.iter().collect::<Vec<_>>(), desk.unit, &self.form, &protocol, None)?)
     }
 
     /// The machine's own counts, if they are of enough papers to be shown.
     fn shown(&self, desk: &Desk, boxes: &Boxes) -> Option<Vec<u64>> {
         let counts = boxes.counted.get(&desk.home?)?;
         (counts.iter().sum::<u64>() >= self.cell_papers_min).then(|| counts.clone())
+    }
+
+    /// Returns the values of the form's lines. Both rehearsal forms number their lines from 1.
+    fn line_values(&self, desk: &Desk, boxes: &Boxes, shown: &[u64]) -> Vec<u64> {
+        let counters = boxes.counters;
+        let ballots: u64 = boxes.counted.values().flatten().sum();
+        let invalid = shown.last().copied().unwrap_or(0);
+        let valid = shown.iter().sum::<u64>() - invalid;
+        let mut values =
+            [self.list_total(desk), counters.identified_local, counters.identified_remote].map(u64::from).to_vec();
+        if self.form.code == FORM {
+            let own = desk.home.and_then(|home| boxes.counted.get(&home)).map_or(0, |counts| counts.iter().sum());
+            values.extend([counters.printed_own, counters.printed_other, counters.spoiled].map(u64::from));
+            values.extend([own, ballots - own]);
+        } else {
+            values.extend([counters.signatures.into(), counters.spoiled.into(), ballots]);
+        }
+        values.extend([invalid, valid]);
+        values
     }
 
     fn protocol(
@@ -137,27 +210,13 @@ impl World {
         cells: Vec<Cell>,
         members: &[SigningKey],
     ) -> Protocol {
-        let c = boxes.counters;
-        let papers_own = desk.home.and_then(|home| boxes.counted.get(&home)).map_or(0, |counts| counts.iter().sum());
-        let papers: u64 = boxes.counted.values().flatten().sum();
-        let invalid = own.last().copied().unwrap_or(0);
-        let lines = lines_of(&self.form, |code| match code {
-            "1" => u64::from(self.list_total(desk)),
-            "2" => u64::from(c.identified_local),
-            "3" => u64::from(c.identified_remote),
-            "4" => u64::from(c.printed_own),
-            "5" => u64::from(c.printed_other),
-            "6" => u64::from(c.spoiled),
-            "7" => papers_own,
-            "8" => papers - papers_own,
-            "9" => invalid,
-            "10" => own.iter().sum::<u64>() - invalid,
-            _ => 0,
-        });
+        let values = self.line_values(desk, boxes, &own);
+        let value_of = |code: &str| values.get(code.parse::<usize>().ok()?.checked_sub(1)?).copied();
+        let lines = lines_of(&self.form, |code| value_of(code).unwrap_or(0));
         let scan = blake3::hash(format!("scan of the paper protocol {} {}", desk.unit, basis as u8).as_bytes());
         Protocol {
-            form: FORM.to_owned(),
-            form_version: FORM_VERSION,
+            form: self.form.code.clone(),
+            form_version: self.form.version,
             basis: basis as u8,
             lines,
             counts: own,

@@ -2,6 +2,8 @@
 
 #![allow(dead_code, reason = "each test uses its part")]
 
+mod version_4;
+
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{results_seal, roll_seal, voting_seal_of_units};
@@ -12,8 +14,10 @@ use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::tree::TreeHead;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::clock::ManualClock;
+use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::{Entropy, SeededEntropy};
-use tamga_simulations::cluster::{Founded, found};
+use tamga_simulations::blueprint::Blueprint;
+use tamga_simulations::cluster::{Founded, found_election};
 use tamga_simulations::keys::Keyring;
 use tamga_simulations::measure::Measures;
 use tamga_simulations::population::{Event, Population, Visit};
@@ -32,14 +36,22 @@ pub struct Dry {
     pub leaves: Vec<NewLeaf>,
     /// By leaf: who was admitted.
     pub admitted: Vec<(u64, Visit)>,
+    /// The holders' journals.
+    disk: Arc<MemDisk>,
 }
 
 impl Dry {
     pub fn new(seed: u64, scale: f64, folder: &Path) -> Self {
+        Self::with_rules(3, seed, scale, folder)
+    }
+
+    pub fn with_rules(rules: u32, seed: u64, scale: f64, folder: &Path) -> Self {
         let population = Population::new(seed, Size::at(scale).unwrap());
         let schedule = Schedule::new(population.size(), 2_000_000, 1_000.0, 400);
         let entropy: Arc<dyn Entropy> = Arc::new(SeededEntropy::new(seed));
-        let founded = found(&population, &schedule, 3, folder, &entropy).unwrap();
+        let blueprint = Blueprint::parliament(population.size(), &schedule, rules).unwrap();
+        let organisations = if rules >= 4 { 4 } else { 3 };
+        let founded = found_election(blueprint, organisations, folder, &entropy).unwrap();
         let clock = Arc::new(ManualClock::at(1_000_000));
         let world = World::new(Founding {
             population,
@@ -52,13 +64,14 @@ impl Dry {
             entropy,
         });
         let mut dry = Self {
-            world: world.unwrap(),
+            world: world.unwrap().with_organisations(&founded),
             state: State::empty(),
             clock,
             measures: Measures::default(),
             founded,
             leaves: vec![],
             admitted: vec![],
+            disk: Arc::default(),
         };
         dry.clean(&dry.founded.genesis.clone());
         dry
@@ -105,14 +118,16 @@ impl Dry {
     }
 
     pub fn set_up(&mut self) {
-        let election = *self.world.scribe.election();
         for record in self.world.scribe.definition(&self.world.commission, &self.founded.parts).unwrap() {
             self.clean(&record);
         }
-        let mut grants = vec![self.world.keys.registry_grant(&election)];
+        if self.world.has_rules_4() {
+            self.appoint_holders();
+        }
+        let mut grants = self.world.national_grants();
         let stations = self.world.population.size().stations();
-        grants.extend((1..=stations).flat_map(|station| self.world.keys.station_grants(&election, station)));
-        for record in self.world.scribe.register_keys(&self.world.commission, &grants).unwrap() {
+        grants.extend(self.world.desks.iter().flat_map(|desk| self.world.station_grants(desk)));
+        for record in self.world.register_keys(None, &grants).unwrap() {
             self.clean(&record);
         }
         for station in 1..=stations {
@@ -169,14 +184,23 @@ impl Dry {
             // Closing before the hour would be flagged.
             self.clock.set(self.world.schedule.ends_ms[interval] + 1);
             let closes = |desk: &Desk| if desk.abroad { interval == HOURS } else { interval + 1 == HOURS };
-            let open = |desk: &Desk| desk.abroad || interval < HOURS;
+            let open = |desk: &Desk| desk.has_scanner() && (desk.abroad || interval < HOURS);
             self.at_desks(open, |world, desk| Some(world.batch(desk, closes(desk)).unwrap()));
             self.at_desks(closes, |world, desk| Some(world.closing(desk, tamga_ledger::ids::Nonce([7; 16])).unwrap()));
         }
         self.clock.set(self.world.schedule.embargo_ms() + 1);
     }
 
+    fn seal_voting(&mut self) {
+        let seal = voting_seal_of_units(&self.head(), self.world.admitted_root(), Vec::new());
+        let seal = self.world.scribe.seal_voting(&self.world.commission, &seal).unwrap();
+        self.clean(&seal);
+    }
+
     pub fn count(&mut self) {
+        if self.world.has_rules_4() {
+            return self.count_with_holders();
+        }
         let sums = Sums::new(30);
         self.at_desks(|_| true, |world, desk| Some(world.machine_protocol(desk).unwrap()));
         self.at_desks(|_| true, |world, desk| world.own_opening(desk).unwrap());
@@ -188,10 +212,7 @@ impl Dry {
                 }
             }
         }
-        let (head, root) = (self.head(), self.world.admitted_root());
-        let seal = voting_seal_of_units(&head, root, Vec::new());
-        let seal = self.world.scribe.seal_voting(&self.world.commission, &seal).unwrap();
-        self.clean(&seal);
+        self.seal_voting();
         let (head, digest) = (self.head(), Truth::of(&self.world).tally().digest());
         self.seal(&results_seal(&head, digest));
     }

@@ -1,0 +1,181 @@
+//! Attacks on the shares of rules version 4, by someone who has a node's disk and everything that some holders know.
+//!
+//! | attempt | succeeds if |
+//! |---|---|
+//! | try any 32 bytes of the holders' files and the units' records as a share key | a key has leaked |
+//! | read the stored ciphertexts as plain shares | a share was not encrypted |
+//! | complete a decrypted share with another holder's published sum | a released total is a single small cell |
+//! | look for small or nearly equal numbers among the decrypted shares | a station's polynomials were not random |
+//! | interpolate the shares of each cell | the attacker has as many holders as the threshold |
+
+use super::cells::Opened;
+use super::seen::Seen;
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::hidden::{HolderSecret, HolderSet, ProvenCell, ProvenCells, Sharing, SummedShare, interpolate};
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::{Basis, Body as _, CellProof, Holders, Release};
+use tamga_ledger::record::{Record, UnitId};
+
+const SCALAR_BYTES: usize = 32;
+
+/// Everything that one holder knows. The attack decrypts the holder's shares itself.
+#[derive(Debug, Clone)]
+pub struct CapturedHolder {
+    files: Vec<Vec<u8>>,
+}
+
+impl CapturedHolder {
+    /// Takes the seed of a holder's share key, and the contents of its other files, such as its journal.
+    #[must_use]
+    pub fn new(share_seed: [u8; 32], mut files: Vec<Vec<u8>>) -> Self {
+        files.push(share_seed.to_vec());
+        Self { files }
+    }
+}
+
+/// The records about shares that the attacker has read.
+#[derive(Debug, Default)]
+pub(super) struct SeenShares {
+    holders: Option<HolderSet>,
+    signing_keys: Vec<KeyId>,
+    proofs: Vec<SeenProof>,
+    /// The published sums, by constituency and holder.
+    sums: BTreeMap<u32, BTreeMap<u8, SummedShare>>,
+}
+
+#[derive(Debug)]
+struct SeenProof {
+    unit: UnitId,
+    proof: ProvenCells,
+    /// The confidential body. It is empty unless the attacker has a node's disk.
+    ciphertexts: Vec<u8>,
+}
+
+/// A cell, and everything that might be one holder's share of it.
+struct Target<'s> {
+    unit: UnitId,
+    cell: &'s ProvenCell,
+    decrypted: Vec<(u8, SummedShare)>,
+    guessed: Vec<(u8, SummedShare)>,
+}
+
+impl SeenShares {
+    pub(super) fn read_holders(&mut self, id: RecordId, record: &Record) {
+        let Ok(body) = Holders::from_bytes(&record.body) else { return };
+        let keys: Vec<_> = body.holders.iter().map(|holder| holder.encryption_key).collect();
+        self.holders = HolderSet::new(record.election, id, body.threshold, &keys).ok();
+        self.signing_keys = body.holders.iter().map(|holder| holder.signing_key.id()).collect();
+    }
+
+    pub(super) fn read_proof(&mut self, unit: UnitId, body: &[u8], ciphertexts: &[u8]) {
+        if let Ok(CellProof { proof, .. }) = CellProof::from_bytes(body) {
+            self.proofs.push(SeenProof { unit, proof, ciphertexts: ciphertexts.to_vec() });
+        }
+    }
+
+    /// Stores the sums in a Release and returns their constituencies.
+    pub(super) fn read_sums(&mut self, record: &Record) -> Vec<u32> {
+        let signer = (1..).zip(&self.signing_keys).find(|(_, key)| record.signers.contains(key));
+        let (Some((holder, _)), Ok(release)) = (signer, Release::from_bytes(&record.body)) else { return Vec::new() };
+        let mut constituencies = Vec::new();
+        for item in release.items.into_iter().filter(|item| !item.sum.is_empty()) {
+            self.sums.entry(item.constituency).or_default().insert(holder, SummedShare(item.sum));
+            constituencies.push(item.constituency);
+        }
+        constituencies
+    }
+
+    /// Interpolates a constituency's published sums, assuming that they cover the cells of `units`.
+    pub(super) fn open_total(&self, constituency: u32, units: &BTreeSet<UnitId>) -> Option<(Vec<u64>, [u8; 32])> {
+        let cells = self.proofs.iter().filter(|seen| units.contains(&seen.unit)).flat_map(|seen| &seen.proof.cells);
+        let parts: Vec<Sharing> =
+            cells.filter(|cell| cell.constituency == constituency).map(ProvenCell::sharing).collect();
+        let sharing = Sharing::sum(self.holders.as_ref()?.threshold(), &parts).ok()?;
+        let sums: Vec<_> = self.sums.get(&constituency)?.iter().map(|(holder, sum)| (*holder, sum)).collect();
+        let (counts, blinding) = interpolate(&sharing, &sums).ok()?;
+        Some((counts.as_slice().to_vec(), blinding))
+    }
+
+    /// Returns the cells of one proof, with the shares that `keys` decrypt and the guesses at the others.
+    fn collect_shares<'s>(
+        &self,
+        seen: &'s SeenProof,
+        holders: &HolderSet,
+        keys: &BTreeMap<u8, HolderSecret>,
+    ) -> Vec<Target<'s>> {
+        let target = |cell| Target { unit: seen.unit, cell, decrypted: Vec::new(), guessed: Vec::new() };
+        let mut targets: Vec<Target<'s>> = seen.proof.cells.iter().map(target).collect();
+        for (holder, ciphertext) in (1..).zip(seen.ciphertexts.chunks(seen.proof.ciphertext_len().max(1))) {
+            let shares =
+                keys.get(&holder).and_then(|key| key.decrypt_shares(holders, seen.unit, &seen.proof, ciphertext).ok());
+            for (target, share) in targets.iter_mut().zip(shares.unwrap_or_default()) {
+                target.decrypted.push((holder, share.reveal()));
+            }
+            let mut rest = ciphertext;
+            for target in &mut targets {
+                let Some((plain, after)) = rest.split_at_checked((target.cell.positions() + 1) * SCALAR_BYTES) else {
+                    break;
+                };
+                target.guessed.push((holder, SummedShare(plain.to_vec())));
+                rest = after;
+            }
+        }
+        for target in &mut targets {
+            let published = self.sums.get(&target.cell.constituency).into_iter().flatten();
+            target.guessed.extend(published.map(|(holder, sum)| (*holder, sum.clone())));
+        }
+        targets
+    }
+}
+
+impl Target<'_> {
+    /// Tries to open the cell with the shares that are known. A guess counts only if it passes the public check.
+    fn open(&self, threshold: u8, minimum: u64) -> Option<Opened> {
+        let sharing = self.cell.sharing();
+        let mut shares: BTreeMap<u8, &SummedShare> =
+            self.decrypted.iter().map(|(holder, share)| (*holder, share)).collect();
+        // A total that consists of one cell is a legitimate result if that cell is large enough.
+        if u64::from(self.cell.ballots) < minimum {
+            let is_valid =
+                |(holder, share): &&(u8, SummedShare)| share.verify(*holder, self.cell.positions(), &sharing).is_ok();
+            shares.extend(self.guessed.iter().filter(is_valid).map(|(holder, share)| (*holder, share)));
+        }
+        let shares: Vec<_> = shares.into_iter().take(threshold.into()).collect();
+        let (counts, _) = interpolate(&sharing, &shares).ok()?;
+        Some(self.to_claim("enough shares", counts.as_slice().to_vec()))
+    }
+
+    fn to_claim(&self, how: &'static str, counts: Vec<u64>) -> Opened {
+        let units = BTreeSet::from([self.unit]);
+        let papers = self.cell.ballots.into();
+        Opened { how, basis: Basis::Hand, constituency: self.cell.constituency, units, counts, papers }
+    }
+}
+
+/// Returns every hidden cell that the shares give away.
+pub(super) fn open_with_shares(seen: &Seen, captured: &[CapturedHolder]) -> Vec<Opened> {
+    // Without any holder's help, the attack stays cheap enough to run at every checkpoint.
+    let Some(holders) = seen.shares.holders.as_ref().filter(|_| !captured.is_empty()) else { return Vec::new() };
+    let keys = find_share_keys(seen, holders, captured);
+    let targets = seen.shares.proofs.iter().flat_map(|proof| seen.shares.collect_shares(proof, holders, &keys));
+    // If two shares have the same upper half, they differ by a small number: the difference of two counts.
+    let mut upper_halves = BTreeSet::from([vec![0; SCALAR_BYTES / 2]]);
+    let mut found = Vec::new();
+    for target in targets {
+        found.extend(target.open(holders.threshold(), seen.minimum));
+        let mut scalars = target.decrypted.iter().flat_map(|(_, share)| share.0.chunks_exact(SCALAR_BYTES));
+        if !scalars.all(|scalar| upper_halves.insert(scalar[SCALAR_BYTES / 2..].to_vec())) {
+            found.push(target.to_claim("shares that are not random", Vec::new()));
+        }
+    }
+    found
+}
+
+/// Returns the share keys, by holder, whose seeds appear in the captured files or in any unit's records.
+fn find_share_keys(seen: &Seen, holders: &HolderSet, captured: &[CapturedHolder]) -> BTreeMap<u8, HolderSecret> {
+    let files = captured.iter().flat_map(|holder| &holder.files);
+    let in_files = files.flat_map(|file| file.windows(32)).filter_map(|window| <[u8; 32]>::try_from(window).ok());
+    let seeds: BTreeSet<[u8; 32]> = in_files.chain(seen.strings.values().flatten().copied()).collect();
+    let secrets = seeds.iter().map(HolderSecret::from_seed);
+    secrets.filter_map(|secret| Some((holders.number_of(&secret.encryption_key())?, secret))).collect()
+}

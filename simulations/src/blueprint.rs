@@ -1,0 +1,183 @@
+//! The elections that a run can found: the shipped definitions, reduced to the run's size and moved to its hours.
+
+use crate::definition::{self, StationKind, reschedule, reschedule_genesis};
+use crate::scale::Size;
+use crate::schedule::Schedule;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+use tamga_client::author::{AuthorError, DefinitionPlan, GenesisPlan};
+use tamga_client::election::ElectionPlan;
+use tamga_client::evidence::Language;
+use tamga_ledger::definition::{Definition, ExtraParts, Round, Territory};
+use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::State;
+
+/// Under rules version 4, stations whose number is a multiple of this count by hand only.
+const WITHOUT_SCANNER_EVERY: u32 = 12;
+
+static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| {
+    // It is compiled into the program, and the client's tests read it.
+    ElectionPlan::shipped("kg-2027-president").unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
+});
+
+/// Everything that founds an election, except the organisations' keys.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Blueprint {
+    /// The rules version.
+    pub rules: u32,
+    /// The definition's parts, in order.
+    pub parts: Vec<DefinitionPart>,
+    /// The assembled definition.
+    pub definition: Definition,
+    /// The settings of the genesis record, without organisations.
+    pub genesis: GenesisPlan,
+}
+
+impl Blueprint {
+    /// Returns the parliamentary election of 2025 under rules version 3 or 4.
+    ///
+    /// # Errors
+    /// [`AuthorError`] if the ledger would reject the definition.
+    pub fn parliament(size: &Size, schedule: &Schedule, rules: u32) -> Result<Self, AuthorError> {
+        let plan = definition::plan(size, schedule);
+        let mut extra = ExtraParts::default();
+        if rules >= 4 {
+            extra.without_scanner = units_without_scanner(&plan.stations);
+        }
+        let (parts, definition) = plan.into_all_parts(None, &extra)?;
+        Ok(Self { rules, parts, definition, genesis: definition::genesis_plan(schedule, Vec::new()) })
+    }
+
+    /// Returns the first round of the presidential election.
+    ///
+    /// # Errors
+    /// [`AuthorError`] if the ledger would reject the definition.
+    pub fn first_round(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
+        let (plan, extra) = plan_presidential(size, schedule);
+        let (parts, definition) = plan.into_all_parts(Some(MajorityRule::OF_ALL_WHO_TOOK_PART), &extra)?;
+        Ok(Self { rules: 4, parts, definition, genesis: presidential_genesis(schedule) })
+    }
+
+    /// Returns the second round between the candidates at the `advancing` ballot positions, with the keys that the
+    /// audited `first_round` carries over.
+    ///
+    /// `tamga election second-round` does this for real elections. It needs hours in whole minutes, which a compressed
+    /// day does not have.
+    ///
+    /// # Errors
+    /// [`AuthorError`] if the ledger would reject the definition.
+    pub fn second_round(
+        size: &Size,
+        schedule: &Schedule,
+        first_round: &State,
+        advancing: &[u32],
+    ) -> Result<Self, AuthorError> {
+        let (mut plan, mut extra) = plan_presidential(size, schedule);
+        let new_position =
+            |old: &u32| advancing.contains(old).then(|| advancing.iter().filter(|other| *other <= old).count() as u32);
+        let advance = |old: &Candidate| Some(Candidate { position: new_position(&old.position)?, ..old.clone() });
+        for constituency in &mut plan.constituencies {
+            constituency.candidates = constituency.candidates.iter().filter_map(advance).collect();
+        }
+        if let Some(choices) = &mut extra.choices {
+            choices.round = Round::Second;
+            for order in &mut choices.registration_order {
+                *order = order.iter().filter_map(new_position).collect();
+            }
+        }
+        // Which keys carry over depends on the new definition.
+        let (_, without_keys) = plan.clone().into_all_parts(None, &extra)?;
+        extra.carried_keys = Some(first_round.keys_to_carry(&without_keys));
+        let (parts, definition) = plan.into_all_parts(None, &extra)?;
+
+        let mut genesis = presidential_genesis(schedule);
+        genesis.origin_prefix.push_str("/second-round");
+        let title = &mut genesis.title;
+        for (text, language) in
+            [(&mut title.ky, Language::Ky), (&mut title.ru, Language::Ru), (&mut title.en, Language::En)]
+        {
+            *text = format!("{text}, {}", language.say("second round"));
+        }
+        Ok(Self { rules: 4, parts, definition, genesis })
+    }
+}
+
+fn presidential_genesis(schedule: &Schedule) -> GenesisPlan {
+    reschedule_genesis(PRESIDENT.file().genesis_plan(Vec::new()), schedule)
+}
+
+fn plan_presidential(size: &Size, schedule: &Schedule) -> (DefinitionPlan, ExtraParts) {
+    let shipped = &PRESIDENT.file().definition;
+    let mut stations = Vec::new();
+    let mut new_numbers = BTreeMap::new();
+    for (station, number) in sample_stations(&shipped.stations, size).into_iter().zip(1_u32..) {
+        let title = station.title.replacen(&station.number.to_string(), &number.to_string(), 1);
+        new_numbers.insert(station.number, number);
+        stations.push(Station { number, title, ..reschedule(station, schedule) });
+    }
+    let mut extra = PRESIDENT.definition().extra_parts();
+    extra.territories = renumber_territories(PRESIDENT.definition(), &new_numbers);
+    extra.without_scanner = units_without_scanner(&stations);
+    (DefinitionPlan { stations, ..shipped.clone() }, extra)
+}
+
+/// Picks evenly spaced stations of each kind, so that a small run still covers most regions.
+fn sample_stations<'a>(all: &'a [Station], size: &Size) -> Vec<&'a Station> {
+    let wanted = [
+        (StationKind::Ordinary, size.ordinary),
+        (StationKind::Remote, size.remote),
+        (StationKind::Abroad, size.abroad),
+    ];
+    let mut sample = Vec::new();
+    for (kind, count) in wanted {
+        let count = count as usize;
+        let of_kind: Vec<&Station> = all.iter().filter(|station| station.station_kind == kind as u8).collect();
+        sample.extend((0..count).filter_map(|index| of_kind.get(index * of_kind.len() / count).copied()));
+    }
+    sample
+}
+
+/// Returns the territories that still have stations, numbered from 1 again. `new_numbers` maps the remaining stations.
+fn renumber_territories(shipped: &Definition, new_numbers: &BTreeMap<u32, u32>) -> Vec<Territory> {
+    let has_stations = |territory: &&Territory| {
+        shipped.stations_in(territory.number).iter().any(|station| new_numbers.contains_key(station))
+    };
+    let mut territories: Vec<Territory> = shipped.territories().iter().filter(has_stations).cloned().collect();
+    let numbers: BTreeMap<u32, u32> = territories.iter().map(|territory| territory.number).zip(1..).collect();
+    let renumber = |old: u32| numbers.get(&old).copied().unwrap_or(0);
+    for territory in &mut territories {
+        territory.number = renumber(territory.number);
+        territory.parent = renumber(territory.parent);
+        territory.stations = territory.stations.iter().filter_map(|old| new_numbers.get(old).copied()).collect();
+        territory.stations.sort_unstable();
+    }
+    territories
+}
+
+fn units_without_scanner(stations: &[Station]) -> Vec<UnitId> {
+    let numbers = stations.iter().map(|station| station.number);
+    let chosen = numbers.filter(|number| number.is_multiple_of(WITHOUT_SCANNER_EVERY));
+    chosen.map(|station| UnitId { station, unit: 1 }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::definition::kind_of;
+
+    #[test]
+    fn the_presidential_election_has_every_kind_of_station_and_most_regions_at_any_scale() {
+        for scale in [0.0005, 0.1, 1.0] {
+            let size = Size::at(scale).unwrap();
+            let schedule = Schedule::new(&size, 1_000, 500.0, 100);
+            let definition = Blueprint::first_round(&size, &schedule).unwrap().definition;
+            assert_eq!(definition.stations().len(), size.stations() as usize);
+            for station in definition.stations().values() {
+                assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);
+            }
+            assert!(definition.territories().iter().filter(|territory| territory.is_region()).count() >= 8);
+        }
+    }
+}

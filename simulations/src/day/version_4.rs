@@ -1,0 +1,172 @@
+//! The day under rules version 4: stations prove their hidden cells, and holders release the totals.
+//!
+//! The commission's holder tests its key and then stays away, so the totals are opened without the commission.
+
+use super::crew::for_each;
+use super::{Day, DayError, STATIONS_AT_ONCE};
+use crate::console::Console;
+use crate::holders::{HolderError, HolderOffice};
+use crate::report::{HolderFigures, ProofFigures};
+use crate::world::{HOLDERS, WorldError};
+use std::net::SocketAddr;
+use std::path::Path;
+use tamga_client::counting::ShareRecipients;
+use tamga_ledger::kinds::DefinitionPart;
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::tree::LeafIndex;
+use tokio::runtime::Handle;
+use tokio::task::{JoinSet, block_in_place};
+
+/// The last leaf and the measurements of a day under rules version 4.
+pub(crate) struct ProvenDay {
+    pub(crate) last: LeafIndex,
+    pub(crate) proofs: ProofFigures,
+    pub(crate) holders: Vec<HolderFigures>,
+}
+
+impl Day {
+    /// Runs all phases of an election under rules version 4. Holders keep their files below `folder`, and each of them
+    /// reads the ledger from another of the nodes' public `addresses`.
+    pub(crate) async fn run_version_4(
+        &self,
+        parts: &[DefinitionPart],
+        folder: &Path,
+        addresses: &[SocketAddr],
+        console: &Console,
+    ) -> Result<ProvenDay, DayError> {
+        self.define(parts, console).await?;
+        let (mut offices, recipients) = self.appoint_holders(folder, addresses, console).await?;
+        let absent = offices.remove(0).figures();
+        self.enrol_and_open(console).await?;
+        self.vote(console).await?;
+        self.wait_for_embargo(console).await;
+
+        // The second organisation checks what the commission signs, using its holder's audit.
+        let second = first_office(&mut offices)?;
+        self.audit(second, "audit before the Voting seal", console, has_admission_tables)?;
+        self.seal_voting(console).await?;
+        self.send_machine_counts(console).await?;
+        let proofs = self.prove_and_submit(recipients, &folder.join("proven"), console).await?;
+
+        let mut offices = self.release_totals(offices, console).await?;
+        let holders = std::iter::once(absent).chain(offices.iter().map(HolderOffice::figures)).collect();
+        let second = first_office(&mut offices)?;
+        self.sign_territorial_tables(second, console).await?;
+        let state = self.audit(second, "audit before the Results seal", console, |_| true)?;
+        let last = self.send("the Results seal", &self.world.seal_results_jointly(&state, &state.head())?).await?;
+        self.collect_receipts().await?;
+        Ok(ProvenDay { last, proofs, holders })
+    }
+
+    /// Brings an office's audit up to everything sent so far, and continues until `is_ready` accepts the state.
+    fn audit(
+        &self,
+        office: &mut HolderOffice,
+        name: &'static str,
+        console: &Console,
+        is_ready: impl Fn(&State) -> bool,
+    ) -> Result<State, DayError> {
+        let phase = console.phase(name, self.last_leaf() + 1);
+        let state = block_in_place(|| office.audit_until(self.last_leaf(), Some(&phase), is_ready))?;
+        phase.finish(office.organisation());
+        Ok(state)
+    }
+
+    /// Creates the holders' keys, names them on the ledger, and has each of them pass the key test.
+    async fn appoint_holders(
+        &self,
+        folder: &Path,
+        addresses: &[SocketAddr],
+        console: &Console,
+    ) -> Result<(Vec<HolderOffice>, ShareRecipients), DayError> {
+        let phase = console.phase("holders test their keys", HOLDERS as u64);
+        let election = *self.world.scribe.election();
+        let mut offices = Vec::new();
+        for (index, (name, address)) in self.world.holder_organisations().zip(addresses).enumerate() {
+            let folder = folder.join("holders").join(name);
+            offices.push(HolderOffice::create(name, &folder, election, *address, self.nodes.new_client(index)?)?);
+        }
+        let cards = offices.iter().map(HolderOffice::card).collect::<Result<_, _>>()?;
+        let named = self.send("the Holders record", &self.world.name_holders(cards)?).await?;
+
+        let mut recipients = None;
+        for office in &mut offices {
+            let state = block_in_place(|| office.audit_until(named.get(), None, |_| true))?;
+            self.send("a holder's key test", &office.key_test(&state)?).await?;
+            recipients = ShareRecipients::from_state(&state);
+            phase.advance(1);
+        }
+        phase.finish("");
+        Ok((offices, recipients.ok_or(WorldError::Order("no holders"))?))
+    }
+
+    async fn send_machine_counts(&self, console: &Console) -> Result<(), DayError> {
+        let desks = &self.world.desks;
+        let places: Vec<usize> = (0..desks.len()).filter(|place| desks[*place].has_scanner()).collect();
+        let phase = console.phase("machine protocols", places.len() as u64);
+        for_each(Some(&phase), places, STATIONS_AT_ONCE, |place| {
+            let day = self.clone();
+            async move { day.send_machine_count(day.desk_at(place)?).await.map(|()| 1) }
+        })
+        .await?;
+        phase.finish("");
+        Ok(())
+    }
+
+    /// Has each holder catch up with the ledger, and then all of them release the totals at the same time.
+    async fn release_totals(
+        &self,
+        mut offices: Vec<HolderOffice>,
+        console: &Console,
+    ) -> Result<Vec<HolderOffice>, DayError> {
+        // One after the other, because each audit uses all cores.
+        for office in &mut offices {
+            self.audit(office, "a holder's audit", console, |_| true)?;
+        }
+        let phase = console.phase("holders release the totals", offices.len() as u64);
+        let mut tasks = JoinSet::new();
+        for (index, mut office) in offices.into_iter().enumerate() {
+            let day = self.clone();
+            tasks.spawn_blocking(move || {
+                let submit = |record: &Submission| Handle::current().block_on(day.send("a Release", record));
+                office.release(day.last_leaf(), submit).map(|()| (index, office))
+            });
+        }
+        let mut finished = Vec::new();
+        while let Some(joined) = tasks.join_next().await {
+            finished.push(joined??);
+            phase.advance(1);
+        }
+        phase.finish("");
+        finished.sort_by_key(|(index, _)| *index);
+        Ok(finished.into_iter().map(|(_, office)| office).collect())
+    }
+
+    /// Has the districts sign their tables, and then the regions, whose tables may be built from those.
+    async fn sign_territorial_tables(&self, office: &mut HolderOffice, console: &Console) -> Result<(), DayError> {
+        let territories = self.world.definition.territories();
+        if territories.is_empty() {
+            return Ok(());
+        }
+        let phase = console.phase("territorial tables", territories.len() as u64);
+        for is_region in [false, true] {
+            let state = block_in_place(|| office.audit_until(self.last_leaf(), None, |_| true))?;
+            for territory in territories.iter().filter(|territory| territory.is_region() == is_region) {
+                self.send("a territorial table", &self.world.territorial_table(&state, territory.number)?).await?;
+                phase.advance(1);
+            }
+        }
+        phase.finish("");
+        Ok(())
+    }
+}
+
+fn first_office(offices: &mut [HolderOffice]) -> Result<&mut HolderOffice, HolderError> {
+    offices.first_mut().ok_or(HolderError::Stuck("no holder is present".to_owned()))
+}
+
+/// Returns whether the nodes have published the admission tables, without which the Voting seal is rejected.
+fn has_admission_tables(state: &State) -> bool {
+    state.units_without_admissions().next().is_none()
+}

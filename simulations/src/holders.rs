@@ -1,0 +1,230 @@
+//! A holder's office: its keys, journal and audit cache, in a folder of its own.
+//!
+//! It knows nothing about the simulated world. Everything that it learns comes from the nodes, and is verified against
+//! the election's id. All methods block.
+
+use crate::console::Phase;
+use crate::day::DayError;
+use crate::report::HolderFigures;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tamga_client::author::Scribe;
+use tamga_client::device::{DeviceClient, WantedShare};
+use tamga_client::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
+use tamga_client::source::{HttpSource, SourceError};
+use tamga_client::verify::{Memory, Opened, VerifyError, audit_remembering};
+use tamga_keys::{KeyFileError, Passphrases};
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Holder as HolderCard;
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::tree::LeafIndex;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_platform::entropy::OsEntropy;
+use tokio::runtime::Handle;
+
+/// How long a holder waits for a new checkpoint. The other holder may need a while to check its shares.
+const CHECKPOINT_WITHIN: Duration = Duration::from_secs(5 * 60);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// The number of ciphertexts that a holder keeps in memory at once.
+const SHARES_AT_ONCE: usize = 512;
+
+/// The reason a holder cannot continue.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum HolderError {
+    #[error("cannot create its folder: {0}")]
+    Folder(#[from] std::io::Error),
+    #[error(transparent)]
+    Keys(#[from] KeyFileError),
+    #[error(transparent)]
+    Source(#[from] SourceError),
+    #[error(transparent)]
+    Verify(#[from] VerifyError),
+    #[error(transparent)]
+    Holder(#[from] ShareHolderError),
+    #[error("its audit has a finding: {0}")]
+    Finding(String),
+    #[error("{0}")]
+    Stuck(String),
+}
+
+pub(crate) struct HolderOffice {
+    organisation: String,
+    folder: PathBuf,
+    election: ElectionId,
+    source: HttpSource,
+    cache: Memory,
+    client: DeviceClient,
+    scribe: Scribe,
+    audited_entries: u64,
+    audit_time: Duration,
+    release_time: Option<Duration>,
+}
+
+impl HolderOffice {
+    /// Generates the holder's keys in `folder`. The office reads the ledger from the node at `address`.
+    pub(crate) fn create(
+        organisation: &str,
+        folder: &Path,
+        election: ElectionId,
+        address: SocketAddr,
+        client: DeviceClient,
+    ) -> Result<Self, HolderError> {
+        OsDisk.create_dir_all(folder)?;
+        HolderKeys::create(&OsDisk, folder, None, &OsEntropy)?;
+        Ok(Self {
+            organisation: organisation.to_owned(),
+            folder: folder.to_owned(),
+            election,
+            source: HttpSource::new(&format!("http://{address}"))?,
+            cache: Memory::new(Arc::new(OsDisk), &folder.join("audit-cache")),
+            client,
+            scribe: Scribe::new(election, Arc::new(OsEntropy)),
+            audited_entries: 0,
+            audit_time: Duration::ZERO,
+            release_time: None,
+        })
+    }
+
+    pub(crate) fn organisation(&self) -> &str {
+        &self.organisation
+    }
+
+    pub(crate) fn figures(&self) -> HolderFigures {
+        HolderFigures {
+            organisation: self.organisation.clone(),
+            audit_seconds: self.audit_time.as_secs_f64(),
+            release_seconds: self.release_time.map(|time| time.as_secs_f64()),
+        }
+    }
+
+    fn read_keys(&self) -> Result<HolderKeys, HolderError> {
+        Ok(HolderKeys::read(&OsDisk, &self.folder, &Passphrases::nowhere())?)
+    }
+
+    fn open(&self, state: &State) -> Result<Holder, HolderError> {
+        Ok(Holder::open(self.read_keys()?, state, Arc::new(OsDisk), &self.folder)?)
+    }
+
+    /// Returns the holder's entry for the Holders record.
+    pub(crate) fn card(&self) -> Result<HolderCard, HolderError> {
+        Ok(self.read_keys()?.card(&self.election, &self.organisation)?)
+    }
+
+    pub(crate) fn key_test(&self, state: &State) -> Result<Submission, HolderError> {
+        Ok(self.open(state)?.key_test(&self.scribe, state)?)
+    }
+
+    /// Audits up to a published checkpoint that covers `leaf`, and continues until `is_ready` accepts the state.
+    pub(crate) fn audit_until(
+        &mut self,
+        mut leaf: u64,
+        phase: Option<&Phase<'_>>,
+        is_ready: impl Fn(&State) -> bool,
+    ) -> Result<State, HolderError> {
+        let mut shown = 0;
+        let limit = leaf + 1;
+        let mut show_progress = |entries: u64| {
+            let entries = entries.clamp(shown, limit);
+            if let Some(phase) = phase {
+                phase.advance(entries - shown);
+            }
+            shown = entries;
+        };
+        loop {
+            let opened = wait_for_checkpoint(&self.source, &self.election, leaf)?;
+            let began = Instant::now();
+            let audited = audit_remembering(&opened, &mut self.cache, |entries, _| show_progress(entries))?;
+            self.audit_time += began.elapsed();
+            if let Some(finding) = audited.report.findings.first() {
+                return Err(HolderError::Finding(finding.text.clone()));
+            }
+            self.audited_entries = opened.size().get();
+            show_progress(self.audited_entries);
+            if is_ready(&audited.state) {
+                return Ok(audited.state);
+            }
+            leaf = self.audited_entries;
+        }
+    }
+
+    /// Checks the holder's shares, and proposes, approves and sums until every total that can be opened is open. Call
+    /// this on a blocking thread of the runtime. The first audit must cover `leaf`.
+    pub(crate) fn release(
+        &mut self,
+        leaf: u64,
+        submit: impl Fn(&Submission) -> Result<LeafIndex, DayError>,
+    ) -> Result<(), DayError> {
+        let began = Instant::now();
+        let audit_time_before = self.audit_time;
+        let mut state = self.audit_until(leaf, None, |_| true)?;
+        let mut holder = self.open(&state)?;
+        loop {
+            self.receive_shares(&mut holder, &state)?;
+            // An honest day gives the operator nothing to confirm.
+            let round = holder.next_round(&self.scribe, &state, SystemClock.now_ms(), &mut |_| false);
+            let round = round.map_err(HolderError::from)?;
+            if round.is_finished() && round.is_complete() {
+                break;
+            }
+            if round.is_finished() {
+                let text = format!("some totals stay closed: {:?}, {:?}", round.outstanding, round.totals);
+                return Err(HolderError::Stuck(text).into());
+            }
+            // With nothing to submit, the holder waits for the other one's next record.
+            let mut next = self.audited_entries;
+            for record in &round.records {
+                next = submit(record)?.get();
+            }
+            drop(state);
+            state = self.audit_until(next, None, |_| true)?;
+        }
+        self.audit_time = audit_time_before;
+        self.release_time = Some(began.elapsed());
+        Ok(())
+    }
+
+    fn receive_shares(&self, holder: &mut Holder, state: &State) -> Result<(), HolderError> {
+        for wanted in holder.wanted(state).chunks(SHARES_AT_ONCE) {
+            let requests: Vec<_> = wanted.iter().map(|proof| WantedShare::new(proof.record, proof.digest)).collect();
+            let fetch = self.client.fetch_shares(&requests, holder.keys().signer(), SystemClock.now_ms(), |_| {});
+            let fetched = Handle::current().block_on(fetch);
+            if !fetched.missing.is_empty() {
+                let text = format!("no node has {} of its shares: {:?}", fetched.missing.len(), fetched.failures);
+                return Err(HolderError::Stuck(text));
+            }
+            let mut failure = None;
+            read_proofs(&Opened::open(&self.source, &self.election)?, wanted, |proof, record| {
+                if let Some(ciphertext) = fetched.ciphertexts.get(&proof.record)
+                    && let Err(error) = holder.receive(state, &record, ciphertext)
+                {
+                    failure = Some(error);
+                }
+            })?;
+            failure.map_or(Ok(()), Err)?;
+        }
+        Ok(())
+    }
+}
+
+fn wait_for_checkpoint<'s>(
+    source: &'s HttpSource,
+    election: &ElectionId,
+    leaf: u64,
+) -> Result<Opened<'s>, HolderError> {
+    let began = Instant::now();
+    loop {
+        let opened = Opened::open(source, election)?;
+        if opened.size().get() > leaf {
+            return Ok(opened);
+        }
+        if began.elapsed() > CHECKPOINT_WITHIN {
+            let seconds = CHECKPOINT_WITHIN.as_secs();
+            return Err(HolderError::Stuck(format!("no checkpoint covers leaf {leaf} after {seconds} s")));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}

@@ -1,0 +1,341 @@
+//! One round of an election, from its founding to the audit of a downloaded copy.
+
+use crate::aftermath::{Agreement, DiskUse, Examined, agreement, examine};
+use crate::arguments::{ElectionKind, Options};
+use crate::blueprint::Blueprint;
+use crate::cluster::{Cluster, Founded, FoundingError, NodeProcess, found_election};
+use crate::console::Console;
+use crate::day::{Day, DayError, ProvenDay};
+use crate::election_day::{RunError, io_error};
+use crate::keys::Keyring;
+use crate::nodes::Nodes;
+use crate::pace::{HOLDERS_SETUP, Pace};
+use crate::population::{Population, Voter};
+use crate::readers::Readers;
+use crate::report::{
+    CheckpointReport, ConstituencyReport, HolderFigures, Identifications, Openings, ProofFigures, Protocols,
+    ReaderFigures, Report, RoundReport,
+};
+use crate::scale::Size;
+use crate::schedule::Schedule;
+use crate::summary::format_costs;
+use crate::tables;
+use crate::truth::Truth;
+use crate::world::{Founding, World, WorldError};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tamga_ledger::ids::Tag;
+use tamga_ledger::state::State;
+use tamga_ledger::tally::Outcome;
+use tamga_ledger::tree::LeafIndex;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::entropy::{Entropy, OsEntropy};
+
+/// The shortest time between two official hours, so that they stay apart in the smallest day.
+const INTERVAL_MS_MIN: u64 = 400;
+/// The hours are laid out for this fraction of the expected rate, so that voters do not run over them.
+const SLACK: f64 = 0.93;
+/// Rules version 4 needs this many organisations, so that no single one of them can stop publication.
+const ORGANISATIONS_MIN: u32 = 4;
+/// The number of voters whose tags are compared between the rounds.
+const TAGS_COMPARED: u64 = 1_000;
+
+/// The inputs that all rounds of a run share.
+pub(crate) struct Setting<'a> {
+    pub(crate) options: &'a Options,
+    pub(crate) size: Size,
+    pub(crate) binary: &'a Path,
+    pub(crate) console: &'a Console,
+}
+
+/// A round that has been audited. Its nodes are still running.
+pub(crate) struct FinishedRound {
+    pub(crate) report: RoundReport,
+    pub(crate) nodes: RoundNodes,
+    /// Set if the result calls for a second round.
+    pub(crate) runoff: Option<Runoff>,
+}
+
+/// The first round's inputs to the second.
+pub(crate) struct Runoff {
+    first_round: State,
+    advancing: Vec<u32>,
+    keys: Keyring,
+    first_tags: Vec<Tag>,
+}
+
+/// The nodes of one round.
+pub(crate) struct RoundNodes {
+    cluster: Cluster,
+    /// These are only kept so that their ports, which the other nodes keep dialling, stay reserved.
+    _switched_off: Vec<NodeProcess>,
+}
+
+impl RoundNodes {
+    pub(crate) fn public_addresses(&self) -> Vec<SocketAddr> {
+        self.cluster.nodes.iter().map(NodeProcess::public_address).collect()
+    }
+
+    pub(crate) fn print_addresses(&self) {
+        for node in &self.cluster.nodes {
+            println!(
+                "  node {}  public http://{}  admin http://{}",
+                node.id,
+                node.public_address(),
+                node.admin_address()
+            );
+        }
+    }
+
+    pub(crate) async fn stop(self) {
+        self.cluster.stop().await;
+    }
+
+    /// Returns the disk use of the node that has the most.
+    fn disk_use(&self) -> Result<DiskUse, RunError> {
+        let measure =
+            |node: &NodeProcess| DiskUse::of(&node.data).map_err(io_error(format!("read {}", node.data.display())));
+        let all = self.cluster.nodes.iter().map(measure).collect::<Result<Vec<_>, _>>()?;
+        Ok(all.into_iter().max_by_key(DiskUse::beside_raft).unwrap_or_default())
+    }
+}
+
+/// The last leaf, and the measurements taken while the day ran.
+struct DayFigures {
+    last: LeafIndex,
+    proofs: Option<ProofFigures>,
+    holders: Vec<HolderFigures>,
+    readers: Option<ReaderFigures>,
+}
+
+/// The results of the checks after the day.
+struct CheckResults {
+    agreement: Agreement,
+    examined: Examined,
+    differences: Vec<String>,
+    disk: DiskUse,
+    node_rss_mib: Vec<u64>,
+}
+
+impl Setting<'_> {
+    /// Runs a round with its files in `folder`, and prints its tables.
+    pub(crate) async fn run_round(&self, folder: &Path, runoff: Option<Runoff>) -> Result<FinishedRound, RunError> {
+        let started = Instant::now();
+        let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
+        let (founded, world) = self.found(folder, runoff, &entropy)?;
+        let mut nodes = self.start_nodes(&founded, folder).await?;
+        let trust = Arc::new(founded.trust.clone());
+        let clients = Nodes::new(&trust, &nodes.cluster.endpoints(), &entropy, self.size.stations());
+        let day = Day::new(world, clients.map_err(DayError::from)?, self.options.day.rate);
+        let played = match self.play(&day, &founded, folder, &nodes.public_addresses()).await {
+            Ok(played) => played,
+            Err(error) => {
+                // An earlier problem is often the cause, and a dead node explains more than the timeout that follows.
+                print_problems(&day);
+                nodes.cluster.check_alive()?;
+                return Err(error.into());
+            }
+        };
+        let checked = self.check(&day, &nodes, played.last, folder).await?;
+        let report = self.report(&day, played, &checked, started.elapsed());
+        print_round(&day, &report, &checked);
+        let runoff = plan_runoff(&day.world, &report, checked.examined.state);
+        Ok(FinishedRound { report, nodes, runoff })
+    }
+
+    /// Lays out the day's hours and holds the founding ceremony.
+    fn found(
+        &self,
+        folder: &Path,
+        runoff: Option<Runoff>,
+        entropy: &Arc<dyn Entropy>,
+    ) -> Result<(Founded, World), RunError> {
+        let Self { options, size, console, .. } = *self;
+        let phase = console.phase("keys and genesis", 1);
+        let has_rules_4 = options.rules >= 4;
+        let pace = Pace::measure(&size, options.day.nodes);
+        let rate = options.day.rate.unwrap_or(pace.rate) * SLACK;
+        let setup = pace.setup + if has_rules_4 { HOLDERS_SETUP } else { Duration::ZERO };
+        let opens_ms = SystemClock.now_ms() + u64::try_from(setup.as_millis()).unwrap_or(u64::MAX);
+        let schedule = Schedule::new(&size, opens_ms, rate, INTERVAL_MS_MIN);
+        let blueprint = match (&runoff, options.election) {
+            (Some(runoff), _) => Blueprint::second_round(&size, &schedule, &runoff.first_round, &runoff.advancing),
+            (None, ElectionKind::President) => Blueprint::first_round(&size, &schedule),
+            (None, ElectionKind::Parliament) => Blueprint::parliament(&size, &schedule, options.rules),
+        };
+        let organisations = options.day.nodes.max(if has_rules_4 { ORGANISATIONS_MIN } else { 0 });
+        let founded = found_election(blueprint.map_err(FoundingError::from)?, organisations, folder, entropy)?;
+        let (keys, first_tags) = match runoff {
+            Some(runoff) => (runoff.keys, runoff.first_tags),
+            None => (Keyring::new(&**entropy), Vec::new()),
+        };
+        let world = World::new(Founding {
+            population: Population::with_definition(options.day.seed, size, &founded.definition),
+            schedule,
+            definition: founded.definition.clone(),
+            trust: founded.trust.clone(),
+            commission: founded.commission().cloned().ok_or(WorldError::Order("no commission"))?,
+            keys,
+            clock: Arc::new(SystemClock),
+            entropy: Arc::clone(entropy),
+        })?;
+        if sample_tags(&world).iter().any(|tag| first_tags.contains(tag)) {
+            return Err(WorldError::Order("a voter has the same tag in both rounds").into());
+        }
+        phase.advance(1);
+        phase.finish(&format!("election {}, {rate:.0} identifications/s expected", founded.trust.election_id()));
+        let world = world.with_organisations(&founded);
+        Ok((founded, world))
+    }
+
+    /// Starts every organisation's node, and then stops those beyond the number that should run.
+    async fn start_nodes(&self, founded: &Founded, folder: &Path) -> Result<RoundNodes, RunError> {
+        let running = self.options.day.nodes;
+        let phase = self.console.phase("nodes", running.into());
+        let mut cluster = Cluster::start(founded, folder, self.binary).await?;
+        let mut switched_off = cluster.nodes.split_off(running as usize);
+        for node in &mut switched_off {
+            node.ask_to_end();
+            node.end().await;
+        }
+        phase.advance(running.into());
+        phase.finish(if switched_off.is_empty() { "" } else { "the fourth organisation's node is switched off" });
+        Ok(RoundNodes { cluster, _switched_off: switched_off })
+    }
+
+    async fn play(
+        &self,
+        day: &Day,
+        founded: &Founded,
+        folder: &Path,
+        addresses: &[SocketAddr],
+    ) -> Result<DayFigures, DayError> {
+        let readers = Readers::start(self.options.readers, day, addresses);
+        if !day.world.has_rules_4() {
+            let last = day.run(&founded.parts, self.console).await?;
+            return Ok(DayFigures { last, proofs: None, holders: Vec::new(), readers: readers.stop() });
+        }
+        let ProvenDay { last, proofs, holders } =
+            day.run_version_4(&founded.parts, folder, addresses, self.console).await?;
+        Ok(DayFigures { last, proofs: Some(proofs), holders, readers: readers.stop() })
+    }
+
+    /// Compares the nodes with each other, audits a downloaded copy, and compares its results with the votes cast.
+    async fn check(
+        &self,
+        day: &Day,
+        nodes: &RoundNodes,
+        last: LeafIndex,
+        folder: &Path,
+    ) -> Result<CheckResults, RunError> {
+        let phase = self.console.phase("nodes agree", 1);
+        let agreement = agreement(&day.nodes, last).await?;
+        phase.advance(1);
+        phase.finish("");
+        let disk = nodes.disk_use()?;
+        let url = nodes.public_addresses().first().map(|address| format!("http://{address}")).unwrap_or_default();
+        let copy = folder.join("copy");
+        let examined = tokio::task::block_in_place(|| examine(&url, &day.world.trust, &copy, self.console))?;
+        // Measured after the download, because serving it is part of a node's work.
+        let node_rss_mib = nodes.cluster.nodes.iter().filter_map(NodeProcess::rss_mib_max).collect();
+        let differences = Truth::of(&day.world).differences(&day.world, &day.measures, &examined.state);
+        Ok(CheckResults { agreement, examined, differences, disk, node_rss_mib })
+    }
+
+    fn report(&self, day: &Day, played: DayFigures, checked: &CheckResults, elapsed: Duration) -> RoundReport {
+        let definition = &day.world.definition;
+        RoundReport {
+            day: self.report_day(day, checked, elapsed),
+            election: self.options.election,
+            election_id: day.world.trust.election_id().to_string(),
+            rules: self.options.rules,
+            organisations: day.world.trust.election().organisations.len(),
+            territories: definition.territories().len(),
+            stations_without_scanner: definition.units_without_scanner().len(),
+            carried_keys: definition.carried_keys().map_or(0, |carried| carried.keys.len()),
+            node_rss_mib: checked.node_rss_mib.clone(),
+            proofs: played.proofs,
+            holders: played.holders,
+            readers: played.readers,
+            results: ConstituencyReport::from_state(&checked.examined.state),
+            second_round: None,
+        }
+    }
+
+    fn report_day(&self, day: &Day, checked: &CheckResults, elapsed: Duration) -> Report {
+        let CheckResults { agreement, examined, .. } = checked;
+        let arguments = &self.options.day;
+        let measures = &day.measures;
+        let state = &examined.state;
+        let constituencies = 1..=state.definition().constituencies().len() as u32;
+        let released = constituencies.clone().filter(|number| state.opened_total(*number).is_some()).count() as u64;
+        let hand_ballots = |unit| constituencies.clone().filter_map(move |number| state.hand_ballots(unit, number));
+        let unscanned: u64 = state.definition().units_without_scanner().iter().copied().flat_map(hand_ballots).sum();
+        Report {
+            scale: arguments.scale,
+            nodes: arguments.nodes,
+            seed: arguments.seed,
+            constituencies: *constituencies.end(),
+            stations: self.size.stations(),
+            roll: self.size.roll,
+            identifications: Identifications::of(measures),
+            batches: measures.batches.get(),
+            ballots: state.counts().papers + unscanned,
+            protocols: Protocols { machine: measures.machine_protocols.get(), hand: measures.hand_protocols.get() },
+            openings: Openings { own: measures.own_openings.get(), remote: measures.remote_openings.get() + released },
+            entries: examined.report.entries,
+            wall_seconds: elapsed.as_secs_f64(),
+            verdict_ms: measures.verdict.percentiles(),
+            receipt_ms: measures.receipt.percentiles(),
+            node_rss_mib_max: checked.node_rss_mib.iter().copied().max().unwrap_or(0),
+            disk_bytes: checked.disk.beside_raft(),
+            entry_bytes: examined.entry_bytes,
+            checkpoint: CheckpointReport::of(&agreement.checkpoint),
+            nodes_agree: agreement.agree,
+            results_match_simulation: checked.differences.is_empty() && measures.problems().1 == 0,
+            audit: examined.report.clone(),
+        }
+    }
+}
+
+fn plan_runoff(world: &World, report: &RoundReport, first_round: State) -> Option<Runoff> {
+    let result = report.results.first().filter(|result| result.outcome == Outcome::SecondRound)?;
+    Some(Runoff {
+        first_round,
+        advancing: result.advancing.iter().map(|candidate| candidate.position).collect(),
+        keys: world.keys.next_round(&OsEntropy),
+        first_tags: sample_tags(world),
+    })
+}
+
+fn sample_tags(world: &World) -> Vec<Tag> {
+    (0..TAGS_COMPARED).map(|voter| world.tag(Voter(voter))).collect()
+}
+
+fn print_round(day: &Day, report: &RoundReport, checked: &CheckResults) {
+    let CheckResults { agreement, examined, differences, disk, .. } = checked;
+    println!("\n{}", tables::turnout(&day.world, &day.measures, &examined.state));
+    match report.election {
+        ElectionKind::Parliament => println!("{}", tables::results(&examined.state)),
+        ElectionKind::President => println!("{}", tables::presidential_results(&examined.state)),
+    }
+    println!("{}", tables::details(&report.day, disk, &agreement.checkpoint));
+    println!("{}", format_costs(report));
+    if !agreement.agree {
+        agreement.words.iter().for_each(|text| println!("not agreed: {text}"));
+    }
+    examined.report.findings.iter().for_each(|finding| println!("audit: {}", finding.text));
+    differences.iter().for_each(|text| println!("difference: {text}"));
+    print_problems(day);
+}
+
+/// Prints the first problems of the day, and their number if there were more.
+fn print_problems(day: &Day) {
+    let (problems, total) = day.measures.problems();
+    problems.iter().for_each(|text| println!("problem: {text}"));
+    if total > problems.len() as u64 {
+        println!("total number of problems: {total}");
+    }
+}

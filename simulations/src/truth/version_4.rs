@@ -1,0 +1,109 @@
+//! Compares the results of a ledger under rules version 4 with the simulated votes.
+
+use super::Truth;
+use crate::population::{add, hand_count};
+use crate::world::World;
+use std::fmt::Debug;
+use tamga_ledger::kinds::{Basis, Constituency};
+use tamga_ledger::state::State;
+use tamga_ledger::tally::{
+    CertainResult, Coverage, Elected, Outcome, Seats, certain_results, seats, tally, territory_results,
+};
+
+fn compare<T: PartialEq + Debug>(found: &mut Vec<String>, what: &str, ledger: &T, simulated: &T) {
+    if ledger != simulated {
+        found.push(format!("{what}: {ledger:?} in the ledger, {simulated:?} in the simulation"));
+    }
+}
+
+impl Truth {
+    pub(super) fn compare_results(&self, world: &World, state: &State, found: &mut Vec<String>) {
+        let tally = tally(state);
+        let all = |count: usize| Coverage { n: count as u32, of: count as u32 };
+        let scanners = world.desks.iter().filter(|desk| desk.has_scanner()).count();
+        compare(found, "machine protocols", &tally.machine_protocols, &all(scanners));
+        compare(found, "hand protocols", &tally.hand_protocols, &all(world.desks.len()));
+
+        let constituencies = world.definition.constituencies().iter();
+        for ((constituency, row), result) in constituencies.zip(&tally.constituencies).zip(certain_results(state)) {
+            let number = constituency.number;
+            let what = |figure: &str| format!("constituency {number}, {figure}");
+            compare(found, &what("hand count"), &result.counts, &self.counts(Basis::Hand, number));
+            compare(found, &what("machine count"), &row.machine.counts, &self.machine_counts(world, constituency));
+
+            let hidden = self.elsewhere(number);
+            let ballots: u64 = hidden.iter().sum();
+            let is_released = ballots >= self.cell_papers_min;
+            let released = if is_released { hidden } else { Vec::new() };
+            compare(found, &what("released total"), &result.remote_counts, &released);
+            compare(found, &what("uncounted ballots"), &result.bound.total(), &if is_released { 0 } else { ballots });
+            self.compare_winners(world, constituency, &result, found);
+        }
+        self.compare_territories(world, state, found);
+    }
+
+    /// Returns the sum of the scanner counts that stations show. No machine total of hidden cells is ever opened.
+    fn machine_counts(&self, world: &World, constituency: &Constituency) -> Vec<u64> {
+        let mut sum = vec![0; constituency.positions()];
+        let desks = world.desks.iter().filter(|desk| desk.has_scanner() && desk.home == Some(constituency.number));
+        for counts in desks.filter_map(|desk| self.shown(desk.unit.station)) {
+            add(&mut sum, counts);
+        }
+        sum
+    }
+
+    /// Checks that everybody whom the ledger names would also win if the ballots that stay hidden were counted, and
+    /// that it reaches a conclusion if none stay hidden.
+    fn compare_winners(
+        &self,
+        world: &World,
+        constituency: &Constituency,
+        result: &CertainResult,
+        found: &mut Vec<String>,
+    ) {
+        let number = constituency.number;
+        let Some(counts) = self.expected.hand.get(number as usize - 1) else { return };
+        let top = |places: u32| -> Vec<u32> {
+            let same_sex_max =
+                if world.definition.constituencies().len() > 1 { crate::definition::same_sex_max() } else { 0 };
+            let position = |winner: Elected| winner.position;
+            match seats(&constituency.candidates, counts, places, same_sex_max) {
+                Seats::Filled { elected } => elected.into_iter().map(position).collect(),
+                Seats::NeedsLot { tied, elected } => elected.into_iter().map(position).chain(tied).collect(),
+                _ => Vec::new(),
+            }
+        };
+        for (named, winners) in [(&result.elected, top(constituency.seats)), (&result.advancing, top(2))] {
+            for wrong in named.iter().filter(|candidate| !winners.contains(&candidate.position)) {
+                found.push(format!("constituency {number}: the ledger names {wrong:?}, but voters chose {winners:?}"));
+            }
+        }
+        let is_open = matches!(result.outcome, Outcome::Voting | Outcome::Undecided | Outcome::MayFail);
+        if is_open && result.bound.total() == 0 {
+            found.push(format!("constituency {number}: all ballots are counted, but it is {}", result.outcome.slug()));
+        }
+    }
+
+    /// Checks that each territory's figures and its commission's table are the sum of its stations' shown counts.
+    fn compare_territories(&self, world: &World, state: &State, found: &mut Vec<String>) {
+        for result in territory_results(state, &state.legal()) {
+            let number = result.territory;
+            let mut sum = vec![0; world.population.positions(1)];
+            for station in world.definition.stations_in(number) {
+                if let Some(machine) = self.shown(station) {
+                    add(&mut sum, &hand_count(world.population.chance(), station, machine));
+                }
+            }
+            // A territory whose stations all hide their counts has no figures.
+            let padded = |counts: &[u64]| {
+                let mut padded = counts.to_vec();
+                padded.resize(sum.len(), 0);
+                padded
+            };
+            let counts = padded(result.constituencies.first().map_or(&[], |row| &row.counts));
+            compare(found, &format!("territory {number}"), &counts, &sum);
+            let table = state.territorial_table(number, 1).map(|table| padded(&table.body.table.counts));
+            compare(found, &format!("territory {number}, summary table"), &table.as_ref(), &Some(&sum));
+        }
+    }
+}

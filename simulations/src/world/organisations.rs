@@ -1,0 +1,90 @@
+//! The records of rules version 4 that organisations and territorial commissions sign.
+
+use super::{Desk, World, WorldError};
+use crate::cluster::Founded;
+use ed25519_dalek::SigningKey;
+use tamga_client::author::results_seal;
+use tamga_ledger::kinds::{Holder, HolderClass, Holders, KeyGrant};
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::summary::compute_territorial_table;
+use tamga_ledger::tally::results_digest;
+use tamga_ledger::tree::TreeHead;
+
+/// The number of holders. They belong to the first organisations, starting with the commission.
+pub const HOLDERS: usize = 3;
+/// The number of holders needed to open a total.
+pub const THRESHOLD: u8 = 2;
+
+impl World {
+    /// Gives the world the organisations' record keys, which rules version 4 needs for second signatures.
+    #[must_use]
+    pub fn with_organisations(mut self, founded: &Founded) -> Self {
+        self.organisations = founded.organisations.iter().map(|organisation| organisation.record.clone()).collect();
+        self
+    }
+
+    /// Returns the key of the organisation that adds the second signature to the commission's records.
+    fn second_signer(&self) -> Result<&SigningKey, WorldError> {
+        self.organisations.get(1).ok_or(WorldError::Order("no second organisation"))
+    }
+
+    /// Returns the names of the organisations that provide a holder.
+    pub fn holder_organisations(&self) -> impl Iterator<Item = &str> {
+        self.trust.election().organisations.iter().take(HOLDERS).map(|organisation| organisation.name.as_str())
+    }
+
+    /// Builds the record that names the holders, signed by all organisations.
+    ///
+    /// # Errors
+    /// [`WorldError::Author`] if the record cannot be signed.
+    pub fn name_holders(&self, holders: Vec<Holder>) -> Result<Submission, WorldError> {
+        let signers: Vec<&SigningKey> = self.organisations.iter().collect();
+        Ok(self.scribe.write(Scope::Election, &signers, &Holders { threshold: THRESHOLD, holders })?)
+    }
+
+    /// Returns the key requests of the registry and of the territorial commissions.
+    #[must_use]
+    pub fn national_grants(&self) -> Vec<KeyGrant> {
+        let election = self.scribe.election();
+        let territories = self.definition.territories().iter();
+        let territorial = territories.map(|territory| self.keys.territory_grant(election, territory.number));
+        std::iter::once(self.keys.registry_grant(election)).chain(territorial).collect()
+    }
+
+    /// Returns a station's key requests, leaving out the scanner if it has none.
+    #[must_use]
+    pub fn station_grants(&self, desk: &Desk) -> Vec<KeyGrant> {
+        let mut grants = self.keys.station_grants(self.scribe.election(), desk.unit.station);
+        grants.retain(|grant| desk.has_scanner() || grant.class != HolderClass::Scanner as u8);
+        grants
+    }
+
+    /// Builds the records in which a territory's commission, or else the central one, registers these keys.
+    ///
+    /// # Errors
+    /// [`WorldError`] if a record cannot be signed.
+    pub fn register_keys(&self, territory: Option<u32>, grants: &[KeyGrant]) -> Result<Vec<Submission>, WorldError> {
+        let author = territory.map_or_else(|| self.commission.clone(), |number| self.keys.territory(number));
+        if !self.has_rules_4() {
+            return Ok(self.scribe.register_keys(&author, grants)?);
+        }
+        Ok(self.scribe.register_keys_jointly(&[&author, self.second_signer()?], grants)?)
+    }
+
+    /// Builds a territorial commission's summary table from the protocols in an audited state.
+    pub(crate) fn territorial_table(&self, state: &State, territory: u32) -> Result<Submission, WorldError> {
+        let table = compute_territorial_table(state, territory, 1, &self.form, &state.legal());
+        Ok(self.scribe.write(Scope::Election, &[&self.keys.territory(territory)], &table)?)
+    }
+
+    /// Builds the Results seal from an audited state, signed by the commission and a second organisation.
+    ///
+    /// # Errors
+    /// [`WorldError`] if the record cannot be signed.
+    pub fn seal_results_jointly(&self, state: &State, head: &TreeHead) -> Result<Submission, WorldError> {
+        let seal = results_seal(head, results_digest(state, self.now_ms()));
+        Ok(self.scribe.write(Scope::Election, &[&self.commission, self.second_signer()?], &seal)?)
+    }
+}

@@ -1,0 +1,85 @@
+//! The steps that rules version 4 adds to a day without a cluster.
+
+use super::Dry;
+use ed25519_dalek::SigningKey;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tamga_client::counting::ShareRecipients;
+use tamga_client::holder::{Holder, HolderKeys};
+use tamga_keys::Key;
+use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::kinds::{Body as _, CellProof};
+use tamga_ledger::record::Scope;
+use tamga_platform::disk::Disk as _;
+use tamga_simulations::world::{Desk, HOLDERS};
+
+fn holder_folder(number: u8) -> PathBuf {
+    format!("/holder-{number}").into()
+}
+
+impl Dry {
+    pub fn share_seed(number: u8) -> [u8; 32] {
+        blake3::derive_key("share key of a test holder", &[number])
+    }
+
+    pub fn journal(&self, number: u8) -> Vec<u8> {
+        self.disk.read(&holder_folder(number).join("journal"), 1 << 20).unwrap()
+    }
+
+    fn holder_keys(number: u8) -> HolderKeys {
+        HolderKeys::new(Key::Memory(Box::new(SigningKey::from_bytes(&[number; 32]))), &Self::share_seed(number))
+    }
+
+    fn open_holder(&self, number: u8) -> Holder {
+        Holder::open(Self::holder_keys(number), &self.state, Arc::clone(&self.disk) as _, &holder_folder(number))
+            .unwrap()
+    }
+
+    pub(super) fn appoint_holders(&mut self) {
+        let election = self.state.election_id();
+        let card = |(name, number)| Self::holder_keys(number).card(&election, name).unwrap();
+        let cards = self.world.holder_organisations().zip(1..).map(card).collect();
+        self.clean(&self.world.name_holders(cards).unwrap());
+        for number in 1..=HOLDERS as u8 {
+            let statement = self.open_holder(number).key_test(&self.world.scribe, &self.state).unwrap();
+            self.clean(&statement);
+        }
+    }
+
+    /// Counts and seals. The first holder stays away.
+    pub(super) fn count_with_holders(&mut self) {
+        for table in self.state.admission_tables(self.world.now_ms()) {
+            self.clean(&self.world.scribe.write(Scope::Election, &[&self.world.commission], &table).unwrap());
+        }
+        self.seal_voting();
+        self.at_desks(Desk::has_scanner, |world, desk| Some(world.machine_protocol(desk).unwrap()));
+        self.at_desks(Desk::has_scanner, |world, desk| world.own_opening(desk).unwrap());
+        let recipients = ShareRecipients::from_state(&self.state).unwrap();
+        for index in 0..self.world.desks.len() {
+            for record in self.world.prove_hand_count(&self.world.desks[index], &recipients).unwrap() {
+                self.clean(&record);
+            }
+        }
+        let mut holders = [2, 3].map(|number| self.receive_shares(number));
+        // One round each to propose, approve and sum.
+        for _ in 0..3 {
+            for holder in &mut holders {
+                let round = holder.next_round(&self.world.scribe, &self.state, self.world.now_ms(), &mut |_| false);
+                round.unwrap().records.iter().for_each(|record| self.clean(record));
+            }
+        }
+        self.clean(&self.world.seal_results_jointly(&self.state, &self.head()).unwrap());
+    }
+
+    fn receive_shares(&self, number: u8) -> Holder {
+        let mut holder = self.open_holder(number);
+        for wanted in holder.wanted(&self.state) {
+            let leaf = &self.leaves[wanted.leaf as usize];
+            let Payload::Full(signed) = Entry::from_bytes(&leaf.entry).unwrap().payload else { panic!("a stub") };
+            let body = CellProof::from_bytes(&signed.parse().unwrap().body).unwrap();
+            let ciphertext = body.proof.extract_ciphertext(&leaf.confidential, number).unwrap();
+            holder.receive(&self.state, &signed, ciphertext).unwrap();
+        }
+        holder
+    }
+}
