@@ -11,8 +11,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body, CarriedRevocation, Custody, DefinitionPart, HolderClass, KeyRegistration, KeyRevocation, Kind, Seal, Stage,
-    StationPhase,
+    Body, CarriedRevocation, Custody, DefinitionPart, HolderClass, Holders, KeyRegistration, KeyRevocation, Kind, Seal,
+    Stage, StationPhase,
 };
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::submission::record_of;
@@ -158,7 +158,7 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
         let accepted = kind.filter(|_| entry.verdict.is_accepted());
         let context = matches!(
             accepted,
-            Some(Kind::Key | Kind::KeyRevocation | Kind::DefinitionPart | Kind::Seal | Kind::Custody)
+            Some(Kind::Key | Kind::KeyRevocation | Kind::Holders | Kind::DefinitionPart | Kind::Seal | Kind::Custody)
         );
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::DefinitionPart))
             && let Ok(part) = DefinitionPart::from_bytes(&record.body)
@@ -185,6 +185,7 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
 /// Narrows the gathered entries down to those that the requested entries need:
 /// - registrations and revocations of the keys that signed them or the custody events below, and registrations of the
 ///   registry's keys if confidential bodies, which hold its attestations, are included;
+/// - the same for the territorial keys that signed those registrations, and the records that name holders who signed;
 /// - the full custody history of the equipment involved;
 /// - the whole definition and all seals.
 fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, Found> {
@@ -194,11 +195,22 @@ fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, F
     let piece =
         |found: &Found| body::<Custody>(found, Kind::Custody).is_some_and(|custody| pieces.contains(&custody.serial));
     needed.extend(found.values().filter(|found| piece(found)).flat_map(|found| found.signers.iter().copied()));
-    let stays = |found: &Found| match found.kind {
-        Some(Kind::Key) => body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
+    let registers = |found: &Found, needed: &BTreeSet<KeyId>| {
+        body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
             let registry = |class: u8| with_bodies && class == HolderClass::Registry as u8;
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
-        }),
+        })
+    };
+    // A key is registered before it signs, so one pass from newest to oldest finds every grantor.
+    for found in found.values().rev() {
+        if registers(found, &needed) {
+            needed.extend(&found.signers);
+        }
+    }
+    let stays = |found: &Found| match found.kind {
+        Some(Kind::Key) => registers(found, &needed),
+        Some(Kind::Holders) => body::<Holders>(found, Kind::Holders)
+            .is_some_and(|named| named.holders.iter().any(|holder| needed.contains(&holder.signing_key.id()))),
         Some(Kind::KeyRevocation) => body::<KeyRevocation>(found, Kind::KeyRevocation)
             .or_else(|| body::<CarriedRevocation>(found, Kind::KeyRevocation).map(|copy| copy.revocation))
             .is_some_and(|revocation| revocation.keys.iter().any(|key| needed.contains(key))),
@@ -296,4 +308,86 @@ fn several<H: TreeHash>(opened: &Opened<'_>, tree: Tree, leaves: &[LeafIndex]) -
     let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { opened.files.tile(tree, path) };
     let mut reader = TileHashReader::<H, _>::new(opened.size(), read);
     Ok(SeveralProof::prove(&mut reader, leaves, opened.size()).map_err(VerifyError::from)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_ledger::entry::Payload;
+    use tamga_ledger::hidden::{EncryptionKey, KeyProof};
+    use tamga_ledger::ids::{ElectionId, Maybe, Nonce, PublicKey, Signature};
+    use tamga_ledger::kinds::{Holder, KeyGrant};
+    use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
+    use tamga_ledger::verdict::Verdict;
+
+    const COMMISSION: u8 = 1;
+    const NO_SIGNATURE: Signature = Signature([0; 64]);
+
+    /// Returns an accepted entry with a dummy signature, which is enough because choosing entries verifies nothing.
+    fn entry(kind: Kind, scope: Scope, signer: u8, body: Vec<u8>) -> Vec<u8> {
+        let record = Record {
+            format: RECORD_FORMAT,
+            election: ElectionId::ZERO,
+            kind: kind as u16,
+            kind_version: 1,
+            scope,
+            signers: vec![PublicKey([signer; 32]).id()],
+            author: 0,
+            sequence: 1,
+            not_after_ms: 0,
+            supersedes: Maybe(None),
+            nonce: Nonce([0; 16]),
+            body,
+            confidential: Maybe(None),
+        };
+        let payload = Payload::Full(SignedRecord { record: record.to_bytes(), signatures: vec![NO_SIGNATURE] });
+        Entry { time_ms: 1, verdict: Verdict::Accepted(Vec::new()), payload }.to_bytes()
+    }
+
+    fn registration(grantor: u8, key: u8, class: HolderClass) -> Vec<u8> {
+        let grant = KeyGrant {
+            key: PublicKey([key; 32]),
+            class: class as u8,
+            scope: Scope::Election,
+            kinds: Vec::new(),
+            valid_from_ms: 0,
+            valid_until_ms: 1,
+            possession: NO_SIGNATURE,
+        };
+        entry(Kind::Key, Scope::Election, grantor, KeyRegistration { grants: vec![grant] }.to_bytes())
+    }
+
+    fn appointment(key: u8) -> Vec<u8> {
+        let holder = Holder {
+            organisation: "court".to_owned(),
+            signing_key: PublicKey([key; 32]),
+            encryption_key: EncryptionKey([0; 32]),
+            possession: NO_SIGNATURE,
+            key_proof: KeyProof([0; 64]),
+        };
+        entry(Kind::Holders, Scope::Election, COMMISSION, Holders { threshold: 2, holders: vec![holder] }.to_bytes())
+    }
+
+    fn leaves_for_station_1(entries: Vec<Vec<u8>>) -> Vec<u64> {
+        let gathered = gather_of(&mut (1..).zip(entries), &Subject::Station(1)).unwrap();
+        choose(gathered.found, false).into_keys().collect()
+    }
+
+    #[test]
+    fn a_bundle_has_the_territorial_key_that_registered_a_signer() {
+        let entries = vec![
+            registration(COMMISSION, 2, HolderClass::Territorial),
+            registration(COMMISSION, 3, HolderClass::Territorial),
+            registration(2, 4, HolderClass::Member),
+            registration(3, 5, HolderClass::Member),
+            entry(Kind::Statement, Scope::Station(1), 4, Vec::new()),
+        ];
+        assert_eq!(leaves_for_station_1(entries), [1, 3, 5]);
+    }
+
+    #[test]
+    fn a_bundle_has_the_appointment_of_a_holder_who_complained() {
+        let complaint = entry(Kind::ShareComplaint, Scope::Station(1), 3, Vec::new());
+        assert_eq!(leaves_for_station_1(vec![appointment(2), appointment(3), complaint]), [2, 3]);
+    }
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, KeyRevocation, Kind, RotationReason};
+use tamga_ledger::kinds::{Body as _, HolderClass, Holders, KeyRegistration, KeyRevocation, Kind, RotationReason};
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
@@ -122,7 +122,7 @@ fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language)
 /// Resolves keys to their holders, using the registrations and the carried keys in the bundle.
 struct Signers<'a> {
     trust: &'a Trust,
-    /// Each key's class and scope.
+    /// The class number and scope of each key.
     granted: BTreeMap<KeyId, (u8, Scope)>,
 }
 
@@ -131,12 +131,17 @@ impl<'a> Signers<'a> {
         // Use only accepted registrations. A refused one could attribute a key to the wrong holder.
         let accepted = verified.items.iter().filter(|item| item.entry.verdict.is_accepted());
         let records = accepted.filter_map(|item| item.record.as_ref());
-        let registrations = records.filter(|record| record.kind == Kind::Key as u16);
+        let registrations = records.clone().filter(|record| record.kind == Kind::Key as u16);
         let grants = registrations.filter_map(|record| KeyRegistration::from_bytes(&record.body).ok());
-        let granted = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), (grant.class, grant.scope)));
+        let grants = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), (grant.class, grant.scope)));
         let carried = verified.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
-        let granted = carried.map(|key| (key.key.id(), (key.class as u8, key.scope))).chain(granted).collect();
-        Self { trust: &verified.trust, granted }
+        let carried = carried.map(|key| (key.key.id(), (key.class as u8, key.scope)));
+        let appointments = records.filter(|record| record.kind == Kind::Holders as u16);
+        let holders = appointments.filter_map(|record| Holders::from_bytes(&record.body).ok());
+        let holders = holders.flat_map(|named| named.holders);
+        let holders =
+            holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder as u8, Scope::Election)));
+        Self { trust: &verified.trust, granted: grants.chain(carried).chain(holders).collect() }
     }
 
     /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
@@ -164,19 +169,21 @@ impl<'a> Signers<'a> {
             return title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned();
         }
         match self.granted.get(key) {
-            Some(&(class, scope)) => {
-                let class = HolderClass::from_number(class);
-                let place = match (class, scope) {
-                    (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
-                        tamga_words::say!(language, "territory {territory}", territory)
-                    }
-                    _ => place_in_words(scope, language),
-                };
-                format!("{}, {place}", class_word(class, language))
-            }
+            Some(&(class, scope)) => describe_role(HolderClass::from_number(class), scope, language),
             None => format!("{} {key}", language.say("key")),
         }
     }
+}
+
+/// Names a key's class and place. A territorial key's scope holds a territory's number, not a constituency's.
+fn describe_role(class: Option<HolderClass>, scope: Scope, language: Language) -> String {
+    let place = match (class, scope) {
+        (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
+            say!(language, "territory {territory}", territory)
+        }
+        _ => place_in_words(scope, language),
+    };
+    format!("{}, {place}", class_word(class, language))
 }
 
 /// Returns a row of the claims table: leaf and time, the record's contents, its signers, and the verdict.
@@ -452,4 +459,15 @@ fn not_proven(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language
         );
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_territorial_signer_is_not_placed_in_the_constituency_of_that_number() {
+        let role = describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), Language::En);
+        assert_eq!(role, "territorial commission, territory 7");
+    }
 }
