@@ -138,7 +138,6 @@ codes! {
         ReleasePremature = 248, "release-premature", "Totals cannot be released until voting is sealed and the embargo has ended.";
         ReleaseTooSmall = 249, "release-too-small", "The total, or its difference from the earlier release, covers too few ballots or stations.";
         ReleasesExhausted = 250, "releases-exhausted", "This total has already been released twice.";
-        TooManyProposals = 251, "too-many-proposals", "The holder has already made 16 proposals for this constituency.";
         ReleaseSetUnknown = 252, "release-set-unknown", "The set of cells has not been proposed, has lapsed, or lacks the approvals for a sum.";
         ReleaseStepRepeated = 253, "release-step-repeated", "The holder has already taken this step for this set of cells.";
         SumInvalid = 254, "sum-invalid", "The holder's sum does not match the commitments of the released cells.";

@@ -7,7 +7,7 @@ use super::kit::{EMBARGO_MS, World, record_key, unit};
 use super::{check_story, clean, flagged, refused};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::remote::{PROPOSALS_MAX, ReleaseSet};
+use tamga_ledger::remote::ReleaseSet;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 
 /// The ballots of a remote station after a correction that moves one vote.
@@ -166,7 +166,7 @@ fn a_blocked_or_unproven_unit_is_left_out() {
 fn early_proposals_use_up_no_release() {
     let mut world = evening(3);
     count(&mut world, 4..=6);
-    for round in 0..PROPOSALS_MAX {
+    for round in 0..20 {
         assert_eq!(world.by_holder(3, &proposal(&[1])), clean());
         assert_eq!(world.by_holder(3, &world.approval(&[1])), clean());
         if round == 0 {
@@ -181,7 +181,8 @@ fn early_proposals_use_up_no_release() {
             assert_eq!(world.by_organisations(&[1], Scope::Election, &cancel), clean());
         }
     }
-    assert_eq!(world.by_holder(3, &proposal(&[1])), refused(Refusal::TooManyProposals));
+    // However often the set has changed, this holder can still propose the current one.
+    assert_eq!(world.by_holder(3, &proposal(&[1])), clean());
     assert_eq!((world.state.proposals(1).len(), world.state.total_releases(1).len()), (1, 0));
     assert_eq!(world.release_totals(&[1, 2]), [1]);
     assert_eq!(opened(&world, 1).unwrap(), [6, 3, 3, 0, 3]);

@@ -22,7 +22,7 @@ mod sets;
 pub use complaints::ShareComplaint;
 pub use holders::{Holder, Holders, RecordedHolders};
 pub use proofs::{CELL_PROOFS_MAX, CellProof, CellStatus, HiddenCell, ProofCheck, RecordedProof};
-pub use releases::{OpenedTotal, PROPOSALS_MAX, Proposal, Release, ReleaseItem, ReleaseStep, TotalRelease};
+pub use releases::{OpenedTotal, Proposal, Release, ReleaseItem, ReleaseStep, TotalRelease};
 pub use sets::{CHANGED_STATIONS_MIN, RELEASES_MAX, ReleaseSet, ReleasedCell};
 
 use super::Content;

@@ -16,9 +16,6 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The maximum number of proposals by one holder for one constituency.
-pub const PROPOSALS_MAX: u8 = 16;
-
 /// One holder's step towards opening totals. Scope: the election; signed by that holder.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
@@ -141,9 +138,6 @@ pub(super) struct Total {
     pending: Vec<Proposal>,
     #[n(1)]
     releases: Vec<TotalRelease>,
-    /// The number of accepted proposals, by holder.
-    #[n(2)]
-    proposals_made: BTreeMap<u8, u8>,
 }
 
 impl Total {
@@ -152,7 +146,6 @@ impl Total {
     }
 
     fn add_proposal(&mut self, holder: u8, set: ReleaseSet, digest: Digest, leaf: u64) {
-        *self.proposals_made.entry(holder).or_default() += 1;
         for proposal in &mut self.pending {
             proposal.proposers.remove(&holder);
         }
@@ -257,14 +250,12 @@ fn check_shape(state: &State, body: &Release) -> Result<ReleaseStep, Denial> {
     Ok(step)
 }
 
+/// Judges proposals. Their number must stay unlimited: holders propose again whenever the set changes, so one station
+/// or the commission could use up any limit and block the total for good.
 fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u64) -> Decision {
     let legal = state.legal_at(time_ms);
     let mut frozen = Vec::with_capacity(items.len());
     for item in items {
-        let made = state.total(item.constituency).and_then(|total| total.proposals_made.get(&holder));
-        if made.is_some_and(|made| *made >= PROPOSALS_MAX) {
-            return Err(Refusal::TooManyProposals.into());
-        }
         let set = state.next_release_set(item.constituency, &legal)?;
         let digest = set.digest(&state.election_id());
         let is_repeated = |proposal: &Proposal| proposal.digest == digest && proposal.proposers.contains(&holder);

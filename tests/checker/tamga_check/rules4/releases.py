@@ -12,7 +12,6 @@ from .sets import digest_set, find_next_set
 from .state import Decision, Proposal, RemoteTotal, State, count_flags
 
 PROPOSE, APPROVE, SUM = 1, 2, 3
-PROPOSALS_MAX = 16
 # Applies one item, once all items of the record have passed.
 Change = Callable[[], None]
 
@@ -55,7 +54,6 @@ def require_proposal(proposals: Iterable[Proposal], digest: bytes) -> Proposal:
 
 def check_proposal(state: State, constituency: int, holder: int, time: int) -> Change:
     total = state.remote_totals[constituency]
-    need(total.proposals_made[holder] < PROPOSALS_MAX, 251)
     cells = find_next_set(state, constituency, time)
     digest = digest_set(state, constituency, cells)
     need(holder not in total.pending or total.pending[holder].digest != digest, 253)
@@ -63,7 +61,6 @@ def check_proposal(state: State, constituency: int, holder: int, time: int) -> C
     def change() -> None:
         same_set = (proposal for proposal in total.pending.values() if proposal.digest == digest)
         total.pending[holder] = next(same_set, Proposal(digest, cells))
-        total.proposals_made[holder] += 1
 
     return change
 

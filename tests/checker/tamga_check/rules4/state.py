@@ -100,7 +100,6 @@ class Proposal:
 class RemoteTotal:
     """One constituency's proposals and releases. Holders with the same pending set share one `Proposal`."""
 
-    proposals_made: Counter[int] = field(default_factory=Counter)
     pending: dict[int, Proposal] = field(default_factory=dict)
     releases: list[Proposal] = field(default_factory=list)
 

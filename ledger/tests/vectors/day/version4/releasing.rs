@@ -10,7 +10,6 @@ use crate::kit::*;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::remote::PROPOSALS_MAX;
 
 pub(super) fn run(day: &mut Day) {
     first_release(day);
@@ -55,10 +54,10 @@ fn first_release(day: &mut Day) {
     day.holder("a late sum", 2, &day.world.sums(2, &[1]), &clean());
 }
 
-/// Holder 3 uses up its proposals. The commission changes the set in between, by annulling and reinstating a unit.
+/// Holder 3 proposes many times. The commission changes the set in between, by annulling and reinstating a unit.
 fn many_proposals(day: &mut Day) {
     day.prove("a fourth addition", 12, &CELLS, &clean());
-    for round in 0..PROPOSALS_MAX {
+    for round in 0..16 {
         day.holder("a proposal replaces the holder's earlier one", 3, &proposal(&[1]), &clean());
         let (scope, effect) = match round % 2 {
             0 => (Scope::Unit(unit(12)), ActEffect::Annul),
@@ -67,7 +66,7 @@ fn many_proposals(day: &mut Day) {
         let act = legal_act(&round.to_string(), Issuer::Central, effect);
         day.organisations("a unit is annulled or reinstated", &[1], scope, &act, &clean());
     }
-    day.holder("a seventeenth proposal", 3, &proposal(&[1]), &refused(251));
+    day.holder("a seventeenth proposal", 3, &proposal(&[1]), &clean());
 }
 
 fn second_release(day: &mut Day) {
