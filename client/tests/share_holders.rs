@@ -42,37 +42,37 @@ fn total(stations: impl Iterator<Item = u32>) -> Vec<u64> {
     stations.map(counts).fold(vec![0; 5], |sum, counts| sum.iter().zip(counts).map(|(a, b)| a + b).collect())
 }
 
-struct Evening {
+struct TestElection {
     world: World,
     scribe: Scribe,
     disk: MemDisk,
 }
 
-impl Evening {
+impl TestElection {
     /// Returns an election whose stations have closed. The voting is not sealed yet.
     fn closed() -> Self {
         let mut plan = Plan4::new();
         plan.founding.stations = STATIONS.map(|station| (station, 0, 1)).chain([(HOME, 0, 2)]).collect();
         let world = World::enrolled_4(&plan);
         let scribe = Scribe::new(world.state.election_id(), Arc::new(SeededEntropy::new(1)));
-        let mut evening = Self { world, scribe, disk: MemDisk::default() };
-        evening.appoint_holders();
-        let world = &mut evening.world;
+        let mut election = Self { world, scribe, disk: MemDisk::default() };
+        election.appoint_holders();
+        let world = &mut election.world;
         assert_eq!(world.seal(Stage::Roll), CLEAN);
         for station in STATIONS {
             assert_eq!(world.report(unit(station), Phase::Open, Counters::default()), CLEAN);
             world.admit(station, HOME, (station - 1) * 4..station * 4);
         }
         STATIONS.for_each(|station| world.close_4(station, [0, 4]));
-        evening
+        election
     }
 
     /// Returns an election whose voting is sealed, and in which these stations have proven their protocols.
     fn counted(stations: impl Iterator<Item = u32>) -> Self {
-        let mut evening = Self::closed();
-        assert!(evening.world.seal_voting_4().is_accepted());
-        stations.for_each(|station| evening.count(station));
-        evening
+        let mut election = Self::closed();
+        assert!(election.world.seal_voting_4().is_accepted());
+        stations.for_each(|station| election.count(station));
+        election
     }
 
     fn appoint_holders(&mut self) {
@@ -198,110 +198,110 @@ fn units(stations: impl Iterator<Item = u32>) -> Vec<UnitId> {
 
 #[test]
 fn two_holders_open_the_total_although_they_restart_after_every_step() {
-    let mut evening = Evening::counted(STATIONS);
-    assert_eq!(evening.take_turns(&[1, 1, 1]), []);
-    let (alone, _) = evening.plan(1, true);
+    let mut election = TestElection::counted(STATIONS);
+    assert_eq!(election.take_turns(&[1, 1, 1]), []);
+    let (alone, _) = election.plan(1, true);
     assert_eq!(stages(&alone), [TotalStage::NothingHidden, TotalStage::AwaitingApprovals]);
     assert!(alone.records.is_empty() && !alone.is_finished());
 
-    assert_eq!(evening.take_turns(&[3, 3]), []);
-    assert_eq!(evening.opened(), None, "one sum opens nothing");
-    evening.take_turns(&[1]);
-    assert_eq!(evening.opened(), Some(total(STATIONS)));
+    assert_eq!(election.take_turns(&[3, 3]), []);
+    assert_eq!(election.opened(), None, "one sum opens nothing");
+    election.take_turns(&[1]);
+    assert_eq!(election.opened(), Some(total(STATIONS)));
     for number in 1..=3 {
-        let (round, _) = evening.plan(number, true);
+        let (round, _) = election.plan(number, true);
         assert!(round.records.is_empty() && round.is_finished() && round.is_complete());
     }
 }
 
 #[test]
 fn a_holder_does_nothing_before_the_voting_seal_or_while_its_own_clock_shows_the_embargo() {
-    let mut evening = Evening::closed();
-    evening.world.time_ms = EMBARGO_MS;
-    STATIONS.for_each(|station| evening.count(station));
-    assert_eq!(stages(&evening.plan(1, true).0)[1], TotalStage::Premature);
-    assert!(evening.world.seal_voting_4().is_accepted());
-    evening.take_turns(&[1, 1, 2]);
+    let mut election = TestElection::closed();
+    election.world.time_ms = EMBARGO_MS;
+    STATIONS.for_each(|station| election.count(station));
+    assert_eq!(stages(&election.plan(1, true).0)[1], TotalStage::Premature);
+    assert!(election.world.seal_voting_4().is_accepted());
+    election.take_turns(&[1, 1, 2]);
 
-    let mut holder = evening.holder(1);
-    evening.fetch(&mut holder);
-    let round = holder.next_round(&evening.scribe, &evening.world.state, EMBARGO_MS - 1, &mut |_| true).unwrap();
+    let mut holder = election.holder(1);
+    election.fetch(&mut holder);
+    let round = holder.next_round(&election.scribe, &election.world.state, EMBARGO_MS - 1, &mut |_| true).unwrap();
     assert!(round.records.is_empty() && !round.is_complete());
 }
 
 #[test]
 fn too_few_ballots_are_never_released() {
-    let evening = Evening::counted(1..=2);
-    let (round, _) = evening.plan(1, true);
+    let election = TestElection::counted(1..=2);
+    let (round, _) = election.plan(1, true);
     assert_eq!(stages(&round)[1], TotalStage::TooSmall);
     assert!(round.records.is_empty() && !round.is_complete(), "five protocols are still missing");
 }
 
 #[test]
 fn an_invalid_share_names_its_unit_and_stops_only_that_holder() {
-    let mut evening = Evening::counted(1..=6);
-    evening.count_with_bad_share(7);
-    let (round, _) = evening.plan(1, true);
+    let mut election = TestElection::counted(1..=6);
+    election.count_with_bad_share(7);
+    let (round, _) = election.plan(1, true);
     assert_eq!(stages(&round)[1], TotalStage::SharesMissing { units: vec![unit(7)] });
     assert!(round.records.is_empty(), "it neither approves nor complains by itself");
-    evening.take_turns(&[2, 2, 3, 2, 3]);
-    assert_eq!(evening.opened(), Some(total(STATIONS)));
+    election.take_turns(&[2, 2, 3, 2, 3]);
+    assert_eq!(election.opened(), Some(total(STATIONS)));
 }
 
 #[test]
 fn a_complaint_excludes_a_proof_until_the_station_sends_a_new_one() {
-    let mut evening = Evening::counted(1..=6);
-    let openings = evening.count_with_bad_share(7);
-    let mut holder = evening.holder(1);
-    evening.fetch(&mut holder);
-    let [fault] = holder.faults(&evening.world.state)[..] else { panic!("expected one fault") };
-    assert_eq!((fault.unit, holder.valid_proofs(&evening.world.state)), (unit(7), 6));
-    let honest = evening.world.state.cell_proofs(unit(1)).next().unwrap().id;
-    let unfounded = holder.complain(&evening.scribe, &evening.world.state, &honest);
+    let mut election = TestElection::counted(1..=6);
+    let openings = election.count_with_bad_share(7);
+    let mut holder = election.holder(1);
+    election.fetch(&mut holder);
+    let [fault] = holder.faults(&election.world.state)[..] else { panic!("expected one fault") };
+    assert_eq!((fault.unit, holder.valid_proofs(&election.world.state)), (unit(7), 6));
+    let honest = election.world.state.cell_proofs(unit(1)).next().unwrap().id;
+    let unfounded = holder.complain(&election.scribe, &election.world.state, &honest);
     assert!(matches!(unfounded, Err(ShareHolderError::NoFault(_))));
 
-    let complaint = holder.complain(&evening.scribe, &evening.world.state, &fault.record).unwrap();
+    let complaint = holder.complain(&election.scribe, &election.world.state, &fault.record).unwrap();
     drop(holder);
-    assert!(evening.submit(&complaint).is_accepted());
+    assert!(election.submit(&complaint).is_accepted());
     let outstanding = Concern::Outstanding { protocols: vec![], recounts: vec![], proofs: vec![unit(7)] };
-    assert_eq!(evening.plan(2, false).1, [outstanding]);
+    assert_eq!(election.plan(2, false).1, [outstanding]);
 
-    evening.prove(7, &openings);
-    assert_eq!(evening.take_turns(&[1, 1, 2, 1, 2]), []);
-    assert_eq!(evening.opened(), Some(total(STATIONS)));
+    election.prove(7, &openings);
+    assert_eq!(election.take_turns(&[1, 1, 2, 1, 2]), []);
+    assert_eq!(election.opened(), Some(total(STATIONS)));
 }
 
 #[test]
 fn the_share_key_is_only_applied_to_accepted_proofs_and_their_own_ciphertexts() {
-    let mut evening = Evening::counted(1..=1);
-    let mut holder = evening.holder(1);
-    let leaf = evening.world.leaves.last().unwrap().clone();
-    let altered = holder.receive(&evening.world.state, &signed(&leaf), &[0; 208]);
+    let mut election = TestElection::counted(1..=1);
+    let mut holder = election.holder(1);
+    let leaf = election.world.leaves.last().unwrap().clone();
+    let altered = holder.receive(&election.world.state, &signed(&leaf), &[0; 208]);
     assert!(matches!(altered, Err(ShareHolderError::Hidden(_))), "a node's fault is not the station's");
 
-    let openings = evening.file_protocol(2);
+    let openings = election.file_protocol(2);
     let keys = members(2);
-    let unsent = evening.scribe.cell_proofs(&keys.each_ref(), unit(2), &evening.recipients(), &openings).unwrap();
+    let unsent = election.scribe.cell_proofs(&keys.each_ref(), unit(2), &election.recipients(), &openings).unwrap();
     let body = CellProof::from_bytes(&unsent[0].signed.parse().unwrap().body).unwrap();
     let ciphertext = body.ciphertext(&unsent[0].confidential, 1).unwrap();
-    let unknown = holder.receive(&evening.world.state, &unsent[0].signed, ciphertext);
+    let unknown = holder.receive(&election.world.state, &unsent[0].signed, ciphertext);
     assert!(matches!(unknown, Err(ShareHolderError::UnknownProof(_))));
-    assert!(holder.faults(&evening.world.state).is_empty() && holder.wanted(&evening.world.state).len() == 1);
+    assert!(holder.faults(&election.world.state).is_empty() && holder.wanted(&election.world.state).len() == 1);
 }
 
 #[test]
 fn missing_protocols_and_a_second_release_need_the_operator() {
-    let mut evening = Evening::counted(1..=4);
-    let (declined, asked) = evening.plan(1, false);
+    let mut election = TestElection::counted(1..=4);
+    let (declined, asked) = election.plan(1, false);
     assert_eq!(asked, [Concern::Outstanding { protocols: units(5..=7), recounts: vec![], proofs: vec![] }]);
     assert!(declined.records.is_empty() && stages(&declined)[1] == TotalStage::Unconfirmed);
-    evening.take_turns(&[1, 1, 2, 1, 2]);
-    assert_eq!(evening.opened(), Some(total(1..=4)));
+    election.take_turns(&[1, 1, 2, 1, 2]);
+    assert_eq!(election.opened(), Some(total(1..=4)));
 
-    evening.count(5);
-    assert!(evening.plan(1, true).0.records.is_empty(), "the difference would be station 5's cell");
-    (6..=7).for_each(|station| evening.count(station));
-    let (declined, asked) = evening.plan(3, false);
+    election.count(5);
+    assert!(election.plan(1, true).0.records.is_empty(), "the difference would be station 5's cell");
+    (6..=7).for_each(|station| election.count(station));
+    let (declined, asked) = election.plan(3, false);
     let second = Concern::SecondRelease {
         constituency: 2,
         added: units(5..=7),
@@ -311,16 +311,16 @@ fn missing_protocols_and_a_second_release_need_the_operator() {
     };
     assert!(declined.records.is_empty());
     assert_eq!(asked, [second]);
-    evening.take_turns(&[3, 3, 2, 3, 2]);
-    assert_eq!(evening.opened(), Some(total(STATIONS)));
+    election.take_turns(&[3, 3, 2, 3, 2]);
+    assert_eq!(election.opened(), Some(total(STATIONS)));
 }
 
 #[test]
 fn annulments_that_remove_more_than_a_tenth_need_the_operator() {
-    let mut evening = Evening::counted(STATIONS);
-    evening.annul(7);
-    let acts = vec![evening.world.leaves.len() as u64 - 1];
-    let (round, asked) = evening.plan(1, false);
+    let mut election = TestElection::counted(STATIONS);
+    election.annul(7);
+    let acts = vec![election.world.leaves.len() as u64 - 1];
+    let (round, asked) = election.plan(1, false);
     let units = vec![unit(7)];
     assert_eq!(asked, [Concern::Annulments { constituency: 2, annulled_ballots: 4, hidden_ballots: 28, units, acts }]);
     assert!(round.records.is_empty());
@@ -328,50 +328,50 @@ fn annulments_that_remove_more_than_a_tenth_need_the_operator() {
 
 #[test]
 fn the_journal_stops_a_second_sum_after_the_ledger_has_lost_the_first_release() {
-    let mut evening = Evening::counted(STATIONS);
-    let before = (evening.world.state.clone(), evening.world.leaves.clone());
-    evening.take_turns(&[1, 1, 2]);
-    assert_eq!(evening.plan(1, true).0.records.len(), 1, "this sum reaches a node, but never the ledger");
+    let mut election = TestElection::counted(STATIONS);
+    let before = (election.world.state.clone(), election.world.leaves.clone());
+    election.take_turns(&[1, 1, 2]);
+    assert_eq!(election.plan(1, true).0.records.len(), 1, "this sum reaches a node, but never the ledger");
 
     // A new cluster epoch drops the release, and the commission annuls one station.
-    (evening.world.state, evening.world.leaves) = before;
-    evening.annul(7);
-    evening.take_turns(&[2, 2, 3]);
-    let (round, _) = evening.plan(1, true);
+    (election.world.state, election.world.leaves) = before;
+    election.annul(7);
+    election.take_turns(&[2, 2, 3]);
+    let (round, _) = election.plan(1, true);
     assert_eq!(stages(&round)[1], TotalStage::JournalConflict);
     assert!(round.records.is_empty());
 
     let path = Path::new("/holder1/journal");
-    let mut journal = evening.disk.read(path, 1 << 20).unwrap();
+    let mut journal = election.disk.read(path, 1 << 20).unwrap();
     *journal.last_mut().unwrap() ^= 1;
-    evening.disk.replace(path, &journal).unwrap();
-    assert!(matches!(evening.open_holder(1), Err(ShareHolderError::JournalDamaged(_))));
-    assert!(matches!(evening.open_holder(4), Err(ShareHolderError::NotAHolder)));
+    election.disk.replace(path, &journal).unwrap();
+    assert!(matches!(election.open_holder(1), Err(ShareHolderError::JournalDamaged(_))));
+    assert!(matches!(election.open_holder(4), Err(ShareHolderError::NotAHolder)));
 }
 
 #[test]
 fn a_correction_changes_only_the_blindings_of_the_cells_that_it_changes() {
-    let evening = Evening::closed();
-    let (first, first_openings) = evening.hide(1, &[(1, counts(1)), (2, counts(2))].into());
-    let (second, second_openings) = evening.hide(1, &[(1, counts(1)), (2, counts(3))].into());
+    let election = TestElection::closed();
+    let (first, first_openings) = election.hide(1, &[(1, counts(1)), (2, counts(2))].into());
+    let (second, second_openings) = election.hide(1, &[(1, counts(1)), (2, counts(3))].into());
     assert_eq!(first[0], second[0]);
     assert_ne!(first_openings[1].blinding, second_openings[1].blinding);
-    assert_ne!(first[0], evening.hide(2, &[(1, counts(1))].into()).0[0], "another unit with the same seed");
+    assert_ne!(first[0], election.hide(2, &[(1, counts(1))].into()).0[0], "another unit with the same seed");
 }
 
 #[test]
 fn a_set_of_drafts_carries_its_shares_to_signers_in_different_places() {
-    let mut evening = Evening::counted(1..=1);
-    let openings = evening.file_protocol(2);
+    let mut election = TestElection::counted(1..=1);
+    let openings = election.file_protocol(2);
     let keys = members(2);
     let drafts =
-        evening.scribe.draft_cell_proofs(&keys.each_ref().map(public), unit(2), &evening.recipients(), &openings);
+        election.scribe.draft_cell_proofs(&keys.each_ref().map(public), unit(2), &election.recipients(), &openings);
     let mut file = DraftSet::new(drafts.unwrap()).unwrap().to_bytes();
     let set = DraftSet::from_bytes(&file).unwrap().unwrap();
     let signatures = keys.each_ref().map(|key| set.sign_with(key).unwrap());
     assert!(matches!(set.clone().merge(&signatures[..1]), Err(AuthorError::ShareMissing(_))));
     let signed = SignedSet::from_bytes(&set.merge(&signatures).unwrap().to_bytes()).unwrap().unwrap();
-    assert_eq!(evening.submit(&signed.submissions()[0]), CLEAN);
+    assert_eq!(election.submit(&signed.submissions()[0]), CLEAN);
 
     *file.last_mut().unwrap() ^= 1;
     assert!(DraftSet::from_bytes(&file).unwrap().is_err(), "an altered share must not be signed");

@@ -294,7 +294,7 @@ impl RecordOutcome {
             _ => language.say_as("prove", "record"),
         };
         let verdict = match &self.verdict {
-            Some(verdict) => verdict_in_words(verdict, language).to_string(),
+            Some(verdict) => verdict_in_words(verdict, language),
             None => language.say("not sent yet").to_owned(),
         };
         let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "leaf")));
