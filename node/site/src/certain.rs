@@ -14,11 +14,19 @@ const CARD_UNITS_MAX: usize = 5;
 
 /// Returns the sentence that states the outcome.
 pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'static str {
+    if result.outcome == Outcome::Undecided && !result.elected.is_empty() {
+        return scene.say("Not all seats are decided: uncounted ballots could change who wins the rest");
+    }
     let names_nobody = result.elected.is_empty() && result.advancing.is_empty();
     if matches!(result.outcome, Outcome::Elected | Outcome::SecondRound) && names_nobody {
         return scene.say("Nobody is elected: no candidate who can win has any votes");
     }
     sentences::outcome(result.outcome.slug(), scene.lang.language())
+}
+
+/// Returns a label with the bound on uncounted ballots.
+pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
+    say!(scene, "Uncounted ballots: at most {ballots}", ballots = scene.lang.number(result.bound.total()))
 }
 
 /// Explains an outcome that is not decided, one statement per line. Returns nothing for a decided one.
@@ -46,7 +54,7 @@ pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if let Some(result) = race.certain.filter(|result| !result.is_decided() && !result.bound.causes.is_empty()) {
             details {
-                summary { (scene.say("Uncounted ballots")) ": " (scene.lang.number(result.bound.total())) }
+                summary { (describe_bound(scene, result)) }
                 (causes(scene, result, CARD_UNITS_MAX))
             }
         }
@@ -127,7 +135,8 @@ fn causes(scene: &Scene, result: &CertainResult, units_max: usize) -> Markup {
                 li {
                     p {
                         strong { (sentences::reason(cause.reason.slug(), language)) }
-                        " (" (sentences::effect(cause.effect.slug(), language)) ": " (scene.lang.number(cause.ballots)) ")"
+                        " (" (sentences::effect(cause.effect.slug(), language))
+                        ": " (scene.lang.number(cause.ballots)) ")"
                     }
                     (units(scene, cause, units_max))
                     @if !result.is_decided() {
@@ -144,7 +153,7 @@ fn units(scene: &Scene, cause: &Cause, units_max: usize) -> Markup {
     let unnamed = cause.unit_count.saturating_sub(named as u64);
     html! {
         p.units {
-            (say!(scene, "Stations and mobile boxes: {count}.", count = scene.lang.number(cause.unit_count))) " "
+            (say!(scene, "Stations and mobile boxes ({count}):", count = scene.lang.number(cause.unit_count))) " "
             @for (index, one) in cause.units.iter().take(named).enumerate() {
                 @if index > 0 { ", " }
                 (unit_link(scene, one))

@@ -190,7 +190,7 @@ fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String
         }
         notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, result).to_owned()));
         if result.bound.total() > 0 {
-            notes.push(format!("{}: {}", scene.say("Uncounted ballots"), scene.lang.number(result.bound.total())));
+            notes.push(certain::describe_bound(scene, result));
         }
     }
     notes.extend(scene.definition.needs_majority().then(|| shares.describe_majority(scene)));

@@ -39,6 +39,8 @@ impl RankingTable<'_> {
         let mut order: Vec<(usize, &Candidate)> = candidates.iter().enumerate().collect();
         order.sort_by_key(|(place, _)| (Reverse(self.votes(*place)), *place));
         let has_half_line = self.race.is_some() && scene.definition.needs_majority();
+        // Marking the two leaders would suggest a second round that may never be held.
+        let marked = self.race.filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
         let against_all = scene.definition.offers_against_all().then_some((words::AGAINST_ALL, candidates.len()));
         let rest = against_all.into_iter().chain([(words::INVALID, candidates.len() + 1)]);
         html! {
@@ -53,7 +55,7 @@ impl RankingTable<'_> {
                 }
                 tbody {
                     @for (place, candidate) in order {
-                        tr.elected[self.race.is_some_and(|race| race.is_first(candidate.position))] {
+                        tr.elected[marked.is_some_and(|race| race.is_first(candidate.position))] {
                             th scope="row" {
                                 (scene.lang.candidate(candidate))
                                 (self.notes(scene, candidate))

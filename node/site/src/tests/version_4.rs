@@ -137,7 +137,7 @@ const REMOTE: [(u32, [u64; 5]); 2] = [(1, [1, 0, 9, 0, 0]), (2, [0; 5])];
 #[test]
 fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
     let mut election = parliamentary_evening();
-    let one_seat = ["<strong>1</strong> / 4", "Not decided: uncounted ballots could change the outcome"];
+    let one_seat = ["<strong>1</strong> / 4", "Not all seats are decided", "Uncounted ballots: at most 12"];
     election.assert_page("results", &one_seat, &[]);
     let missing = ["No hand protocol", "href=\"/en/stations/4\">№ 4</a>", "or two organisations transcribe it."];
     election.assert_page("results", &missing, &[]);
@@ -157,7 +157,7 @@ fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
 
     assert_eq!(election.world.release_totals(&[1, 3]), [1]);
     election.assert_page("totals", &["The total is open", "Sums received from holders 1, 3."], &[]);
-    election.assert_page("constituencies/1", &["<td class=\"n\">12</td>"], &["Uncounted ballots", "Not decided"]);
+    election.assert_page("constituencies/1", &["<td class=\"n\">12</td>"], &["Uncounted ballots", "Not all seats"]);
     assert_eq!(election.page("constituencies/1").matches("✓").count(), 2);
     election.assert_page("", &["All votes are counted"], &[]);
     // The opened total stays out of every territory.
@@ -175,7 +175,7 @@ fn a_station_says_that_it_has_no_scanner_and_why_its_protocol_is_blocked() {
     assert!(election.world.file_protocol(1, &protocol_4(1, &[30, 0, 0, 0, 0], &NO_BALLOTS)).is_accepted());
     let blocked = "it has more ballots (30) than the voters admitted here allow (23)";
     election.assert_page("stations/1", &[blocked], &["control relation does not hold"]);
-    election.assert_page("constituencies/1", &["The hand protocol is blocked", "Not decided"], &[]);
+    election.assert_page("constituencies/1", &["The hand protocol is blocked", "Not all seats"], &[]);
     assert_json_is_documented(&election);
 
     // The act unblocks the same protocol, so its cached view must not be reused.
