@@ -9,6 +9,7 @@
 //! | a block marked `sh` | pastes it, command by command; variables and the current folder last from one to the next |
 //! | `DIGEST`, `HOST:PORT`, a fixed port | writes the value that the test has set ([`Reader::writes`]) |
 //! | `tamga-node run …` | starts the node, and goes on when all that were started are ready |
+//! | `tamga … &` | starts the service, and continues once it has printed the `text` block that follows |
 //! | `# exit code 1` behind a command | expects that code, and 0 everywhere else |
 //! | a block marked `text` after one marked `sh` | expects these lines in what the last command printed; `…` is anything |
 //!
@@ -128,6 +129,8 @@ pub struct Reader {
     folder: TempDir,
     values: Vec<(String, String)>,
     nodes: Vec<Node>,
+    /// Other background processes, which are killed when the reader is dropped.
+    services: Vec<Child>,
     ports: Vec<ReservedPort>,
 }
 
@@ -137,6 +140,8 @@ struct Node {
     process: Child,
     /// Where it says at which addresses it listens. One command can start several nodes.
     addresses: Vec<PathBuf>,
+    /// Whether the public port answers without TLS, so that the reader can wait for the first checkpoint.
+    is_plaintext: bool,
     log: PathBuf,
     ready: bool,
 }
@@ -153,7 +158,7 @@ impl Reader {
         std::fs::create_dir(&desk).unwrap();
         std::fs::create_dir(&programs).unwrap();
         let path = std::env::var("PATH").unwrap_or_default();
-        let reader = Self { folder, values: Vec::new(), nodes: Vec::new(), ports: Vec::new() };
+        let reader = Self { folder, values: Vec::new(), nodes: Vec::new(), services: Vec::new(), ports: Vec::new() };
         reader.has_program(&tamga());
         reader.set("PATH", &format!("{}:{path}", programs.display()));
         reader
@@ -275,6 +280,9 @@ impl Reader {
         }
         self.nodes_are_ready().await?;
         let fault = |what: &str| format!("{}: {command}\n{what}", step.place);
+        if let Some(service) = command.strip_suffix(" &").filter(|_| command.starts_with("tamga ")) {
+            return self.start_service(service, &step.prints).await.map_err(|what| fault(&what));
+        }
         let output =
             timeout(WITHIN, self.shell(SHELL, &command).stdout(Stdio::piped()).stderr(Stdio::piped()).output());
         let output = output.await.map_err(|_| fault("does not end"))?.unwrap();
@@ -318,17 +326,39 @@ impl Reader {
         shell
     }
 
+    /// Starts a background process, and waits until it has printed the expected lines.
+    async fn start_service(&mut self, command: &str, expected: &[String]) -> Result<Ran, String> {
+        let log = self.folder.path().join(format!("service-{}.log", self.services.len()));
+        let file = std::fs::File::create(&log).unwrap();
+        let mut process = self.shell(NODE, command).stdout(file.try_clone().unwrap()).stderr(file).spawn().unwrap();
+        let began = Instant::now();
+        loop {
+            let out = String::from_utf8_lossy(&std::fs::read(&log).unwrap()).into_owned();
+            if out.ends_with('\n') && missing(expected, &out).is_none() {
+                self.services.push(process);
+                return Ok(Ran { code: 0, out, err: String::new() });
+            }
+            let ended = process.try_wait().unwrap();
+            if ended.is_some() || began.elapsed() > GENEROUS {
+                return Err(format!("did not print {expected:?} ({ended:?}), but:\n{out}"));
+            }
+            sleep(Duration::from_millis(40)).await;
+        }
+    }
+
     fn start(&mut self, step: &Step, command: &str, words: &[String]) {
         let named = words.iter().skip_while(|word| *word != "--config").skip(1).map(String::as_str);
         let mut named: Vec<&str> = named.take_while(|word| !word.starts_with(['-', '&', '#'])).collect();
         if named.is_empty() {
             named.push("node.toml");
         }
+        let mut is_plaintext = true;
         let addresses = named.iter().map(|name| {
             let config = self.current().join(name);
             let read = std::fs::read_to_string(&config).map_err(|error| error.to_string());
             let read = read.and_then(|text| Config::from_toml(&text, &config).map_err(|error| error.to_string()));
             let read = read.unwrap_or_else(|error| panic!("{}: {}: {error}", step.place, config.display()));
+            is_plaintext &= read.public.plaintext;
             let addresses = read.data_dir.join(ADDRESSES_FILE);
             let _ = std::fs::remove_file(&addresses);
             addresses
@@ -337,7 +367,7 @@ impl Reader {
         let log = self.folder.path().join(format!("node-{}.log", self.nodes.len()));
         let file = std::fs::File::create(&log).unwrap();
         let process = self.shell(NODE, command).stdout(Stdio::null()).stderr(file).spawn().unwrap();
-        self.nodes.push(Node { place: step.place.clone(), process, addresses, log, ready: false });
+        self.nodes.push(Node { place: step.place.clone(), process, addresses, is_plaintext, log, ready: false });
     }
 
     /// Where the last command left the shell.
@@ -379,7 +409,7 @@ impl Node {
     /// The status of `/readyz`, and then of the first checkpoint: until there is one, readers are told to ask again.
     async fn says(&self) -> Result<u16, String> {
         for addresses in &self.addresses {
-            let status = Self::says_at(addresses).await?;
+            let status = self.says_at(addresses).await?;
             if status != 200 {
                 return Ok(status);
             }
@@ -387,11 +417,11 @@ impl Node {
         Ok(200)
     }
 
-    async fn says_at(addresses: &Path) -> Result<u16, String> {
+    async fn says_at(&self, addresses: &Path) -> Result<u16, String> {
         let text = std::fs::read(addresses).map_err(|error| error.to_string())?;
         let addresses: Addresses = serde_json::from_slice(&text).map_err(|error| error.to_string())?;
         let ready = http::get(addresses.admin, "/readyz").await.map_err(|error| error.to_string())?;
-        if ready.status != 200 {
+        if ready.status != 200 || !self.is_plaintext {
             return Ok(ready.status);
         }
         let checkpoint = http::get(addresses.public, "/checkpoint").await.map_err(|error| error.to_string())?;

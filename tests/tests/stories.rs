@@ -28,6 +28,7 @@ mod members;
 mod mirror;
 mod one_voter;
 mod pages;
+mod presidential;
 mod publishing;
 mod repair;
 mod rolling;
