@@ -56,8 +56,10 @@ impl<'a> Race<'a> {
         certain: Option<&'a CertainResult>,
     ) -> Self {
         let (hand, machine) = (&row.hand, &row.machine);
-        // Use the machine count for as long as it covers more units than the hand count.
-        let by_hand = hand.is_complete() || (hand.coverage.n > 0 && hand.coverage.n >= machine.coverage.n);
+        // Use the machine count for as long as it covers more units than the hand count. Units whose counts are hidden
+        // are covered without adding votes, so it must also have some.
+        let is_machine_ahead = machine.coverage.n > hand.coverage.n && votes_at(machine, 0).is_some();
+        let by_hand = hand.is_complete() || (hand.coverage.n > 0 && !is_machine_ahead);
         let settled = certain.and_then(settled_outlook);
         let by_hand = by_hand || settled.is_some() || certain.is_some_and(|result| !result.remote_counts.is_empty());
         let mut counts = if by_hand { hand.counts.clone() } else { machine.counts.clone() };

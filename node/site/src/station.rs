@@ -233,7 +233,8 @@ fn about(scene: &Scene, station: &Station) -> Markup {
                     (territories::link(scene, territory))
                 }
             }
-            @if let Some(constituency) = scene.definition.constituency(station.constituency).filter(|_| !scene.is_single_office()) {
+            @let home = scene.definition.constituency(station.constituency);
+            @if let Some(constituency) = home.filter(|_| !scene.is_single_office()) {
                 dt { (scene.column(words::CONSTITUENCY)) }
                 dd {
                     a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
