@@ -23,7 +23,8 @@ impl Truth {
     #[must_use]
     pub fn of(world: &World) -> Self {
         let cell_papers_min = world.cell_papers_min;
-        Self { expected: world.population.expected(cell_papers_min), cell_papers_min }
+        let expected = world.population.expected_after_races(cell_papers_min, &world.race_winners());
+        Self { expected, cell_papers_min }
     }
 
     /// Own counts of a station, if they are shown.

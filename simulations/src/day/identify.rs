@@ -149,19 +149,17 @@ impl Day {
             tokio::try_join!(self.judged(here, &here_record), self.judged(there, &there_record),)?;
         self.measures.verdict.add(began.elapsed());
         drop((here_device, there_device));
-        match (&here_judged.verdict, &there_judged.verdict) {
-            (Verdict::Accepted(_), Verdict::Refused(Refusal::AlreadyAdmitted)) => {
-                self.count_admitted(interval, first, &here_judged)
-            }
-            (Verdict::Refused(Refusal::AlreadyAdmitted), Verdict::Accepted(_)) => {
-                self.count_admitted(interval, second, &there_judged)
-            }
+        let (winner, judged) = match (&here_judged.verdict, &there_judged.verdict) {
+            (Verdict::Accepted(_), Verdict::Refused(Refusal::AlreadyAdmitted)) => (first, &here_judged),
+            (Verdict::Refused(Refusal::AlreadyAdmitted), Verdict::Accepted(_)) => (second, &there_judged),
             (here, there) => {
                 let text = format!("one voter at stations {} and {} at once", first.station, second.station);
                 self.measures.problem(format!("{text}: {here}; {there}: exactly one was to be admitted"));
                 return Ok(());
             }
-        }
+        };
+        self.count_admitted(interval, winner, judged);
+        self.world.race_winners().insert(winner.voter, winner.station);
         self.measures.conflicts.count();
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! What all ballots together must give, computed from the voters alone: no station, no batch, no ledger is asked.
 
 use super::{Population, Voter, hand_count};
+use std::collections::BTreeMap;
 
 /// Totals of the whole day.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,6 +28,12 @@ impl Population {
     /// Adds up every voter's ballot; own counts of at least `cell_papers_min` papers are counted by hand too.
     #[must_use]
     pub fn expected(&self, cell_papers_min: u64) -> Expected {
+        self.expected_after_races(cell_papers_min, &BTreeMap::new())
+    }
+
+    /// Like [`expected`](Self::expected). `race_winners` has the station that admitted each voter who was identified at
+    /// two at once. The seed does not determine that, and it matters where stations show their visitors' ballots.
+    pub(crate) fn expected_after_races(&self, cell_papers_min: u64, race_winners: &BTreeMap<Voter, u32>) -> Expected {
         let zeros = |constituency: u32| vec![0_u64; self.positions(constituency)];
         let mut remote: Vec<Vec<u64>> = (1..=self.constituencies.len() as u32).map(zeros).collect();
         let stations = 1..=if self.has_single_ballot { self.size.stations() } else { self.size.ordinary };
@@ -38,7 +45,7 @@ impl Population {
             let row = if visit.remote && !self.has_single_ballot {
                 remote.get_mut(self.home(visit.voter) as usize - 1)
             } else {
-                own.get_mut(visit.station as usize - 1)
+                own.get_mut(*race_winners.get(&visit.voter).unwrap_or(&visit.station) as usize - 1)
             };
             if let Some(count) = row.and_then(|row| row.get_mut(choice)) {
                 *count += 1;
@@ -70,7 +77,23 @@ pub(crate) fn add(sum: &mut [u64], more: &[u64]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::blueprint::Blueprint;
     use crate::scale::Size;
+    use crate::schedule::Schedule;
+
+    #[test]
+    fn a_presidential_ballot_counts_at_the_station_that_won_the_race() {
+        let size = Size::at(0.001).unwrap();
+        let blueprint = Blueprint::first_round(&size, &Schedule::new(&size, 1_000, 500.0, 100)).unwrap();
+        let population = Population::with_definition(11, size, &blueprint.definition);
+        let visit = (0..size.voting).map(|place| population.visit(place)).find(|visit| visit.remote).unwrap();
+        let winner = visit.station % size.stations() + 1;
+
+        let mut own = population.expected(10).own;
+        own[visit.station as usize - 1][population.choice(visit.voter)] -= 1;
+        own[winner as usize - 1][population.choice(visit.voter)] += 1;
+        assert_eq!(population.expected_after_races(10, &BTreeMap::from([(visit.voter, winner)])).own, own);
+    }
 
     #[test]
     fn every_ballot_is_counted_once_by_machine_and_by_hand() {

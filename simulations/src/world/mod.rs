@@ -21,7 +21,8 @@ use crate::keys::Keyring;
 use crate::population::{Population, Visit, Voter};
 use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_client::author::{AuthorError, IdentificationFacts, Mode, Scribe};
 use tamga_client::counting::CountingError;
 use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
@@ -79,6 +80,7 @@ pub struct World {
     pub cell_papers_min: u64,
     /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
     organisations: Vec<SigningKey>,
+    race_winners: Mutex<BTreeMap<Voter, u32>>,
     tags: TagKeys,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
@@ -118,6 +120,7 @@ impl World {
             cell_papers_min: u64::from(trust.election().cell_papers_min),
             form: form.cloned().ok_or(WorldError::Order("no protocol form"))?,
             organisations: Vec::new(),
+            race_winners: Mutex::default(),
             population,
             schedule,
             definition,
@@ -134,6 +137,11 @@ impl World {
     #[must_use]
     pub fn has_rules_4(&self) -> bool {
         self.trust.election().rules_version >= 4
+    }
+
+    /// Returns the station that admitted each voter who was identified at two stations at once.
+    pub(crate) fn race_winners(&self) -> MutexGuard<'_, BTreeMap<Voter, u32>> {
+        self.race_winners.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A station.
