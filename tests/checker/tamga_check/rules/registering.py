@@ -147,7 +147,7 @@ def revocation(state, record, _time):
     need(1 <= len(ids) <= 64 and ascending and 1 <= reason <= 3, 107)
     for id_ in ids:
         need(id_ in state.keys and not state.keys[id_].revoked, 124)
-        need(state.keys[id_].holder != 1, 107)
+        need(state.keys[id_].holder not in (1, 6), 107)
 
     def effect(_leaf, _time):
         for id_ in ids:
