@@ -337,7 +337,9 @@ impl Cluster {
         for node in &cluster.0 {
             node.consensus().initialize(members.clone()).await.unwrap();
         }
-        cluster.leader().await;
+        // A new leader refuses membership changes until the initial membership is committed.
+        let leader = cluster.leader().await;
+        cluster.0[leader].wait("the first commit", |status| status.applied.is_some()).await;
         cluster
     }
 
