@@ -182,7 +182,7 @@ fn said(root: &Path) -> std::io::Result<Said> {
     for folder in ["client", "node/site/src", "node/src", "ledger", "simulations/planted/src"] {
         sources(&root.join(folder), &mut files)?;
     }
-    files.push(root.join("ledger/words/src/arguments.rs"));
+    files.extend(["arguments.rs", "results.rs"].map(|file| root.join("ledger/words/src").join(file)));
     files.sort();
     let system =
         tamga_words::SYSTEM.iter().map(|english| (("error".to_owned(), (*english).to_owned()), BTreeSet::new()));
