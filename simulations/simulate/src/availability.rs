@@ -1,10 +1,10 @@
-//! The invariants of availability. Unlike those in [`crate::invariants`], they depend on which faults are in force.
+//! The availability invariants. Unlike those in [`crate::invariants`], they depend on which faults are active.
 //!
-//! | invariant | demands |
+//! | invariant | requirement |
 //! |---|---|
 //! | `verdict-in-time` | a device that reaches a node of a healthy majority gets its verdict within ten seconds |
 //! | `readiness` | a node whose disk hangs, or that is cut off from every majority, is not ready after eight seconds |
-//! | `leader-stays` | slow syncs, and a minority that cannot call the leader, depose nobody |
+//! | `leader-stays` | neither slow syncs nor a minority that cannot call the leader cause a change of leader |
 
 use std::collections::BTreeMap;
 
@@ -15,15 +15,15 @@ use crate::world::{Failure, World};
 const NOT_READY_WITHIN_MS: u64 = 8_000;
 /// A disk whose syncs take this long on average still counts as healthy.
 const HEALTHY_SYNC_MS: u64 = 500;
-/// How often readiness and leadership are checked, ms.
+/// The interval between checks of readiness and leadership, in ms.
 const CHECK_EVERY_MS: u64 = 100;
 
 /// The state that the checks keep between steps.
 #[derive(Debug, Default)]
 pub(crate) struct Availability {
-    /// Since when each unhealthy node has been so, ms.
+    /// The time at which each unhealthy node became unhealthy, in ms.
     unhealthy_since: BTreeMap<u32, u64>,
-    /// The term and the leader that must stay.
+    /// The term and the leader, which must not change.
     leader: Option<(u64, u32)>,
 }
 
@@ -87,7 +87,7 @@ impl World<'_> {
         self.plan.is_half_dead() && calm && faults().all(is_harmless)
     }
 
-    /// Whether the device reaches a node of a healthy majority.
+    /// Returns whether the device can reach a node of a healthy majority.
     ///
     /// The nodes of such a majority run without faults and can all call each other. The one that the device reaches
     /// must also hear every other node that could lead, because a verdict comes only from a node's own copy of the log.
@@ -112,7 +112,7 @@ impl World<'_> {
         })
     }
 
-    /// Whether no other node can call this one, or no chain of connections joins it to a majority.
+    /// Returns whether no other node can call this one, or no chain of connections joins it to a majority.
     fn is_cut_off(&self, node: u32) -> bool {
         if !self.changes.is_empty() {
             return false;

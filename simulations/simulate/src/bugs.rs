@@ -1,18 +1,21 @@
-//! Bugs planted in the product's code (feature `planted-bugs`), and within how many seeds each has to be found: at least
-//! twice as many as it took when it was measured. Two have not been found yet; README.md of the simulations says which.
+//! The bugs planted in the product's code (feature `planted-bugs`), and the number of seeds within which each must be
+//! found.
+//!
+//! Each limit is at least twice the measured number of seeds. Two bugs have not been found yet; `simulations/README.md`
+//! names them.
 
 /// A planted bug.
 #[derive(Debug, Clone, Copy)]
 pub struct Bug {
-    /// Its name, for `--bug`.
+    /// The bug's name, as given to `--bug`.
     pub name: &'static str,
-    /// What is wrong.
+    /// A description of the faulty behaviour.
     pub what: &'static str,
-    /// To be found within so many seeds, from seed 1 on.
+    /// The number of seeds, counted from seed 1, within which the bug must be found.
     pub seeds: u64,
 }
 
-/// All of them.
+/// All planted bugs.
 pub const ALL: &[Bug] = &[
     Bug { name: "wal-sync-skipped", what: "the write-ahead log answers without a sync", seeds: 10 },
     Bug { name: "vote-not-durable", what: "a ballot is given and never written", seeds: 20 },
@@ -36,5 +39,5 @@ pub const ALL: &[Bug] = &[
     Bug { name: "records-not-relayed", what: "a node that cannot call the leader tries no other route", seeds: 1_000 },
 ];
 
-/// Above so many seeds a bug is looked for before a release, not in every run of the tests.
+/// Bugs that need more seeds than this are searched for before a release, not in every test run.
 pub const SEEDS_IN_TESTS: u64 = 40;

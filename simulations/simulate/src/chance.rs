@@ -1,11 +1,11 @@
-//! Randomness of plans and workload: a small generator with the few draws that are needed.
+//! A small random number generator for plans and workloads.
 
-/// SplitMix64. Separate streams for separate purposes keep a change in one from moving all others.
+/// A SplitMix64 generator. Each purpose has its own stream, so an extra draw in one does not shift the others.
 #[derive(Debug, Clone)]
 pub struct Chance(u64);
 
 impl Chance {
-    /// The stream for `purpose` of a seed.
+    /// Derives the stream for `purpose` from a seed.
     #[must_use]
     pub fn new(seed: u64, purpose: &str) -> Self {
         let mut hasher = blake3::Hasher::new();
@@ -15,7 +15,7 @@ impl Chance {
         Self(u64::from_be_bytes(state))
     }
 
-    /// Any number.
+    /// Returns a random `u64`.
     pub const fn any(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -24,12 +24,12 @@ impl Chance {
         z ^ (z >> 31)
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number from `low` to `high` inclusive.
     pub const fn between(&mut self, low: u64, high: u64) -> u64 {
         if high <= low { low } else { low + self.any() % (high - low + 1) }
     }
 
-    /// As [`between`](Self::between), small ones far more often: uniform in the exponent.
+    /// Like [`between`](Self::between), but uniform in the exponent, so small numbers are much more likely.
     pub fn skewed(&mut self, low: u64, high: u64) -> u64 {
         let span = high.saturating_sub(low) + 1;
         let bits = 64 - span.leading_zeros();
@@ -38,17 +38,17 @@ impl Chance {
         low + self.between(0, top)
     }
 
-    /// True in so many of a thousand cases.
+    /// Returns true with a probability of `permille` in 1,000.
     pub const fn permille(&mut self, permille: u64) -> bool {
         self.any() % 1_000 < permille
     }
 
-    /// One of them.
+    /// Picks one element at random.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> &'a T {
         &of[self.between(0, of.len() as u64 - 1) as usize]
     }
 
-    /// Some of them, at least one, in their order.
+    /// Picks `count` elements at random, but at least one, and keeps their order.
     pub fn some_of(&mut self, of: &[u32], count: usize) -> Vec<u32> {
         let mut rest = of.to_vec();
         while rest.len() > count.max(1) {

@@ -1,5 +1,5 @@
-//! The clients: they prepare the election, then identify voters (racing for the same few), submit again what was lost,
-//! and read. Each waits for one answer at a time and goes to another node when none comes.
+//! The simulated clients. They prepare the election, then race to identify the same few voters, resubmit lost records
+//! and read. Each client waits for one answer at a time, and tries another node if none arrives.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -20,16 +20,16 @@ use crate::plan::{Load, Plan};
 use crate::seams::EPOCH_MS;
 use crate::trace::Trace;
 
-/// Stations of the election, with one device each.
+/// The number of stations in the election. Each has one device.
 pub const STATIONS: u32 = 2;
-/// After how long without an answer a client goes to another node, ms.
+/// The time that a client waits for an answer before it tries another node, in ms.
 const PATIENCE_MS: u64 = 3_000;
-/// Records that one read asks for.
+/// The maximum number of records in one read.
 const READ_MAX: usize = 40;
-/// Of a thousand promises without a verdict, so many are relied upon.
+/// The number of pending promises per thousand that a client relies on instead of asking again.
 const BELIEVE_PERMILLE: u64 = 400;
 
-/// Something a client wants done.
+/// A record that a client wants to submit.
 #[derive(Debug, Clone)]
 struct Wish {
     record: RecordId,
@@ -37,7 +37,7 @@ struct Wish {
     what: What,
 }
 
-/// What a record is for.
+/// The purpose of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum What {
     Preparation,
@@ -48,17 +48,17 @@ enum What {
 
 #[derive(Debug)]
 enum Doing {
-    /// Nothing until then.
+    /// The client is pausing.
     Idle { until_ms: u64 },
-    /// A record is on its way.
+    /// The client is waiting for the answer to a submission.
     Submitting { wish: Wish, number: u64, node: u32, since_ms: u64 },
-    /// A record goes to another node then.
+    /// The client will resubmit the record to a random node at `at_ms`.
     Retrying { wish: Wish, at_ms: u64 },
-    /// A read is on its way.
+    /// The client is waiting for the answer to a read.
     Reading { number: u64, since_ms: u64 },
 }
 
-/// See the module.
+/// All clients of a simulation.
 #[derive(Debug)]
 pub struct Clients {
     election: Arc<TestElection>,
@@ -68,23 +68,23 @@ pub struct Clients {
     doing: Vec<Doing>,
     due: Vec<Bytes>,
     phases_due: Vec<u32>,
-    /// Decisions of the organisations that nobody has taken to a node yet.
+    /// The organisations' decisions that no client has submitted yet.
     decisions: VecDeque<Wish>,
-    /// Nodes that come later, and whose place each takes.
+    /// Nodes that join later, each mapped to the node that it replaces.
     newcomers: BTreeMap<u32, u32>,
     left: u32,
     next_number: u64,
-    /// Answers since the last step: the number of the request, and whether it brought a verdict.
+    /// The answers since the last step: each request's number, and whether it got a verdict.
     answers: Vec<(u64, bool)>,
     made: BTreeMap<RecordId, Bytes>,
     /// Whether every station is open.
     pub open: bool,
-    /// Whether clients begin nothing new.
+    /// Whether clients have stopped starting new work.
     pub quiet: bool,
 }
 
 impl Clients {
-    /// The clients of a plan.
+    /// Creates the clients for a plan.
     #[must_use]
     pub fn new(plan: &Plan, election: Arc<TestElection>, trust: Arc<Trust>) -> Self {
         let (seed, load) = (plan.seed, plan.load.clone());
@@ -109,16 +109,16 @@ impl Clients {
         }
     }
 
-    /// Whether nobody waits for anything.
+    /// Returns whether no client has an outstanding request and no decision is queued.
     #[must_use]
     pub fn are_idle(&self) -> bool {
         self.decisions.is_empty() && self.doing.iter().all(|doing| matches!(doing, Doing::Idle { .. }))
     }
 
-    /// A decision of the organisations, for the next client that has nothing else to do.
+    /// Queues a decision of the organisations for the next idle client.
     ///
     /// # Panics
-    /// Never: what was made here can be read.
+    /// Does not panic in practice: the record that it has just encoded always decodes.
     pub fn decide(&mut self, change: &Governance, model: &mut Model) -> RecordId {
         let bytes = self.election.decision(change);
         #[expect(clippy::expect_used, reason = "made the line before")]
@@ -128,7 +128,7 @@ impl Clients {
         wish.record
     }
 
-    /// Lets every client do what it is time for.
+    /// Processes the nodes' answers, then runs each client's next action if it is due.
     pub fn step(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         self.answers.clear();
         self.hear(now_ms, nodes, model, trace);
@@ -157,7 +157,7 @@ impl Clients {
 
     fn begin(&mut self, client: usize, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         if !self.open {
-            // One client prepares, in order; the others wait.
+            // Client 0 submits the preparation records in order, while the others wait.
             if client == 0 {
                 self.prepare(now_ms, nodes, model, trace);
             }
@@ -212,10 +212,10 @@ impl Clients {
         }
     }
 
-    /// An identification of a voter at a station, by a fresh record.
+    /// Creates a new record that identifies a voter at a station.
     ///
     /// # Panics
-    /// Never: what was made here can be read.
+    /// Does not panic in practice: the record that it has just encoded always decodes.
     fn identification(&mut self, station: u32, voter: (u32, u32), now_ms: u64, model: &mut Model) -> Wish {
         let bytes = self.election.identification(station, voter.0, voter.1, EPOCH_MS + now_ms);
         #[expect(clippy::expect_used, reason = "made the line before")]
@@ -224,7 +224,7 @@ impl Clients {
         wish
     }
 
-    /// A fresh record for the liveness check, not on behalf of any client: what to submit and its id.
+    /// Creates a record for the final liveness check, and returns its id and bytes. It belongs to no client.
     pub fn last_wish(&mut self, number: u32, now_ms: u64, model: &mut Model) -> (RecordId, Bytes) {
         let wish = self.identification(1, (1, number % self.load.voters.max(1)), now_ms, model);
         (wish.record, wish.bytes)
@@ -250,7 +250,7 @@ impl Clients {
         self.doing[client] = Doing::Reading { number, since_ms: now_ms };
     }
 
-    /// Asks a node, if its process runs at all; the number under which the answer comes.
+    /// Sends a request to a node if its process is running. Returns the number that will tag the answer.
     pub fn ask(&mut self, node: u32, ask: Ask, nodes: &Nodes) -> u64 {
         let number = self.next_number;
         self.next_number += 1;
@@ -260,7 +260,7 @@ impl Clients {
         number
     }
 
-    /// The submissions that were answered in the last step: the number of each, and whether it got its verdict.
+    /// Returns the submissions answered in the last step: each one's number, and whether it got its verdict.
     pub(crate) fn answers(&self) -> &[(u64, bool)] {
         &self.answers
     }
@@ -277,7 +277,7 @@ impl Clients {
     }
 
     fn answered(&mut self, node: u32, number: u64, answer: &Answer, now_ms: u64, model: &mut Model, trace: &mut Trace) {
-        // Every answer counts, also one that its client has given up on.
+        // Every answer counts, even if its client has stopped waiting for it.
         let client =
             self.doing.iter().position(|doing| matches!(doing, Doing::Submitting { number: n, .. } if *n == number));
         let mut again_ms = None;
@@ -327,7 +327,7 @@ impl Clients {
         }
     }
 
-    /// Some clients go home with a promise and never ask again: it has to be kept without them.
+    /// Decides whether the client relies on a pending promise and never asks again. The node must keep it anyway.
     fn believes(&mut self, client: usize) -> bool {
         let identifies =
             matches!(&self.doing[client], Doing::Submitting { wish, .. } if wish.what == What::Identification);
@@ -348,7 +348,7 @@ impl Clients {
             What::Opening if accepted => {
                 self.phases_due.pop();
             }
-            // By a clock that was wrong, for example; a new record tries again.
+            // A wrong clock can cause this, for example. A refused opening is retried with a new record.
             What::Opening | What::Preparation if !accepted => trace.note("part of the preparation was refused"),
             _ => {}
         }

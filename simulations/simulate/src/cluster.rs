@@ -1,7 +1,8 @@
-//! The simulated nodes: each a turmoil host that runs a product core on its own disk and clock, and does what it is asked.
+//! The simulated nodes. Each is a turmoil host that runs a real core on its own disk and clock, and serves requests.
 //!
-//! The cluster of the node's own tests (`node/tests/core/cluster.rs`) has real time and threads, and calls cores directly. Here
-//! nothing outside a host may touch its runtime, so the world asks and looks for answers later.
+//! The cluster in the node's own tests (`node/tests/core/cluster.rs`) uses real time and threads, and calls cores
+//! directly. Here, code outside a host must not touch that host's runtime, so the world queues requests and polls for
+//! the answers.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
@@ -25,46 +26,46 @@ use crate::network::{Mischief, PORT, SimDialer, host_name, serve};
 use crate::plan::Plan;
 use crate::seams::{DiskBound, SimBlocking, SimClock, SimTime};
 
-/// What a client asks of a node.
+/// A client's request to a node.
 #[derive(Debug, Clone)]
 pub enum Ask {
-    /// Take this submission.
+    /// Submits a record.
     Submit(Bytes),
-    /// After a barrier: which of these records are in the ledger?
+    /// Waits for a read barrier, then asks which of these records are in the ledger.
     Read(Vec<RecordId>),
 }
 
-/// What a node answered.
+/// A node's answer to a request.
 #[derive(Debug, Clone)]
 pub enum Told {
-    /// To a submission.
+    /// The answer to a submission.
     Submitted(Answer),
-    /// To a read for so many records: the tree's size at the barrier and those that were not there; or why there was no
-    /// barrier.
+    /// The answer to a read, with the number of records requested. On success it holds the tree size at the barrier and
+    /// the records that were missing. Otherwise it holds the reason why the barrier failed.
     Read(usize, Result<(u64, Vec<RecordId>), String>),
 }
 
-/// What the world sees of a node's process.
+/// The state of a node's process, as the world sees it.
 #[derive(Default)]
 pub struct Process {
-    /// Counts starts; 0 before the first one.
+    /// The number of times that the process has been started.
     pub incarnation: u64,
     /// The running core.
     pub core: Option<Arc<Core>>,
-    /// Why it did not start, or had to stop.
+    /// The reason why the process failed to start or had to stop.
     pub ended: Option<Ended>,
 }
 
-/// How a process ended by itself.
+/// The way in which a process ended by itself.
 #[derive(Debug, Clone)]
 pub enum Ended {
-    /// It did not start.
+    /// It failed to start.
     NotStarted(String),
-    /// It stopped for good.
+    /// It stopped with a fatal error.
     Fatal(String),
 }
 
-/// What node and world share.
+/// A handle to the state that a node shares with the world.
 #[derive(Clone)]
 pub struct Node(Arc<Inner>);
 
@@ -95,7 +96,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// All nodes, by id.
 pub type Nodes = BTreeMap<u32, Node>;
 
-/// The nodes of a simulation, none of them running.
+/// Creates the nodes of a simulation without starting them.
 #[must_use]
 pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
     let seed = plan.seed;
@@ -103,7 +104,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
     let first = (1..=election.nodes()).map(|id| (id, secrets(id)));
     let later = plan.newcomers().map(|(id, place)| (id, successor_secrets(id, place)));
     let node = |(id, keys): (u32, NodeSecrets)| {
-        // Those that come later know themselves and those that were there.
+        // A node that joins later knows itself and the initial nodes.
         let others = (1..=election.nodes()).filter(|other| *other != id);
         let members = others.chain([id]).map(member).collect();
         let stream = |purpose: &str| Chance::new(seed, &format!("{purpose} {id}"));
@@ -131,10 +132,11 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
     first.chain(later).map(node).collect()
 }
 
-/// Times short enough that a simulation of half a minute sees many elections; sizes small enough that segments change.
+/// Returns timeouts short enough for a 30-second simulation to see many elections, and sizes small enough for log
+/// segments to roll over.
 ///
-/// In most simulations the log is purged early, so that whoever was away for long catches up from its peers' ledgers.
-/// Plans with only half-dead nodes keep the default timeouts.
+/// Most simulations purge the log early, so a node that was away for long must catch up from its peers' ledgers. Plans
+/// with only half-dead nodes keep the default timeouts.
 fn tuning(plan: &Plan) -> Tuning {
     let mut chance = Chance::new(plan.seed, "tuning");
     let usual = Tuning::default();
@@ -151,7 +153,7 @@ fn tuning(plan: &Plan) -> Tuning {
         ..usual
     };
     if plan.is_half_dead() {
-        // With tiny segments every large batch would wait for the several syncs that a new segment takes.
+        // With tiny segments, every large batch would wait for the several syncs that a new segment needs.
         return Tuning { raft_segment_bytes: 512 << 10, ..small };
     }
     Tuning {
@@ -165,76 +167,76 @@ fn tuning(plan: &Plan) -> Tuning {
 }
 
 impl Node {
-    /// Its number.
+    /// Returns the node's id.
     #[must_use]
     pub fn id(&self) -> u32 {
         self.0.id
     }
 
-    /// Its clock.
+    /// Returns the node's clock.
     #[must_use]
     pub fn clock(&self) -> &SimClock {
         &self.0.clock
     }
 
-    /// Its disk.
+    /// Returns the node's disk.
     #[must_use]
     pub fn disk(&self) -> &SimDisk {
         &self.0.disk
     }
 
-    /// Its blocking work.
+    /// Returns the executor for the node's blocking work.
     #[must_use]
     pub fn blocking(&self) -> &SimBlocking {
         &self.0.blocking
     }
 
-    /// Makes its disk hang, or lets it continue.
+    /// Makes the node's disk hang, or lets it continue.
     pub(crate) fn set_disk_hung(&self, hung: bool) {
         self.0.disk_hung.store(hung, Ordering::Relaxed);
     }
 
-    /// The filter on the connections that it opens.
+    /// Returns the filter on the connections that the node opens.
     pub(crate) fn firewall(&self) -> &Firewall {
         &self.0.firewall
     }
 
-    /// Connections it tried to open.
+    /// Returns the number of connections that the node has tried to open.
     #[must_use]
     pub fn dials(&self) -> u64 {
         self.0.dials.load(Ordering::Relaxed)
     }
 
-    /// What happens to messages to it.
+    /// Returns the faults that apply to the node's incoming messages.
     #[must_use]
     pub fn mischief(&self) -> &Mischief {
         &self.0.mischief
     }
 
-    /// Its process, as the world sees it.
+    /// Locks and returns the state of the node's process.
     pub fn process(&self) -> MutexGuard<'_, Process> {
         lock(&self.0.process)
     }
 
-    /// The running core, if there is one.
+    /// Returns the running core, if there is one.
     #[must_use]
     pub fn core(&self) -> Option<Arc<Core>> {
         self.process().core.clone()
     }
 
-    /// Asks it something; the answer comes under `number`, or never.
+    /// Queues a request. Its answer, if one ever comes, is tagged with `number`.
     pub fn ask(&self, number: u64, ask: Ask) {
         lock(&self.0.asked).push_back((number, ask));
         self.0.ask.notify_one();
     }
 
-    /// What it answered since the last look.
+    /// Takes the answers that have arrived since the last call.
     #[must_use]
     pub fn take_told(&self) -> Vec<(u64, Told)> {
         std::mem::take(&mut *lock(&self.0.told))
     }
 
-    /// The process is gone: nothing that was asked is answered.
+    /// Clears the state of a process that has died. Its outstanding requests are never answered.
     pub fn forget(&self) {
         lock(&self.0.asked).clear();
         lock(&self.0.told).clear();
@@ -242,10 +244,10 @@ impl Node {
         (process.core, process.ended) = (None, None);
     }
 
-    /// The software of the host: starts a core and serves until the world crashes the host.
+    /// Runs the host: starts a core and serves requests until the world crashes the host.
     ///
     /// # Errors
-    /// As turmoil's sockets.
+    /// May return turmoil's socket errors.
     pub async fn run(self) -> turmoil::Result {
         let incarnation = {
             let mut process = self.process();
@@ -278,7 +280,7 @@ impl Node {
         self.process().core = Some(Arc::clone(&core));
         tokio::spawn(serve(peer::router(&core), inner.mischief.clone(), core.nodes()));
         self.obey(&core).await;
-        // As the product's main: an orderly end, if that is still possible, and the process is gone.
+        // Like the product's `main`, shut down cleanly if that is still possible. The process then counts as ended.
         core.shutdown().await;
         std::future::pending().await
     }
@@ -295,7 +297,7 @@ impl Node {
         }
     }
 
-    /// Does what clients ask, until the core must stop.
+    /// Serves client requests until the core reports a fatal error.
     async fn obey(&self, core: &Arc<Core>) {
         let mut fatal = core.watch_fatal();
         loop {

@@ -1,11 +1,11 @@
-//! What the organisations decide about their cluster during a simulation, and what operators do for it.
+//! Membership changes during a simulation: the organisations' decisions, and the operators' part in them.
 //!
 //! ```text
-//! replace: new node starts ─► added ─► promoted ─► votes ─► old node removed ─► its machine is taken away
-//! demote:  a vote is taken away ─► … ─► given back
+//! replace: new node starts ─► added ─► promoted ─► votes ─► old node removed ─► old node shut down
+//! demote:  node becomes a learner ─► … ─► promoted again
 //! ```
 //!
-//! Each decision is a Governance record, submitted like any other to whichever node answers; the nodes do the rest.
+//! Each decision is a Governance record. It is submitted to any node like other records, and the nodes do the rest.
 
 use std::collections::BTreeSet;
 
@@ -16,13 +16,13 @@ use tamga_node::testing::{organisation_name, successor};
 
 use crate::world::World;
 
-/// A change under way.
+/// A membership change and its progress.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Change {
     node: u32,
-    /// Who takes its place, if somebody does.
+    /// The node that replaces `node`, if this is a replacement.
     by: Option<u32>,
-    /// When a vote that was taken away is given back.
+    /// The time at which a demoted node is promoted again.
     until_ms: u64,
     stage: Stage,
 }
@@ -31,7 +31,7 @@ pub(crate) struct Change {
 enum Stage {
     Adding(RecordId),
     Promoting(RecordId),
-    /// Decided; until it votes the old node is needed.
+    /// The promotion is decided, but the old node is needed until the new one votes.
     Voting,
     Removing(RecordId),
     Demoting(RecordId),
@@ -40,14 +40,14 @@ enum Stage {
 }
 
 impl Change {
-    /// Whether nothing of it is left to do.
+    /// Returns whether the change is complete.
     pub(crate) const fn is_done(&self) -> bool {
         matches!(self.stage, Stage::Done)
     }
 }
 
 impl World<'_> {
-    /// Begins to replace a node.
+    /// Starts replacing a node.
     pub(crate) fn replace(&mut self, node: u32, by: u32) {
         let (organisation, role) = (organisation_name(node), NodeRole::Learner as u8);
         let added = self.decide(
@@ -58,7 +58,7 @@ impl World<'_> {
         self.changes.push(Change { node, by: Some(by), until_ms: 0, stage: Stage::Adding(added) });
     }
 
-    /// Begins to take a node's vote away.
+    /// Starts demoting a node to a learner.
     pub(crate) fn demote(&mut self, node: u32, until_ms: u64) {
         let change = Governance::NodeSetRole { node, role: NodeRole::Learner as u8 };
         let demoted = self.decide(&format!("n{node} learns"), &change);
@@ -70,7 +70,7 @@ impl World<'_> {
         self.clients.decide(change, &mut self.model)
     }
 
-    /// Takes every change one step further, if it is time.
+    /// Advances each change by one stage if it is ready.
     pub(crate) fn go_on_with_changes(&mut self) {
         for at in 0..self.changes.len() {
             let Change { node, by, until_ms, stage } = self.changes[at];
@@ -90,7 +90,8 @@ impl World<'_> {
                     let change = Governance::NodeRemove { node, reason };
                     Stage::Removing(self.decide(&format!("n{node} is removed"), &change))
                 }
-                // Raft may still need its vote: until then its operator lets it run, as docs/OPERATIONS.md says.
+                // Raft may still need the old node's vote, so keep it running until then, as docs/OPERATIONS.md
+                // advises.
                 Stage::Removing(record) if self.model.is_judged(&record) && self.is_out(node) => {
                     self.take_away(node);
                     Stage::Done
@@ -105,17 +106,17 @@ impl World<'_> {
         self.decide(&format!("n{node} votes"), &change)
     }
 
-    /// Whether whoever leads counts this node's vote.
+    /// Returns whether a leader counts this node as a voter.
     fn votes(&self, node: u32) -> bool {
         self.voters_by_leaders().iter().any(|voters| voters.contains(&u64::from(node)))
     }
 
-    /// Whether somebody leads and does not count this node's vote any more.
+    /// Returns whether a leader no longer counts this node as a voter.
     fn is_out(&self, node: u32) -> bool {
         self.voters_by_leaders().iter().any(|voters| !voters.contains(&u64::from(node)))
     }
 
-    /// Who votes, as everybody says who leads.
+    /// Returns the set of voters according to each node that considers itself the leader.
     fn voters_by_leaders(&self) -> Vec<BTreeSet<u64>> {
         let leading = self.seen.nodes.values().filter(|seen| seen.leads().is_some());
         let cores = leading.filter_map(|seen| self.nodes.get(&seen.id)?.core());
@@ -126,7 +127,7 @@ impl World<'_> {
         members.map(voters).collect()
     }
 
-    /// Whether Raft's members are, on each of these nodes, whom its ledger says they are.
+    /// Returns whether this node's Raft membership matches the membership in its ledger.
     pub(crate) fn members_are_decided(&self, node: u32) -> bool {
         let Some(core) = self.nodes[&node].core() else { return false };
         let Some(mut members) = core.consensus().map(|consensus| consensus.status().members) else { return false };

@@ -12,27 +12,27 @@ use tamga_ledger::ids::RecordId;
 use crate::cluster::Ask;
 use crate::world::World;
 
-/// The time within which a verdict is promised, ms. The device gives up then.
+/// The time within which a verdict is guaranteed, in ms. The device gives up after that.
 pub(crate) const VERDICT_WITHIN_MS: u64 = 10_000;
 const VOTER_EVERY_MS: u64 = 1_000;
-/// A node's two seconds of waiting for the verdict, and a round trip.
+/// The two seconds that a node waits for a verdict, plus a round trip.
 const STEP_MS: u64 = 2_300;
 const ASK_ALL_MS: u64 = 7_500;
 const REQUEST_TIMEOUT_MS: u64 = 6_000;
 /// The pause before the next node is asked after an answer without a verdict.
 const NEXT_NODE_MS: u64 = 50;
 
-/// A record that waits for its verdict.
+/// A record that is waiting for its verdict.
 #[derive(Debug)]
 struct Submission {
     record: RecordId,
     bytes: Bytes,
     began_ms: u64,
-    /// Whether the promise of a verdict in time applies to it.
+    /// Whether the guarantee of a timely verdict applies to this record.
     promised: bool,
     /// Open requests by their number: the node, and when it was asked.
     requests: BTreeMap<u64, (u32, u64)>,
-    /// The node whose turn is next, and when.
+    /// The node to ask next. It is asked at `turn_ms`.
     turn: u32,
     turn_ms: u64,
 }
@@ -51,7 +51,8 @@ impl Device {
         self.open.is_empty()
     }
 
-    /// A new fault has begun. No timeout can make up for the time that open submissions have already spent.
+    /// Exempts the open submissions from the deadline when a new fault begins. No timeout can make up for the time that
+    /// they have already spent.
     pub(crate) fn excuse_open_submissions(&mut self) {
         self.open.iter_mut().for_each(|submission| submission.promised = false);
     }

@@ -1,4 +1,5 @@
-//! The end of a simulation: everything is healed, and within a bounded time the cluster must converge and serve.
+//! The final phase of a simulation. All faults are healed, and the cluster must converge and serve requests within a
+//! time limit.
 
 use std::collections::BTreeSet;
 
@@ -11,22 +12,22 @@ use crate::cluster::Ask;
 use crate::model::RecordKnown;
 use crate::world::{Failure, World};
 
-/// How long the cluster may take to converge, ms.
+/// The time limit for the cluster to converge, in ms.
 const CONVERGE_MS: u64 = 90_000;
-/// How long it may take to serve one request on every node and publish it, ms.
+/// The time limit for serving one request on every node and publishing it, in ms.
 const SERVE_MS: u64 = 30_000;
-/// How often the state is looked at, ms.
+/// The interval between checks of the state, in ms.
 const LOOK_MS: u64 = 20;
-/// After how many looks what was not answered is asked again.
+/// The number of checks after which unanswered requests are sent again.
 const AGAIN_LOOKS: u64 = 50;
 
 impl World<'_> {
-    /// Converges and serves.
+    /// Waits for the cluster to converge, then checks that every node serves a submission and a read.
     pub(crate) fn finish(&mut self) -> Result<(), Failure> {
         self.wait(CONVERGE_MS, "converge", Self::has_converged, |_| ())?;
         self.trace.note("converged");
         let mut wishes = self.last_wishes();
-        // A client asks again where it was told to wait.
+        // Like a real client, retry the requests that have no verdict yet.
         self.wait(SERVE_MS, "serve", |world| world.has_served(&world.last), |world| world.ask_again(&mut wishes))?;
         self.trace.note("served");
         self.wait(SERVE_MS, "read", Self::has_read, Self::read_everywhere)?;
@@ -60,7 +61,8 @@ impl World<'_> {
         Ok(())
     }
 
-    /// A node that has read a rotten byte says so, and is not ready again before it is repaired, which a simulation does not do.
+    /// Shuts down nodes that report a damaged ledger. A node that has read a corrupt byte is not ready until it is
+    /// repaired, and the simulation does not run repairs.
     fn take_damaged_away(&mut self) {
         let says = |node: &u32| self.nodes[node].core().is_some_and(|core| core.status().damaged.is_some());
         let found: Vec<u32> =
@@ -72,19 +74,19 @@ impl World<'_> {
         }
     }
 
-    /// Whether the organisations that have a node left may publish.
+    /// Returns whether the organisations that still have a node form a quorum.
     fn can_publish(&self) -> bool {
         let place = |node: u32| self.newcomers.get(&node).copied().unwrap_or(node);
         let organisations: BTreeSet<u32> = self.alive().into_iter().map(place).collect();
         organisations.len() >= smallest_intersecting_k(self.plan.nodes as usize)
     }
 
-    /// All nodes run and are ready, have one ledger, and everything that was promised is in it and published.
+    /// Returns whether all nodes are ready and have the same ledger, and every promised record is in it and published.
     fn has_converged(&self) -> bool {
         self.lacks().next().is_none()
     }
 
-    /// What a cluster that has not converged lacks, in words.
+    /// Describes each condition for convergence that is not met yet.
     fn lacks(&self) -> impl Iterator<Item = String> {
         let clients = [
             (!self.clients.open).then(|| "stations are not open".to_owned()),
@@ -93,7 +95,7 @@ impl World<'_> {
         ];
         let changes = self.changes.iter().filter(|change| !change.is_done());
         let nodes = self.alive().into_iter().filter(|node| !self.is_even(*node));
-        // What only damaged disks have promised may be gone with them, and with nodes that were taken away.
+        // A record may be lost if every node that promised it has a damaged disk or was removed.
         let gone = |node: &u32| self.damaged.contains(node) || self.removed.contains(node);
         let kept = move |known: &RecordKnown| known.pending.iter().any(|node| !gone(node));
         let broken = self.model.promised().filter(move |(record, known)| kept(known) && !self.is_leaf(record));
@@ -105,7 +107,7 @@ impl World<'_> {
         )
     }
 
-    /// Whether a node is ready, has the one ledger, has published it and has nothing more to hand over.
+    /// Returns whether a node is ready, has the full ledger, has published it, and has an empty outbox.
     fn is_even(&self, node: u32) -> bool {
         let size = self.seen.leaves.len() as u64;
         let seen = self.seen.nodes.get(&node).is_some_and(|node| node.running && node.size == size);
@@ -121,7 +123,7 @@ impl World<'_> {
         self.seen.leaves.iter().any(|leaf| leaf.record == *record)
     }
 
-    /// A new record for every node.
+    /// Creates a new record for each node.
     fn last_wishes(&mut self) -> Vec<(u32, RecordId, Bytes)> {
         let mut wishes = Vec::new();
         for node in self.alive() {
@@ -140,10 +142,10 @@ impl World<'_> {
         }
     }
 
-    /// Each was answered with its verdict, and every node has published it.
+    /// Returns whether each record has got its verdict, and every node has published it.
     fn has_served(&self, wishes: &[(u32, RecordId)]) -> bool {
         let is_answered = |wish: &RecordId| self.model.acknowledged().iter().any(|(record, ..)| record == wish);
-        // A damaged node may be lost even now.
+        // A damaged node can still be lost at this stage.
         let answered = wishes.iter().all(|(node, wish)| self.lost.contains(node) || is_answered(wish));
         let size = self.seen.leaves.len() as u64;
         let published = |node: &crate::observe::NodeSeen| {
@@ -156,7 +158,7 @@ impl World<'_> {
         answered && self.alive().iter().all(even)
     }
 
-    /// A linearizable read on every node that has not answered one.
+    /// Sends a linearizable read to every node that has not answered one yet.
     fn read_everywhere(&mut self) {
         let all: Vec<RecordId> = self.model.acknowledged().iter().map(|(record, ..)| *record).collect();
         for node in self.alive() {

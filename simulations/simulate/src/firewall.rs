@@ -16,7 +16,7 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use crate::network::SimDialer;
 
-/// How often a blocked connection tries again.
+/// The interval at which a blocked connection retries.
 const RETRANSMIT: Duration = Duration::from_millis(200);
 
 /// The peers that one node cannot call.

@@ -1,16 +1,16 @@
-//! From a seed to a plan: swarm testing. Each seed switches kinds of faults on or off and draws how often they come, so
-//! that some simulations see one kind of fault alone and others everything at once.
+//! Generates a plan from a seed, by swarm testing. Each seed switches each kind of fault on or off and chooses its
+//! frequency, so some simulations have a single kind of fault and others have all of them at once.
 
 use crate::chance::Chance;
 use crate::plan::{Direction, Fault, Load, NetworkPlan, Plan, Remains, Target, Timed};
 
-/// How long faults happen, ms.
+/// The minimum and maximum length of the fault phase, in ms.
 const FAULTS_MS: (u64, u64) = (6_000, 16_000);
-/// Every sixth seed has only half-dead nodes, for long enough that a device's ten seconds can run out.
+/// Every sixth seed has only half-dead nodes, for long enough that a device's ten-second deadline can expire.
 const HALF_DEAD_EVERY: u64 = 6;
 const HALF_DEAD_MS: u64 = 15_000;
 
-/// The plan that belongs to a seed.
+/// Generates the plan for a seed.
 #[must_use]
 pub fn plan(seed: u64) -> Plan {
     let mut chance = Chance::new(seed, "plan");
@@ -28,7 +28,7 @@ pub fn plan(seed: u64) -> Plan {
     Plan { story: String::new(), seed, nodes, faults_ms, network, load, faults }
 }
 
-/// A plan in which a minority of the nodes is half dead from the first two seconds to the end.
+/// Generates a plan in which a minority of nodes becomes half dead within two seconds and stays so until the end.
 fn half_dead_plan(seed: u64, nodes: u32, chance: &mut Chance) -> Plan {
     let lasting_ms = HALF_DEAD_MS;
     let target = *chance.pick(&[Target::Leader, Target::Leader, Target::Follower]);
@@ -115,7 +115,7 @@ impl Faults {
         }
     }
 
-    /// Short spells of the faults that [`half_dead_plan`] keeps up for long, mixed with all others.
+    /// Adds short spells of the faults that [`half_dead_plan`] sustains for a whole run, mixed with all other faults.
     fn half_dead(&mut self) {
         for _ in 0..self.times(2) {
             let node = Target::Node(self.one());
@@ -125,7 +125,8 @@ impl Faults {
         }
     }
 
-    /// Nodes are replaced, a damaged one mostly; votes are taken away and given back, as long as none is missing anyway.
+    /// Adds replacements of nodes, usually including the damaged one. If no node is damaged, it may also add a
+    /// temporary demotion.
     fn membership(&mut self, damaged: Option<u32>) {
         let count = self.times(2) as usize;
         let mut leaving = self.chance.some_of(&self.nodes, count);
@@ -152,7 +153,7 @@ impl Faults {
         *self.chance.pick(&self.nodes)
     }
 
-    /// One node mostly, a few sometimes, all of them rarely.
+    /// Picks a group of nodes: usually one, sometimes a few, and rarely all.
     fn group(&mut self) -> Vec<u32> {
         let all = self.nodes.len() as u64;
         let count = match self.chance.between(0, 9) {
@@ -187,7 +188,7 @@ impl Faults {
         let a = self.chance.some_of(&self.nodes, count);
         let mut b: Vec<u32> = self.nodes.iter().copied().filter(|node| !a.contains(node)).collect();
         if b.len() > 1 && self.chance.permille(400) {
-            // Partial: somebody reaches both sides.
+            // Make the partition partial: one node reaches both sides.
             b.pop();
         }
         (a, b)
@@ -204,7 +205,7 @@ impl Faults {
         }
     }
 
-    /// A link that comes and goes.
+    /// Adds a partition that repeatedly appears and heals.
     fn flapping(&mut self) {
         let (a, b) = self.sides();
         let (mut at_ms, period_ms) = (self.chance.between(0, self.until_ms / 2), self.chance.between(200, 1_500));
@@ -276,10 +277,10 @@ impl Faults {
         }
     }
 
-    /// Damage strikes one node, which is returned: a minority at most, and never so many that the others could not publish without them.
+    /// Damages one node and returns its id. One node is always a minority, and the others can publish without it.
     ///
-    /// Lies about writes spare the Raft log: a log that loses its synced end without a trace has forgotten votes and
-    /// acknowledgements, and no replica can know. That a sync is true is what consensus assumes of a disk.
+    /// Lost and misdirected writes never affect the Raft log. A log that silently loses its synced tail has forgotten
+    /// votes and acknowledgements, and no replica can detect that. Consensus assumes that a successful sync is durable.
     fn damage(&mut self) -> u32 {
         let node = self.one();
         let folder = |chance: &mut Chance, of: &[&str]| (*chance.pick(of)).to_owned();

@@ -11,7 +11,7 @@ enum Effect {
     DeviceReachesOnly { node: u32, requests_arrive: bool },
 }
 
-/// The effects in force, each with the time at which it ends.
+/// The active effects, each with its end time.
 #[derive(Debug, Default)]
 pub(crate) struct HalfDead(Vec<(Effect, u64)>);
 
@@ -24,7 +24,7 @@ impl HalfDead {
         self.effects().any(|effect| effect == Effect::HungDisk(node))
     }
 
-    /// The mean time of a sync, ms.
+    /// Returns the mean duration of a sync, in ms.
     pub(crate) fn sync_ms(&self) -> u64 {
         let time = |effect| if let Effect::SlowSyncs { sync_ms } = effect { sync_ms } else { 0 };
         self.effects().map(time).max().unwrap_or(0)
@@ -76,7 +76,7 @@ impl World<'_> {
         }
     }
 
-    /// The highest term that has a running leader, and that leader.
+    /// Returns the highest term that has a running leader, and that leader.
     pub(crate) fn leader(&self) -> Option<(u64, u32)> {
         self.seen.nodes.values().filter_map(|seen| Some((seen.leads()?, seen.id))).max()
     }

@@ -1,7 +1,7 @@
-//! What the program does: one plan in this process, or many seeds with a process each.
+//! The simulator's commands: run one plan in this process, or many seeds in one process each.
 //!
-//! A process of its own for each seed: task ids, thread-locals and lazily made values of libraries are counted and drawn
-//! once a process, and would make a seed depend on those before it.
+//! Each seed needs its own process. Task ids, thread-locals and libraries' lazily initialised values are per-process
+//! state, which would make a seed's run depend on the seeds before it.
 
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -18,15 +18,15 @@ use crate::machine::Machine;
 use crate::plan::Plan;
 use crate::world::{self, Outcome};
 
-/// Something did not hold.
+/// The exit code for a simulation that found a violation.
 const FAILED: u8 = 1;
-/// The simulation could not be run.
+/// The exit code for a simulation that could not be run.
 const BROKEN: u8 = 2;
 
-/// Why nothing could be simulated.
+/// An error that prevents a simulation from running.
 type Broken = Box<dyn std::error::Error + Send + Sync>;
 
-/// Runs what the arguments ask for.
+/// Runs the command that the arguments select.
 pub fn main<M: Machine + Send>(arguments: &Arguments, machine: M) -> ExitCode {
     match dispatch(arguments, machine) {
         Ok(true) => ExitCode::SUCCESS,
@@ -95,7 +95,7 @@ fn tell(seed: u64, outcome: &Outcome, took: Duration) {
     println!("seed {seed} {word} trace {}", outcome.trace);
 }
 
-/// Chooses the planted bug.
+/// Enables the given planted bug.
 fn plant(bug: Option<&str>) -> Result<(), Broken> {
     #[cfg(feature = "planted-bugs")]
     {
@@ -115,7 +115,7 @@ fn plant(bug: Option<&str>) -> Result<(), Broken> {
     }
 }
 
-/// A child that simulates with the given arguments.
+/// Runs a child simulator with the given arguments and collects its output.
 fn child(arguments: &Arguments, what: &[&str]) -> io::Result<Output> {
     let mut command = Command::new(std::env::current_exe()?);
     command.args(what);
@@ -125,7 +125,7 @@ fn child(arguments: &Arguments, what: &[&str]) -> io::Result<Output> {
     command.stdin(Stdio::null()).stderr(Stdio::piped()).stdout(Stdio::piped()).output()
 }
 
-/// Simulates many seeds, each in a process of its own.
+/// Simulates many seeds, each in its own process.
 fn many(arguments: &Arguments, count: u64) -> Result<bool, Broken> {
     let end = arguments.start.saturating_add(count);
     let (next, failed, stop) = (AtomicU64::new(arguments.start), AtomicU64::new(0), AtomicBool::new(false));
@@ -182,7 +182,7 @@ fn simulate_seed(arguments: &Arguments, seed: u64, bar: &ProgressBar) -> Result<
     }
     bar.suspend(|| {
         let mut out = io::stdout().lock();
-        // Whoever closed our output wants no more of it.
+        // Ignore the error: it means that the reader has closed our output.
         let _ = writeln!(out, "{shown}");
     });
     Ok(good)
@@ -195,7 +195,7 @@ fn progress(count: u64) -> ProgressBar {
     bar
 }
 
-/// Removes faults one by one, as long as the simulation still fails in the same way.
+/// Shrinks a failing plan by removing faults for as long as the simulation still fails in the same way.
 fn reduce(arguments: &Arguments, plan: Plan) -> Result<bool, Broken> {
     let path = arguments.plan.clone().unwrap_or_else(|| PathBuf::from(format!("seed-{}.toml", plan.seed)));
     let Some(first) = failure_of(arguments, &plan, &path)? else {

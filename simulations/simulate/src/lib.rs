@@ -1,23 +1,23 @@
 //! Deterministic simulation of a cluster under faults.
 //!
-//! The product's own consensus, storage and node logic run under turmoil, with simulated disks, clocks, network and
-//! randomness: one thread, and every choice from one seed. After every simulated millisecond all invariants are checked;
-//! in the end everything is healed and the cluster must converge and serve.
+//! The product's real consensus, storage and node code runs under turmoil, with simulated disks, clocks, network and
+//! randomness. Everything runs on one thread, and one seed determines every choice. All invariants are checked after
+//! every simulated millisecond. At the end all faults are healed, and the cluster must converge and serve requests.
 //!
-//! | module | what |
+//! | module | purpose |
 //! |---|---|
-//! | [`plan`], [`generate`] | what happens, from a scenario file or from a seed |
-//! | [`world`], `decisions`, `finish` | one simulation: faults, changes of the members, from the first start to the last read |
+//! | [`plan`], [`generate`] | the plan of a run, read from a scenario file or generated from a seed |
+//! | [`world`], `decisions`, `finish` | runs one simulation: startup, faults, membership changes and final checks |
 //! | [`cluster`], [`network`], [`seams`] | nodes, sockets, clocks and blocking work |
-//! | [`clients`], [`model`] | the load, and what clients were told |
+//! | [`clients`], [`model`] | the load, and the answers that clients received |
 //! | `half_dead`, `firewall` | faults that leave a node running: hung and slow disks, one-way connections |
 //! | `device`, `availability` | a polling device, and the check that it gets each verdict within ten seconds |
-//! | [`observe`], [`invariants`], [`trace`] | what is seen, what must hold, what is written down |
-//! | [`machine`] | what only the binary can do: time and randomness of libraries |
-//! | [`arguments`], [`harness`] | many seeds, each in a process of its own |
+//! | [`observe`], [`invariants`], [`trace`] | observes the nodes, checks the invariants and records events |
+//! | [`machine`] | controls the time and randomness that libraries see, which only the binary can do |
+//! | [`arguments`], [`harness`] | runs many seeds, each in its own process |
 //!
-//! Architecture invariants: nothing here decides anything by real time, real randomness, addresses or hash maps; the
-//! same plan gives the same trace, byte for byte.
+//! Architecture invariant: no decision here depends on real time, real randomness, addresses or hash map order. The
+//! same plan produces the same trace, byte for byte.
 #![forbid(unsafe_code)]
 
 pub mod arguments;

@@ -1,4 +1,4 @@
-//! What the nodes log, in a file, with simulated times.
+//! Writes the nodes' logs to a file, with simulated timestamps.
 
 use std::fs::File;
 use std::path::Path;
@@ -16,10 +16,10 @@ impl FormatTime for SimulatedTime {
     }
 }
 
-/// Writes logs to `path` from now on. `RUST_LOG` says which; the default is what our own crates say.
+/// Starts writing logs to `path`. `RUST_LOG` sets the filter; by default only our own crates are logged.
 ///
 /// # Errors
-/// As creating the file.
+/// Fails if the file cannot be created, or if logging has already been started.
 pub fn start(path: &Path) -> std::io::Result<()> {
     let file = Mutex::new(File::create(path)?);
     let filter = EnvFilter::try_from_default_env()

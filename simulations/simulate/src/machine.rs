@@ -1,11 +1,12 @@
-//! What the binary does for the simulation that safe code cannot: time and randomness of libraries on this thread.
+//! Control over the time and randomness that libraries see on this thread. This needs `unsafe`, so the binary
+//! implements it.
 
 use std::time::Duration;
 
-/// See the module.
+/// Replaces the operating system's clocks and randomness on the current thread.
 pub trait Machine {
-    /// From now on, what this thread asks the operating system's randomness for follows from `seed`.
+    /// Derives all further operating-system randomness on this thread from `seed`.
     fn seed(&self, seed: u64);
-    /// What this thread's clocks show from now on.
+    /// Sets the time that this thread's clocks show from now on.
     fn set_now(&self, since_1970: Duration);
 }

@@ -1,4 +1,5 @@
-//! The simulator: a thin shell around the library, and the one file with `unsafe` in it (`shim`). See `simulate --help`.
+//! The simulator's binary: a thin wrapper around the library, plus `shim`, the only file with `unsafe` code. See
+//! `simulate --help`.
 
 mod shim;
 

@@ -1,44 +1,44 @@
-//! What clients know: which records they made, for whom, and what they were told about each.
+//! The clients' view of the system: the records that they created, for which voters, and the answers that they got.
 
 use std::collections::BTreeMap;
 
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Judged;
 
-/// A voter: station of the roll and number on it.
+/// A voter, identified by home station and position on that station's roll.
 pub type Voter = (u32, u32);
 
-/// What is known of one record.
+/// The clients' knowledge of one record.
 #[derive(Debug, Clone, Default)]
 pub struct RecordKnown {
-    /// Whom it identifies, if it is an identification.
+    /// The voter that the record identifies, if it is an identification.
     pub voter: Option<Voter>,
-    /// The verdict promised.
+    /// The verdict that a node promised.
     pub judged: Option<Judged>,
-    /// Nodes that promised it without a verdict.
+    /// The nodes that gave a pending promise for it.
     pub pending: Vec<u32>,
 }
 
-/// See the module.
+/// All records that clients created, and all answers that they received.
 #[derive(Debug, Default)]
 pub struct Model {
     records: BTreeMap<RecordId, RecordKnown>,
     acknowledged: Vec<(RecordId, Judged, u32)>,
     contradiction: Option<String>,
     stale_read: Option<String>,
-    /// Reads that were answered.
+    /// The number of reads that were answered.
     pub reads: u64,
-    /// How many records the largest read at each node asked for.
+    /// For each node, the number of records in the largest read that it answered.
     read: BTreeMap<u32, usize>,
 }
 
 impl Model {
-    /// A record was made.
+    /// Registers a newly created record.
     pub fn made(&mut self, id: RecordId, voter: Option<Voter>) {
         self.records.entry(id).or_default().voter = voter;
     }
 
-    /// Node `node` promised a verdict.
+    /// Notes that `node` promised a verdict. A verdict that differs from an earlier one counts as a contradiction.
     pub fn judged(&mut self, id: RecordId, judged: &Judged, node: u32) {
         let known = self.records.entry(id).or_default();
         match &known.judged {
@@ -53,64 +53,64 @@ impl Model {
         }
     }
 
-    /// Whether somebody was told a verdict on it.
+    /// Returns whether any client has received a verdict for this record.
     #[must_use]
     pub fn is_judged(&self, id: &RecordId) -> bool {
         self.records.get(id).is_some_and(|known| known.judged.is_some())
     }
 
-    /// Node `node` promised that the record will be in the ledger.
+    /// Notes that `node` promised that the record will be in the ledger.
     pub fn pending(&mut self, id: RecordId, node: u32) {
         self.records.entry(id).or_default().pending.push(node);
     }
 
-    /// A node answered with something that is no answer.
+    /// Notes that a node gave an invalid answer, which counts as a contradiction.
     pub fn bad_answer(&mut self, what: String) {
         self.contradiction = Some(what);
     }
 
-    /// A read at `node` did not see `missing`, which was acknowledged before.
+    /// Notes that a read at `node` did not see `missing`, although that record had already been acknowledged.
     pub fn stale(&mut self, node: u32, size: u64, missing: RecordId) {
         self.stale_read = Some(format!("a read at n{node} behind a barrier, at size {size}, does not see {missing}"));
     }
 
-    /// Node `node` answered a read for so many records.
+    /// Notes that `node` answered a read for `records` records.
     pub fn was_read(&mut self, node: u32, records: usize) {
         self.reads += 1;
         let most = self.read.entry(node).or_default();
         *most = (*most).max(records);
     }
 
-    /// Whether a read for so many records was answered at `node`.
+    /// Returns whether `node` has answered a read for at least `records` records.
     #[must_use]
     pub fn has_read_all(&self, node: u32, records: usize) -> bool {
         self.read.get(&node).is_some_and(|most| *most >= records)
     }
 
-    /// The voter of an identification.
+    /// Returns the voter of an identification.
     #[must_use]
     pub fn voter(&self, id: &RecordId) -> Option<Voter> {
         self.records.get(id)?.voter
     }
 
-    /// Verdicts promised, in order, with who promised first.
+    /// Returns the promised verdicts in order, each with the node that promised it first.
     #[must_use]
     pub fn acknowledged(&self) -> &[(RecordId, Judged, u32)] {
         &self.acknowledged
     }
 
-    /// Records that were promised without a verdict, and by whom.
+    /// Returns the records that got a pending promise, with the nodes that gave it.
     pub fn promised(&self) -> impl Iterator<Item = (&RecordId, &RecordKnown)> {
         self.records.iter().filter(|(_, known)| !known.pending.is_empty())
     }
 
-    /// Two answers that cannot both be true.
+    /// Describes an invalid answer or a pair of conflicting answers, if there was one.
     #[must_use]
     pub fn contradiction(&self) -> Option<&str> {
         self.contradiction.as_deref()
     }
 
-    /// A read that was not linearizable.
+    /// Describes a read that was not linearizable, if there was one.
     #[must_use]
     pub fn stale_read(&self) -> Option<&str> {
         self.stale_read.as_deref()

@@ -1,7 +1,8 @@
-//! The network between nodes: turmoil's sockets, the product's services on them, and messages that arrive twice or late.
+//! The network between nodes: turmoil's sockets, the product's services on top of them, and duplicated or late
+//! messages.
 //!
-//! A connection says with its first byte which node it comes from, where a real one has a certificate; and only nodes that
-//! are on the node's roster are heard, as with real certificates.
+//! Instead of presenting a certificate, a connection names its node in its first byte. As with real certificates, a
+//! node accepts requests only from nodes on its roster.
 
 use std::convert::Infallible;
 use std::io;
@@ -25,18 +26,18 @@ use turmoil::net::{TcpListener, TcpStream};
 
 use crate::chance::Chance;
 
-/// Where every node listens for its peers.
+/// The port on which every node listens for its peers.
 pub const PORT: u16 = 7_000;
-/// As the product's listener: how often a quiet connection is asked whether it lives.
+/// The interval of keep-alive pings on an idle connection, as in the product's listener.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
-/// As the product's listener for nodes.
+/// The HTTP/2 connection window, as in the product's peer listener.
 const WINDOW_BYTES: u32 = 16 << 20;
-/// How long it takes to learn that nobody answers.
+/// The time that it takes to discover that a peer is unreachable.
 const UNREACHABLE: Duration = Duration::from_millis(100);
-/// Longest message that may arrive twice.
+/// The size of the largest message that can be duplicated.
 const TWICE_BYTES_MAX: usize = 1 << 20;
 
-/// A node's name in the simulated network.
+/// Returns a node's host name in the simulated network.
 #[must_use]
 pub fn host_name(node: u32) -> String {
     format!("node-{node}")
@@ -45,9 +46,9 @@ pub fn host_name(node: u32) -> String {
 /// Opens simulated connections.
 #[derive(Debug)]
 pub struct SimDialer {
-    /// This node.
+    /// The id of the node that dials.
     pub node: u32,
-    /// Counts attempts.
+    /// The number of connection attempts.
     pub dials: Arc<AtomicU64>,
 }
 
@@ -58,7 +59,7 @@ impl Dialer for SimDialer {
         let mut stream = match TcpStream::connect(address).await {
             Ok(stream) => stream,
             Err(error) => {
-                // turmoil refuses at once where a real network would say nothing.
+                // turmoil refuses the connection at once, whereas a real network would stay silent.
                 tokio::time::sleep(UNREACHABLE).await;
                 return Err(error);
             }
@@ -69,7 +70,7 @@ impl Dialer for SimDialer {
     }
 }
 
-/// What happens to messages on their way into a node, beside what happens to connections.
+/// Delays and duplicates a node's incoming messages, independently of any faults on its connections.
 #[derive(Debug, Clone)]
 pub struct Mischief(Arc<Mutex<Inner>>);
 
@@ -81,22 +82,22 @@ struct Inner {
     late_ms_max: u64,
 }
 
-/// What becomes of one message.
+/// The faults chosen for one message.
 #[derive(Debug, Clone, Copy)]
 struct Fate {
     late_ms: u64,
-    /// After how long it arrives again.
+    /// The delay after which a duplicate arrives, if there is one.
     again_ms: Option<u64>,
 }
 
 impl Mischief {
-    /// None yet.
+    /// Creates an instance that injects no faults yet.
     #[must_use]
     pub fn new(chance: Chance) -> Self {
         Self(Arc::new(Mutex::new(Inner { chance, twice_permille: 0, late_permille: 0, late_ms_max: 0 })))
     }
 
-    /// How many of a thousand messages arrive twice, how many late, and how late.
+    /// Sets how many messages per thousand arrive twice, how many arrive late, and the maximum delay.
     pub fn set(&self, twice_permille: u64, late_permille: u64, late_ms_max: u64) {
         let mut inner = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         (inner.twice_permille, inner.late_permille, inner.late_ms_max) = (twice_permille, late_permille, late_ms_max);
@@ -112,10 +113,10 @@ impl Mischief {
     }
 }
 
-/// Serves the peers' services of a node until it stops.
+/// Serves a node's peer services until the node stops.
 ///
 /// # Errors
-/// As listening does.
+/// Fails if the port cannot be bound or a connection cannot be accepted.
 pub async fn serve(router: Router, mischief: Mischief, roster: watch::Receiver<Arc<Roster>>) -> io::Result<Infallible> {
     let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT)).await?;
     loop {
@@ -144,11 +145,11 @@ async fn connection(mut stream: TcpStream, router: Router, mischief: Mischief, r
         .keep_alive_timeout(KEEP_ALIVE)
         .initial_stream_window_size(WINDOW_BYTES / 4)
         .initial_connection_window_size(WINDOW_BYTES);
-    // How a connection ended is the caller's business.
+    // Connection errors are for the calling node to handle.
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
-/// Hands one message to the node: late, or twice, as its fate is. A stream of messages is one message here.
+/// Delivers one message to the node, late or twice if `fate` says so. A stream counts as one message.
 async fn deliver(router: Router, request: Request<Incoming>, fate: Fate) -> Response<Body> {
     if fate.late_ms > 0 {
         tokio::time::sleep(Duration::from_millis(fate.late_ms)).await;
@@ -163,7 +164,7 @@ async fn deliver(router: Router, request: Request<Incoming>, fate: Fate) -> Resp
     let late = router.clone();
     tokio::spawn(async move {
         tokio::time::sleep(Duration::from_millis(again_ms)).await;
-        // Nobody waits for the second answer.
+        // The answer to the duplicate is discarded.
         let _ = answer(late, second).await;
     });
     answer(router, Request::from_parts(head, Body::from(bytes))).await

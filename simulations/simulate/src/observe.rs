@@ -1,4 +1,4 @@
-//! What the world sees of the nodes after each step: roles, logs, ledgers, checkpoints. Only what changed is read again.
+//! Observes each node's role, log, ledger and checkpoints after every step. Only data that changed is read again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,48 +13,48 @@ use tamga_node::core::{Core, Published};
 use crate::cluster::{Node, Nodes};
 use crate::trace::Trace;
 
-/// Bytes of entries read at once.
+/// The maximum number of bytes of entries to read at once.
 const READ_BYTES: usize = 4 << 20;
 
-/// One node, as last seen.
+/// The last observed state of one node.
 #[derive(Debug, Default)]
 pub struct NodeSeen {
-    /// Which.
+    /// The node's id.
     pub id: u32,
-    /// Its process; 0: none yet.
+    /// The number of its current process, or 0 before the first start.
     pub incarnation: u64,
-    /// Whether a core runs.
+    /// Whether its core is running.
     pub running: bool,
-    /// Whether the process is another one than at the last look.
+    /// Whether its process has changed since the previous observation.
     pub restarted: bool,
     version: u64,
-    /// Term, for whom, whether granted by a quorum.
+    /// Its Raft vote: the term, the node that it voted for, and whether a quorum granted that vote.
     pub ballot: Option<(u64, NodeId, bool)>,
-    /// Index of the first entry in `log`.
+    /// The index of the first entry in `log`.
     pub first: u64,
-    /// Its log.
+    /// Its Raft log.
     pub log: Vec<EntrySeen>,
-    /// Entries from this index on were not there at the last look.
+    /// The index of the first entry that is new since the previous observation.
     pub changed_from: Option<u64>,
-    /// Committed, as it knows.
+    /// The last position that it knows to be committed.
     pub committed: Option<LogPosition>,
-    /// Whether `committed` moved since the last look.
+    /// Whether `committed` has moved since the previous observation.
     pub commit_moved: bool,
-    /// Size of its ledger.
+    /// The size of its ledger.
     pub size: u64,
-    /// Roots of its ledger.
+    /// The roots of its ledger.
     pub roots: Option<Roots>,
-    /// Size and roots at the look before, if they were others.
+    /// The size and roots at the previous observation, if they have changed since.
     pub size_before: Option<(u64, Roots)>,
-    /// Its entries that the look before did not have: from this leaf on.
+    /// The leaves that are new since the previous observation, with their indices.
     pub new_leaves: Vec<(u64, LeafSeen)>,
-    /// Latest published checkpoint.
+    /// Its latest published checkpoint.
     pub published: Option<Arc<Published>>,
-    /// Whether it is another one, or has other signatures, than at the last look.
+    /// Whether that checkpoint or its signatures have changed since the previous observation.
     pub published_changed: bool,
-    /// The way from the genesis record to those who signed it, as the node shows it.
+    /// The history that the node serves, which leads from the genesis record to that checkpoint's signers.
     pub history: Arc<Vec<u8>>,
-    /// Highest size cosigned.
+    /// The highest size that it has cosigned.
     pub cosigned: u64,
     /// Whether it has caught up.
     pub ready: bool,
@@ -63,27 +63,27 @@ pub struct NodeSeen {
 /// A leaf of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeafSeen {
-    /// BLAKE3 of the entry.
+    /// The BLAKE3 hash of the entry.
     pub digest: [u8; 32],
-    /// Whose record.
+    /// The id of the entry's record.
     pub record: RecordId,
     /// The verdict.
     pub verdict: Verdict,
 }
 
-/// All nodes as last seen, and the ledger as the fastest of them has it.
+/// The last observed state of all nodes, and the longest ledger that any of them has had.
 #[derive(Debug, Default)]
 pub struct Seen {
-    /// The nodes.
+    /// The nodes, by id.
     pub nodes: BTreeMap<u32, NodeSeen>,
     /// Every leaf that any node has ever had.
     pub leaves: Vec<LeafSeen>,
-    /// Leaves that came with the last look: from here on.
+    /// The index of the first leaf that the latest observation added.
     pub leaves_new_from: usize,
 }
 
 impl Seen {
-    /// Looks at all nodes. Returns whether anything changed.
+    /// Observes all nodes and returns whether anything changed.
     pub fn look(&mut self, nodes: &Nodes, trace: &mut Trace) -> bool {
         self.leaves_new_from = self.leaves.len();
         let mut changed = false;
@@ -155,7 +155,7 @@ impl NodeSeen {
         true
     }
 
-    /// From the end backwards to the first entry that is the same: logs change at their end.
+    /// Updates our copy of the log. Logs change at their end, so this searches backwards for the last matching entry.
     fn look_at_entries(&mut self, consensus: &Consensus, trace: &mut Trace) {
         let range = consensus.log_range();
         if self.restarted || range.start < self.first {
@@ -175,7 +175,7 @@ impl NodeSeen {
         }
         let from = self.first + self.log.len() as u64;
         for index in from..range.end {
-            // What is not in memory any more was seen before, except after a restart, when all of it is read.
+            // Entries that have left memory were observed earlier. After a restart, the whole log is read again.
             let Some(entry) = consensus.log_entry(index) else { break };
             trace.node(self.id, format_args!("entry {} {:?} {:08x}", entry.position, entry.kind, entry.digest));
             self.log.push(entry);
@@ -196,7 +196,7 @@ impl NodeSeen {
             self.size_before = Some((self.size, roots));
         }
         let index = |index| LeafIndex::new(index).unwrap_or_default();
-        // A store that cannot be read says so itself, to its node.
+        // The store reports read errors to its node, so we can ignore them here.
         let entries = core.store().entries(index(before)..index(size), READ_BYTES).unwrap_or_default();
         for (bytes, leaf) in entries.iter().zip(before..) {
             let Ok(entry) = Entry::from_bytes(bytes) else { continue };
@@ -222,7 +222,7 @@ impl NodeSeen {
                 trace.node(self.id, format_args!("published {} by {}", now.checkpoint.size, now.organisations.len()));
             }
             (self.published, self.published_changed, changed) = (now, true, true);
-            // A store that cannot be read says so itself, to its node.
+            // The store reports read errors to its node, so we can ignore them here.
             self.history = core.history().unwrap_or_else(|_| Arc::clone(&self.history));
         }
         let cosigned = core.cosigned_size();
@@ -234,7 +234,7 @@ impl NodeSeen {
         changed
     }
 
-    /// Whether its own ballot says that it leads, and in which term.
+    /// Returns the term in which the node leads, according to its own vote.
     #[must_use]
     pub fn leads(&self) -> Option<u64> {
         match self.ballot {
@@ -243,7 +243,7 @@ impl NodeSeen {
         }
     }
 
-    /// Whether it has appended entries of its own leadership since it started.
+    /// Returns whether the node has just appended entries as leader, as opposed to loading them at startup.
     #[must_use]
     pub fn appends(&self) -> bool {
         let from = self.changed_from.filter(|_| !self.restarted && self.incarnation > 0);
@@ -254,7 +254,7 @@ impl NodeSeen {
         })
     }
 
-    /// The position of its entry at `index`; `None` if it has none or it was purged.
+    /// Returns the position of the entry at `index`, or `None` if there is no such entry or it was purged.
     #[must_use]
     pub fn position(&self, index: u64) -> Option<LogPosition> {
         let at = usize::try_from(index.checked_sub(self.first)?).ok()?;
@@ -262,7 +262,7 @@ impl NodeSeen {
     }
 }
 
-/// A tree size from a number that came from one.
+/// Converts a number that came from a tree size back into one.
 #[must_use]
 pub fn tree_size(size: u64) -> TreeSize {
     TreeSize::new(size).unwrap_or_default()

@@ -1,47 +1,48 @@
-//! What happens in one simulation: the cluster, the network, the faults with their times, the load. A plan follows from a
-//! seed, or is read from a scenario file; it is the same thing.
+//! The plan of one simulation: the cluster, the network, the timed faults and the load.
+//!
+//! A plan is either generated from a seed or read from a scenario file. Both kinds run in the same way.
 
 use serde::{Deserialize, Serialize};
 
-/// See the module.
+/// A complete description of one simulation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// What the plan is there for; for people.
+    /// A note for readers that explains the plan's purpose.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub story: String,
-    /// Decides everything that the plan does not say: delays, election timeouts, order of tasks.
+    /// Determines everything that the plan leaves open: delays, election timeouts and the order of tasks.
     pub seed: u64,
-    /// Nodes from the beginning on, numbered from 1.
+    /// The number of initial nodes. Their ids start at 1.
     pub nodes: u32,
-    /// How long faults happen, ms.
+    /// The length of the fault phase, in ms.
     pub faults_ms: u64,
-    /// The network.
+    /// The network conditions.
     #[serde(default)]
     pub network: NetworkPlan,
-    /// What clients do.
+    /// The client load.
     #[serde(default)]
     pub load: Load,
-    /// Faults by time.
+    /// The faults, each with its start time.
     #[serde(default)]
     pub faults: Vec<Timed>,
 }
 
-/// The network while faults happen.
+/// The network conditions during the fault phase.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkPlan {
-    /// Shortest way of a message, ms.
+    /// The minimum latency of a message, in ms.
     pub latency_ms_min: u64,
-    /// Longest, ms.
+    /// The maximum latency of a message, in ms.
     pub latency_ms_max: u64,
-    /// Of a million messages, how many break their link for a moment.
+    /// The number of messages per million that briefly break their link.
     pub loss_per_million: u64,
-    /// Of a thousand calls, how many arrive twice.
+    /// The number of calls per thousand that arrive twice.
     pub twice_permille: u64,
-    /// Of a thousand calls, how many arrive late, and so out of order.
+    /// The number of calls per thousand that arrive late, and therefore out of order.
     pub late_permille: u64,
-    /// How late, ms.
+    /// The maximum delay of a late call, in ms.
     pub late_ms_max: u64,
 }
 
@@ -58,19 +59,19 @@ impl Default for NetworkPlan {
     }
 }
 
-/// What clients do.
+/// The load that clients generate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Load {
-    /// Clients at once.
+    /// The number of concurrent clients.
     pub clients: u32,
-    /// Voters on each of two rolls: few, so that clients race for them.
+    /// The number of voters on each of the two rolls. Keep it small, so that clients race to identify the same voters.
     pub voters: u32,
-    /// Identifications in all.
+    /// The total number of identifications.
     pub identifications: u32,
-    /// Longest pause of a client between two things it does, ms.
+    /// The maximum pause between two actions of a client, in ms.
     pub pause_ms_max: u64,
-    /// Whether faults wait until the polls are open.
+    /// Whether faults start only after the polls have opened.
     pub calm_start: bool,
 }
 
@@ -80,170 +81,170 @@ impl Default for Load {
     }
 }
 
-/// A fault and when it happens.
+/// A fault and its start time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timed {
-    /// Since the beginning of the faults, ms.
+    /// The time since the start of the fault phase, in ms.
     pub at_ms: u64,
-    /// What.
+    /// The fault to inject.
     #[serde(flatten)]
     pub fault: Fault,
 }
 
-/// What can go wrong. Everything that lasts says for how long, so that each fault stands for itself.
+/// A fault to inject. A temporary fault carries its own duration, so no fault depends on another to end it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "fault", rename_all = "kebab-case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Fault {
-    /// The process dies; what it wrote stays, synced or not.
+    /// The process dies. Its writes survive, whether or not they were synced.
     Crash {
-        /// Which nodes.
+        /// The nodes that crash.
         nodes: Vec<u32>,
-        /// For how long.
+        /// The time until they restart, in ms.
         down_ms: u64,
     },
-    /// The power fails; what was not synced is lost or torn.
+    /// The power fails. Unsynced writes are lost or torn.
     PowerLoss {
-        /// Which nodes.
+        /// The nodes that lose power.
         nodes: Vec<u32>,
-        /// For how long.
+        /// The time until they restart, in ms.
         down_ms: u64,
-        /// What remains of what was not synced.
+        /// Which unsynced writes survive.
         remains: Remains,
     },
-    /// The power fails in the middle of what the disk does.
+    /// The power fails in the middle of a sequence of disk operations.
     PowerCut {
-        /// Which node.
+        /// The node that loses power.
         node: u32,
-        /// After so many more changes of its disk.
+        /// The number of further disk changes before the power fails.
         after_changes: u64,
-        /// For how long.
+        /// The time until the node restarts, in ms.
         down_ms: u64,
-        /// What remains of what was not synced.
+        /// Which unsynced writes survive.
         remains: Remains,
     },
-    /// Writes and syncs report errors.
+    /// Writes and syncs return errors.
     FailingDisk {
-        /// Whose.
+        /// The node whose disk fails.
         node: u32,
-        /// Of a million writes, how many fail.
+        /// The number of writes per million that fail.
         writes_per_million: u32,
-        /// Of a million syncs, how many fail; what was to be synced may be lost.
+        /// The number of syncs per million that fail. A failed sync may lose the data that it covered.
         syncs_per_million: u32,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Nothing more fits on the disk.
+    /// The disk runs out of space.
     FullDisk {
-        /// Whose.
+        /// The node whose disk fills up.
         node: u32,
-        /// Bytes that still fit.
+        /// The number of bytes that still fit.
         spare_bytes: u64,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Bits flip on the disk. From here on the fault may be beyond repair: see [`Fault::damages`].
+    /// Bits flip on the disk. This fault and the next three may be beyond repair: see [`Fault::damages`].
     Rot {
-        /// Whose.
+        /// The node whose disk is corrupted.
         node: u32,
-        /// In files below this folder.
+        /// Only files under this folder are affected.
         folder: String,
-        /// How many.
+        /// The number of bits to flip.
         bits: u32,
     },
-    /// Writes are reported done and never arrive, or arrive elsewhere.
+    /// Writes report success, but are lost or land in the wrong place.
     LyingDisk {
-        /// Whose.
+        /// The node whose disk misbehaves.
         node: u32,
-        /// Of files below this folder.
+        /// Only files under this folder are affected.
         folder: String,
-        /// Of a million writes, how many are lost.
+        /// The number of writes per million that are lost.
         lost_per_million: u32,
-        /// Of a million writes, how many go astray.
+        /// The number of writes per million that land in the wrong place.
         stray_per_million: u32,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// The machine is gone with everything on it, and does not come back under its number.
+    /// The machine and all its data are lost. The node never returns under its id.
     Destroy {
-        /// Which node.
+        /// The node that is destroyed.
         node: u32,
     },
-    /// The disk is lost, and the node is started with an empty one under its old number, which it must refuse.
+    /// The disk is lost, and the node is restarted under its old id with an empty disk. It must refuse to take part.
     Wipe {
-        /// Which node.
+        /// The node whose disk is wiped.
         node: u32,
     },
-    /// The organisations decide that a new node takes the place of one: it is added, promoted once it has everything, and
-    /// the old one, which may be lost by then, is removed.
+    /// The organisations replace a node. The new node is added, and promoted once it has caught up. The old node, which
+    /// may be lost by then, is removed.
     Replace {
-        /// Which node leaves; one of those from the beginning.
+        /// The node that leaves. It must be one of the initial nodes.
         node: u32,
-        /// The new node's number, which nobody has had.
+        /// The new node's id, which must never have been used.
         by: u32,
     },
-    /// The organisations take a node's vote away, and give it back later.
+    /// The organisations demote a node to a learner, and later promote it again.
     Demote {
-        /// Which node.
+        /// The node to demote.
         node: u32,
-        /// For how long at least.
+        /// The minimum time until it is promoted again, in ms.
         lasting_ms: u64,
     },
-    /// No message passes between the two groups.
+    /// No message passes between two groups of nodes.
     Partition {
-        /// One group.
+        /// The first group.
         a: Vec<u32>,
-        /// The other one. Nodes of neither reach both: a partial partition.
+        /// The second group. Nodes in neither group can reach both, which makes the partition partial.
         b: Vec<u32>,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// No message passes from one group to the other; the other way they do.
+    /// Messages from one group to the other are dropped. The opposite direction still works.
     OneWay {
-        /// Who is not heard.
+        /// The senders whose messages are dropped.
         from: Vec<u32>,
-        /// Who does not hear.
+        /// The nodes that do not receive them.
         to: Vec<u32>,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Messages take up to so long.
+    /// The network's maximum latency increases.
     SlowNetwork {
-        /// Longest way, ms.
+        /// The maximum latency during the fault, in ms.
         latency_ms_max: u64,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// A clock is wrong.
+    /// A node's clock is wrong.
     Clock {
-        /// Whose.
+        /// The node whose clock is wrong.
         node: u32,
-        /// By how much.
+        /// The clock's offset, in ms.
         off_by_ms: i64,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Disk and computing are slow: a grey failure.
+    /// Disk access and computation are slow (a grey failure).
     SlowDisk {
-        /// Whose.
+        /// The node that is slow.
         node: u32,
-        /// Each piece of work takes up to so much longer.
+        /// The maximum extra time for each piece of blocking work, in ms.
         upto_ms: u64,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Writes and syncs do not return. Reads and computing continue.
+    /// Writes and syncs do not return. Reads and computation continue.
     HungDisk {
         /// The node whose disk hangs.
         node: Target,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
     /// Syncs are slow on every node.
     SlowSyncs {
-        /// The mean time of a sync. Each one takes between nothing and twice as long.
+        /// The mean duration of a sync, in ms. Each sync takes between zero and twice this long.
         sync_ms: u64,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
     /// A firewall drops the connections between a node and its peers. Devices still reach the node.
@@ -258,17 +259,17 @@ pub enum Fault {
         /// The number of peers that are not affected: those with the highest ids.
         #[serde(default)]
         spared: u32,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// The device reaches one node only.
+    /// The device can reach only one node.
     DeviceReachesOnly {
         /// The node that it still reaches.
         node: Target,
-        /// Its requests still arrive at the other nodes, and only their replies are lost.
+        /// If true, its requests still arrive at the other nodes, and only their replies are lost.
         #[serde(default)]
         requests_arrive: bool,
-        /// For how long.
+        /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
 }
@@ -291,56 +292,56 @@ pub enum Target {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Direction {
-    /// Those that its peers open.
+    /// Connections that its peers open.
     Inbound,
-    /// Those that it opens.
+    /// Connections that the node opens.
     Outbound,
-    /// All of them.
+    /// All connections.
     Both,
 }
 
-/// What remains on a disk, of what was not synced, when the power fails.
+/// The unsynced writes that survive a power failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Remains {
-    /// Nothing.
+    /// No unsynced write survives.
     Nothing,
-    /// Any sectors, lengths and names.
+    /// An arbitrary subset of sectors, file lengths and file names survives.
     Anything,
-    /// Everything up to some point, torn there.
+    /// The writes up to some point survive, and the write at that point is torn.
     Beginning,
 }
 
-/// Why a plan cannot be run.
+/// The reason why a plan cannot be run.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PlanError {
-    /// The file.
+    /// The scenario file cannot be read.
     #[error("cannot read {path}: {source}")]
     Read {
-        /// Which.
+        /// The path of the file.
         path: std::path::PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// Its content.
+    /// The file is not a valid scenario.
     #[error("{path} is no scenario: {source}")]
     Parse {
-        /// Which.
+        /// The path of the file.
         path: std::path::PathBuf,
-        /// What is wrong.
+        /// The parser's error.
         source: Box<toml::de::Error>,
     },
-    /// What it asks for.
+    /// The plan asks for something that cannot be simulated.
     #[error("{0}")]
     Invalid(String),
 }
 
 impl Plan {
-    /// Reads a scenario file.
+    /// Reads and checks a scenario file.
     ///
     /// # Errors
-    /// [`PlanError`].
+    /// Returns a [`PlanError`] if the file cannot be read or parsed, or if the plan is invalid.
     pub fn read(path: &std::path::Path) -> Result<Self, PlanError> {
         let text = std::fs::read_to_string(path).map_err(|source| PlanError::Read { path: path.to_owned(), source })?;
         let plan: Self = toml::from_str(&text)
@@ -349,10 +350,10 @@ impl Plan {
         Ok(plan)
     }
 
-    /// Whether the plan makes sense.
+    /// Checks the number of nodes and every node id that the faults use.
     ///
     /// # Errors
-    /// [`PlanError::Invalid`].
+    /// Returns [`PlanError::Invalid`] with the first problem found.
     pub fn check(&self) -> Result<(), PlanError> {
         if !(1..=9).contains(&self.nodes) {
             return Err(PlanError::Invalid(format!("{} nodes; 1 to 9 can be simulated", self.nodes)));
@@ -371,13 +372,13 @@ impl Plan {
         }
     }
 
-    /// Whether all faults leave their nodes half alive. Such a plan tests the time to a verdict, so its nodes run with
-    /// the product's default timeouts.
+    /// Returns whether every fault leaves its node running but impaired. Such a plan tests the time to a verdict, so
+    /// its nodes run with the product's default timeouts.
     pub(crate) fn is_half_dead(&self) -> bool {
         !self.faults.is_empty() && self.faults.iter().all(|timed| timed.fault.is_half_dead())
     }
 
-    /// Nodes that come during the simulation, each with the one whose place it takes.
+    /// Returns the nodes that join during the simulation, each paired with the node that it replaces.
     pub fn newcomers(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         self.faults.iter().filter_map(|timed| match timed.fault {
             Fault::Replace { node, by } => Some((by, node)),
@@ -386,7 +387,7 @@ impl Plan {
     }
 }
 
-/// Highest number of a node.
+/// The highest node id allowed.
 const NUMBER_MAX: u32 = 99;
 
 impl Fault {
@@ -397,7 +398,7 @@ impl Fault {
         )
     }
 
-    /// The node whose disk it may damage beyond what the node itself can mend.
+    /// Returns the node whose disk this fault may damage so badly that the node cannot recover by itself.
     #[must_use]
     pub const fn damages(&self) -> Option<u32> {
         match self {
@@ -408,7 +409,7 @@ impl Fault {
         }
     }
 
-    /// The nodes it names.
+    /// Returns the ids of the nodes that this fault names.
     #[must_use]
     pub fn nodes(&self) -> Vec<u32> {
         match self {

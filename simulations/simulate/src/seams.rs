@@ -1,4 +1,4 @@
-//! Wall clock and blocking work of a simulated node.
+//! The wall clock and the blocking executor of a simulated node.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,27 +10,27 @@ use tamga_platform::sim_disk::SimDisk;
 
 use crate::chance::Chance;
 
-/// When every simulation begins: 2025-10-05, 06:00 UTC.
+/// The start time of every simulation: 2025-10-05, 06:00 UTC.
 pub const EPOCH_MS: u64 = 1_759_644_000_000;
 
-/// Time since the simulation began, in milliseconds; one for all nodes.
+/// The time since the simulation began, in ms. All nodes share it.
 #[derive(Debug, Clone, Default)]
 pub struct SimTime(Arc<AtomicU64>);
 
 impl SimTime {
-    /// Milliseconds since the simulation began.
+    /// Returns the milliseconds since the simulation began.
     #[must_use]
     pub fn ms(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Moves time.
+    /// Sets the simulated time.
     pub fn set(&self, ms: u64) {
         self.0.store(ms, Ordering::Relaxed);
     }
 }
 
-/// One node's wall clock: the simulation's time and this node's error.
+/// One node's wall clock: the simulated time plus that node's clock error.
 #[derive(Debug, Clone, Default)]
 pub struct SimClock {
     time: SimTime,
@@ -38,13 +38,13 @@ pub struct SimClock {
 }
 
 impl SimClock {
-    /// A clock that is right.
+    /// Creates a clock that shows the correct time.
     #[must_use]
     pub fn new(time: SimTime) -> Self {
         Self { time, off_by_ms: Arc::default() }
     }
 
-    /// From now on the clock is wrong by so much.
+    /// Sets the clock's offset from the simulated time.
     pub fn set_error(&self, off_by_ms: i64) {
         self.off_by_ms.store(off_by_ms, Ordering::Relaxed);
     }
@@ -56,7 +56,7 @@ impl Clock for SimClock {
     }
 }
 
-/// Blocking work of one node: it takes simulated time, before and after, so that a crash may land on either side.
+/// Runs one node's blocking work. Simulated time passes before and after the work, so a crash can fall on either side.
 #[derive(Debug, Clone)]
 pub struct SimBlocking {
     chance: Arc<Mutex<Chance>>,
@@ -64,18 +64,18 @@ pub struct SimBlocking {
 }
 
 impl SimBlocking {
-    /// Work of a node, at its usual speed.
+    /// Creates an executor that runs at normal speed.
     #[must_use]
     pub fn new(chance: Chance) -> Self {
         Self { chance: Arc::new(Mutex::new(chance)), slow_ms: Arc::default() }
     }
 
-    /// From now on each piece of work takes up to so much longer; 0: the usual speed.
+    /// Delays each piece of work by up to `upto_ms` from now on. Zero restores normal speed.
     pub fn slow_down(&self, upto_ms: u64) {
         self.slow_ms.store(upto_ms, Ordering::Relaxed);
     }
 
-    /// How long before the work and how long after it. Most work is done at once; some takes a few milliseconds.
+    /// Draws the delays before and after a piece of work. Most work is immediate; some takes a few milliseconds.
     fn draw(&self) -> (u64, u64) {
         let slow_ms = self.slow_ms.load(Ordering::Relaxed);
         let mut chance = self.chance.lock().unwrap_or_else(PoisonError::into_inner);
@@ -90,7 +90,7 @@ impl SimBlocking {
 impl Blocking for SimBlocking {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let (before_ms, after_ms) = self.draw();
-        // A task of its own: whoever waits may go away, the work is done all the same. A crash takes the task with it.
+        // Spawn a task, so that the work completes even if the caller stops waiting. A crash still cancels the task.
         let task = tokio::spawn(async move {
             pause(before_ms).await;
             work();
@@ -108,7 +108,8 @@ impl Blocking for SimBlocking {
 
 /// Makes blocking work that writes to the disk wait for that disk.
 ///
-/// A simulation has one thread, so a write cannot block. The write takes effect, and the end of the work is held back.
+/// A simulation has only one thread, so a write cannot block. Instead, the write takes effect and the work's completion
+/// is delayed.
 #[derive(Debug, Clone)]
 pub(crate) struct DiskBound {
     pub(crate) blocking: SimBlocking,
@@ -116,7 +117,7 @@ pub(crate) struct DiskBound {
     pub(crate) hung: Arc<AtomicBool>,
 }
 
-/// How often work that waits for a hung disk checks it again, ms.
+/// The interval at which waiting work polls a hung disk, in ms.
 const HUNG_POLL_MS: u64 = 50;
 
 impl Blocking for DiskBound {

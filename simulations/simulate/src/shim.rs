@@ -1,12 +1,12 @@
-//! Time and randomness of a simulated thread: `clock_gettime` and `getrandom` of this binary in place of libc's.
+//! Replaces libc's `clock_gettime` and `getrandom`, so that a simulated thread gets simulated time and randomness.
 //!
-//! Everything the product takes from outside comes through seams. What remains are libraries: hash maps' seeds, the
-//! `date` header of hyper, instants in h2, openraft's election timeouts by `rand`. They ask libc, and a symbol of the
-//! executable comes before libc's, so that on a simulated thread they get simulated time and seeded bytes. All other
-//! threads get the real ones by system call.
+//! The product gets all outside input through injected dependencies, but libraries do not: hash map seeds, hyper's
+//! `date` header, instants in h2, and openraft's election timeouts (through `rand`) all come from libc. A symbol in the
+//! executable takes precedence over libc's, so on a simulated thread these libraries get simulated time and seeded
+//! bytes. All other threads get the real values by system call.
 //!
-//! This is the one file of the workspace with `unsafe` in it: defining a C symbol and writing through the caller's
-//! pointer cannot be said otherwise. It is linked into no other program.
+//! This is the only file in the workspace with `unsafe` code, which is needed to define a C symbol and to write through
+//! the caller's pointer. It is not linked into any other program.
 #![expect(unsafe_code, reason = "C symbols, and what C callers point to")]
 
 use std::cell::Cell;
@@ -16,13 +16,13 @@ use libc::{c_int, c_uint, c_void, clockid_t, size_t, ssize_t, timespec};
 use tamga_simulate::machine::Machine;
 
 thread_local! {
-    /// Nanoseconds since 1970 on this thread; 0: the real time.
+    /// This thread's time in nanoseconds since 1970, or 0 to use the real time.
     static NOW_NS: Cell<u64> = const { Cell::new(0) };
-    /// State of the generator on this thread; `None`: real randomness.
+    /// The state of this thread's generator, or `None` to use real randomness.
     static STATE: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
-/// This process's libc.
+/// Controls the libc replacements in this process.
 #[derive(Debug)]
 pub(crate) struct Shim;
 
@@ -36,37 +36,37 @@ impl Machine for Shim {
     }
 }
 
-/// As clock_gettime(2); every clock of a simulated thread shows the simulation's time.
+/// Implements clock_gettime(2). On a simulated thread, every clock shows the simulated time.
 ///
 /// # Safety
-/// `out` points to a `timespec`, as the caller of the C function promises.
+/// `out` must point to a `timespec`, as the C function requires.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, out: *mut timespec) -> c_int {
     let now_ns = NOW_NS.get();
     if now_ns == 0 {
-        // SAFETY: the arguments go to the kernel as they came.
+        // SAFETY: the arguments are passed to the kernel unchanged.
         return unsafe { libc::syscall(libc::SYS_clock_gettime, clock, out) } as c_int;
     }
     let time = timespec { tv_sec: (now_ns / 1_000_000_000) as i64, tv_nsec: (now_ns % 1_000_000_000) as i64 };
-    // SAFETY: the caller's promise.
+    // SAFETY: the caller guarantees that `out` points to a `timespec`.
     unsafe { out.write(time) };
     0
 }
 
-/// As getrandom(2); a simulated thread gets the bytes that follow from its seed (SplitMix64).
+/// Implements getrandom(2). A simulated thread gets bytes derived from its seed (SplitMix64).
 ///
 /// # Safety
-/// `out` points to `length` writable bytes, as the caller of the C function promises.
+/// `out` must point to `length` writable bytes, as the C function requires.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn getrandom(out: *mut c_void, length: size_t, flags: c_uint) -> ssize_t {
     let Some(mut state) = STATE.get() else {
-        // SAFETY: the arguments go to the kernel as they came.
+        // SAFETY: the arguments are passed to the kernel unchanged.
         return unsafe { libc::syscall(libc::SYS_getrandom, out, length, flags) } as ssize_t;
     };
     if length == 0 {
         return 0;
     }
-    // SAFETY: the caller's promise; `length` is not zero, so that `out` is not null.
+    // SAFETY: the caller guarantees `length` writable bytes at `out`. `length` is not zero, so `out` is not null.
     let bytes = unsafe { std::slice::from_raw_parts_mut(out.cast::<u8>(), length) };
     for chunk in bytes.chunks_mut(8) {
         state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);

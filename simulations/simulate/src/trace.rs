@@ -1,4 +1,4 @@
-//! The trace of a simulation: what happened, in order, with times; and its hash. The same seed gives the same bytes.
+//! The trace of a simulation: its events in order, with timestamps. The same seed produces the same bytes.
 
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::seams::SimTime;
 
-/// See the module.
+/// Hashes a simulation's events, and optionally writes them to a file.
 #[derive(Debug)]
 pub struct Trace {
     time: SimTime,
@@ -16,38 +16,38 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// A trace, written to `file` if there is one.
+    /// Creates a trace that is also written to `file`, if one is given.
     ///
     /// # Errors
-    /// As creating the file.
+    /// Fails if the file cannot be created.
     pub fn new(time: SimTime, file: Option<&Path>) -> std::io::Result<Self> {
         let file = file.map(File::create).transpose()?.map(BufWriter::new);
         Ok(Self { time, hasher: blake3::Hasher::new(), lines: 0, file })
     }
 
-    /// Something happened.
+    /// Records an event.
     pub fn note(&mut self, what: impl std::fmt::Display) {
         let line = format!("{:>8} {what}\n", self.time.ms());
         self.hasher.update(line.as_bytes());
         self.lines += 1;
         if let Some(file) = &mut self.file {
-            // A trace that cannot be written is missed by whoever asked for it; the simulation is the same.
+            // A failed write leaves the trace file incomplete, but must not affect the simulation.
             let _ = file.write_all(line.as_bytes());
         }
     }
 
-    /// Something happened at a node.
+    /// Records an event at a node.
     pub fn node(&mut self, node: u32, what: impl std::fmt::Display) {
         self.note(format_args!("n{node} {what}"));
     }
 
-    /// Lines so far.
+    /// Returns the number of lines recorded so far.
     #[must_use]
     pub const fn lines(&self) -> u64 {
         self.lines
     }
 
-    /// The hash of everything noted.
+    /// Flushes the file and returns the hash of all events.
     pub fn finish(&mut self) -> String {
         if let Some(file) = &mut self.file {
             let _ = file.flush();

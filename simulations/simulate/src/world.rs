@@ -1,8 +1,8 @@
-//! One simulation: the nodes under turmoil, faults at their times, clients, and a look at everything after every step.
+//! Runs one simulation: the nodes under turmoil, the timed faults and the clients, with checks after every step.
 //!
 //! ```text
 //! polls open (calm) ─► faults and load ─► heal ─► converge ─► serve
-//!        every step: actions due ─► clients ─► turmoil, 1 ms ─► look ─► invariants
+//!        every step: actions due ─► clients ─► turmoil, 1 ms ─► observe ─► invariants
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,58 +34,58 @@ use crate::plan::{Fault, Plan, Remains};
 use crate::seams::{EPOCH_MS, SimTime};
 use crate::trace::Trace;
 
-/// One step.
+/// The simulated time that one step takes.
 const STEP: Duration = Duration::from_millis(1);
-/// How long the polls may take to open without faults, ms.
+/// The maximum time for the polls to open when there are no faults, in ms.
 const OPENING_MS_MAX: u64 = 60_000;
-/// Nodes start within this time of each other, ms.
+/// All nodes start within this time of each other, in ms.
 const START_SPREAD_MS: u64 = 300;
-/// How long a process that ends by itself has for it, and how long its supervisor waits to start it again, ms.
+/// The time that a process takes to exit by itself, in ms. Its supervisor restarts it `RESTART_MS` later.
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
-/// While a random loss lasts, of a thousand messages so many mend it.
+/// The number of messages per thousand that restore a link after a random loss has broken it.
 const MEND_PERMILLE: u64 = 50;
 
-/// Why a simulation failed.
+/// The reason why a simulation failed.
 #[derive(Debug, Clone)]
 pub struct Failure {
-    /// The invariant, or `liveness`, `process`, `panic`.
+    /// The name of the violated invariant, or `liveness`, `process` or `panic`.
     pub what: String,
-    /// What did not hold.
+    /// A description of the violation.
     pub why: String,
-    /// When, ms.
+    /// The simulated time of the failure, in ms.
     pub at_ms: u64,
 }
 
-/// What came of a simulation.
+/// The result of a simulation.
 #[derive(Debug, Clone)]
 pub struct Outcome {
-    /// Why it failed, if it did.
+    /// The failure, if there was one.
     pub failure: Option<Failure>,
-    /// The trace's hash.
+    /// The hash of the trace.
     pub trace: String,
-    /// Simulated time, ms.
+    /// The total simulated time, in ms.
     pub simulated_ms: u64,
-    /// Leaves, acknowledged records and reads.
+    /// Counts of leaves, acknowledged records and reads.
     pub figures: Figures,
 }
 
-/// How much happened.
+/// Counts of the activity in a simulation.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Figures {
-    /// Leaves in the ledger.
+    /// The number of leaves in the ledger.
     pub leaves: u64,
-    /// Records acknowledged with a verdict.
+    /// The number of records acknowledged with a verdict.
     pub acknowledged: u64,
-    /// Reads answered.
+    /// The number of reads answered.
     pub reads: u64,
-    /// Starts of processes.
+    /// The number of process starts.
     pub starts: u64,
-    /// Terms that had a leader or tried.
+    /// The number of terms, including those in which no leader was elected.
     pub terms: u64,
 }
 
-/// What is done at a time.
+/// An action that is scheduled for a simulated time.
 #[derive(Debug, Clone)]
 enum Action {
     Fault(Fault),
@@ -98,7 +98,7 @@ enum Action {
     RoomyDisk(u32),
 }
 
-/// See the module.
+/// The whole state of a running simulation.
 pub(crate) struct World<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) sim: Sim<'a>,
@@ -113,42 +113,42 @@ pub(crate) struct World<'a> {
     pub(crate) seen: Seen,
     pub(crate) trace: Trace,
     trust: Arc<Trust>,
-    /// What was asked for last.
+    /// The records of the final liveness check, each with the node that it is sent to.
     pub(crate) last: Vec<(u32, RecordId)>,
     invariants: Vec<Box<dyn Invariant>>,
     due: BTreeMap<(u64, u64), Action>,
     next_action: u64,
-    /// Until when a node stays down; absent when it runs.
+    /// The time until which each node stays down. Running nodes have no entry.
     down: BTreeMap<u32, u64>,
-    /// How many faults block a direction.
+    /// The number of faults that block each directed link.
     pub(crate) blocked: BTreeMap<(u32, u32), u32>,
-    /// Processes that are ending by themselves: until when.
+    /// The processes that are exiting by themselves, each with the time at which it is gone.
     ending: BTreeMap<u32, u64>,
-    /// What each disk had done wrong when the node's process started.
+    /// The faults that each disk had injected by the time its node's process started.
     excuses: BTreeMap<u32, Injected>,
-    /// What remains on disks that are about to be cut off, and for how long their nodes are down then.
+    /// For each pending power cut: which unsynced writes survive, and how long the node then stays down.
     cuts: BTreeMap<u32, (Remains, u64)>,
-    /// Nodes whose disk is damaged, and may be so beyond what they can mend.
+    /// Nodes whose disk is damaged, possibly so badly that they cannot recover.
     pub(crate) damaged: BTreeSet<u32>,
     /// Nodes whose disk was wiped after they had taken part.
     wiped: BTreeSet<u32>,
-    /// Damaged nodes that refused to start, and those that are no more.
+    /// Damaged nodes that refused to start, and nodes that were destroyed.
     pub(crate) lost: BTreeSet<u32>,
-    /// Nodes that come later, and whose place each takes.
+    /// Nodes that join later, each mapped to the node that it replaces.
     pub(crate) newcomers: BTreeMap<u32, u32>,
-    /// Those of them that have not come yet.
+    /// The newcomers that have not joined yet.
     unborn: BTreeSet<u32>,
-    /// Nodes that were removed and taken away.
+    /// Nodes that were removed from the cluster and shut down.
     pub(crate) removed: BTreeSet<u32>,
-    /// Changes of the members, finished ones too.
+    /// All membership changes, including finished ones.
     pub(crate) changes: Vec<Change>,
     chance: Chance,
 }
 
-/// Runs a plan on a thread of its own, so that nothing of an earlier simulation is left on it.
+/// Runs a plan on a new thread, so that no thread-local state is left over from an earlier simulation.
 ///
 /// # Panics
-/// If no thread can be had.
+/// Resumes any panic that escapes from the simulation thread.
 pub fn run<M: Machine + Send>(plan: &Plan, machine: M, trace: Option<&Path>) -> std::io::Result<Outcome> {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().name("simulation".to_owned()).stack_size(16 << 20);
@@ -181,7 +181,7 @@ fn run_here(plan: &Plan, machine: &dyn Machine, trace: Option<&Path>) -> std::io
         terms: world.seen.nodes.values().filter_map(|node| Some(node.ballot?.0)).max().unwrap_or(0),
     };
     let outcome = Outcome { failure, trace: world.trace.finish(), simulated_ms: world.time.ms(), figures };
-    // What is left of the simulation is not taken apart: the process ends, or the thread's objects are leaked once.
+    // Skip the teardown: either the process exits next, or this thread's objects are leaked once.
     std::mem::forget(world);
     Ok(outcome)
 }
@@ -249,7 +249,7 @@ impl<'a> World<'a> {
 
     fn play(&mut self) -> Result<(), Failure> {
         for (id, node) in self.nodes.clone() {
-            // Hosts are registered when they first start; every one must exist before anybody dials it.
+            // Registering a host also starts it. Every host must exist before another node dials it.
             self.sim.host(host_name(id), move || node.clone().run());
             self.sim.crash(host_name(id));
             self.down.insert(id, u64::MAX);
@@ -293,7 +293,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// One step: what is due, clients, a millisecond of everybody's life, a look.
+    /// Runs one step: the due actions, the clients, one millisecond on every host, and then the checks.
     pub(crate) fn step(&mut self) -> Result<(), Failure> {
         let now_ms = self.time.ms();
         while let Some(entry) = self.due.first_entry()
@@ -327,7 +327,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// A process ends by itself only for a reason.
+    /// Handles processes that lost power or ended by themselves. Fails if one ended without a valid reason.
     fn watch_processes(&mut self) -> Result<(), Failure> {
         let now_ms = self.time.ms();
         for (id, node) in self.nodes.clone() {
@@ -357,7 +357,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// A disk that did something wrong since the process started is an excuse, and so is one that is damaged.
+    /// Accepts the end of a process only if its disk is damaged, or has injected a fault since the process started.
     fn excuse(&self, node: u32, ended: &Ended) -> Result<(), Failure> {
         let why = match ended {
             Ended::NotStarted(why) => format!("n{node} did not start: {why}"),
@@ -471,9 +471,9 @@ impl<'a> World<'a> {
         }
     }
 
-    /// A node's disk is lost, and somebody starts it with an empty one under its old number.
+    /// Wipes a node's disk and restarts the node under its old id.
     fn wipe(&mut self, node: u32) {
-        // Of a node that has not voted yet there is nothing to forget.
+        // A node that has not voted yet has nothing to forget.
         let lived = self.seen.nodes.get(&node).is_some_and(|seen| seen.ballot.is_some());
         if !lived || !self.alive().contains(&node) {
             return;
@@ -489,15 +489,16 @@ impl<'a> World<'a> {
         }
     }
 
-    /// The process dies now (with the power: what remains?), and starts again after so long unless something else keeps
-    /// it down.
+    /// Kills the node's process, and restarts it after `down_ms` unless another fault keeps it down.
+    ///
+    /// If `power` is set, the machine loses power too, and the value says which unsynced writes survive.
     pub(crate) fn crash(&mut self, node: u32, down_ms: u64, power: Option<Remains>) {
         if self.unborn.contains(&node) || self.removed.contains(&node) {
             return;
         }
         let until_ms = self.time.ms() + down_ms.max(1);
         if !self.down.contains_key(&node) {
-            // The core's handle first, while its runtime is there.
+            // Drop the core's handle first, while its runtime still exists.
             self.nodes[&node].forget();
             self.sim.crash(host_name(node));
             self.ending.remove(&node);
@@ -526,32 +527,32 @@ impl<'a> World<'a> {
         }
     }
 
-    /// A new machine, with an empty disk.
+    /// Starts a new node with an empty disk.
     pub(crate) fn bear(&mut self, node: u32) {
         self.unborn.remove(&node);
         self.start(node);
     }
 
-    /// A node that the organisations have removed: its operator takes the machine away.
+    /// Permanently shuts down a node that the organisations have removed.
     pub(crate) fn take_away(&mut self, node: u32) {
         self.crash(node, 0, None);
         self.removed.insert(node);
     }
 
-    /// Nodes that can be expected to run in the end.
+    /// Returns the nodes that should be running at the end.
     pub(crate) fn alive(&self) -> Vec<u32> {
         let gone = [&self.lost, &self.unborn, &self.removed];
         self.ids().into_iter().filter(|node| !gone.iter().any(|gone| gone.contains(node))).collect()
     }
 
-    /// Whether the node is running and none of the faults of this module affects it.
+    /// Returns whether the node is running and unaffected by this module's faults.
     pub(crate) fn is_sound(&self, node: u32) -> bool {
         let ends_a_fault = |action: &Action| matches!(action, Action::RightClock(id) | Action::FastDisk(id) | Action::GoodDisk(id) | Action::RoomyDisk(id) if *id == node);
         let doomed = self.damaged.contains(&node) || self.cuts.contains_key(&node) || self.ending.contains_key(&node);
         self.nodes[&node].core().is_some() && !doomed && !self.due.values().any(ends_a_fault)
     }
 
-    /// Whether messages arrive reliably and within half a second, on the links that are not cut.
+    /// Returns whether messages arrive reliably and within half a second on all links that are not cut.
     pub(crate) fn is_network_sound(&self) -> bool {
         let network = &self.plan.network;
         let late_ms = if network.late_permille == 0 { 0 } else { network.late_ms_max };
@@ -559,7 +560,7 @@ impl<'a> World<'a> {
         network.loss_per_million == 0 && network.latency_ms_max + late_ms <= 500 && !slow
     }
 
-    /// The nodes that count for a majority, lost ones included.
+    /// Returns the nodes that count towards a majority, including lost ones.
     pub(crate) fn voters(&self) -> Vec<u32> {
         self.ids().into_iter().filter(|node| !self.unborn.contains(node) && !self.removed.contains(node)).collect()
     }
@@ -595,7 +596,7 @@ impl<'a> World<'a> {
         for (from, to) in std::mem::take(&mut self.blocked).into_keys() {
             self.sim.repair_oneway(host_name(from), host_name(to));
         }
-        // A link that a random loss has broken stays so until a message mends it.
+        // A link that a random loss has broken would otherwise stay broken until a later message restores it.
         for (a, b) in pairs(&self.ids(), &self.ids()).into_iter().filter(|(a, b)| a < b) {
             self.sim.repair(host_name(a), host_name(b));
         }
@@ -618,7 +619,7 @@ impl<'a> World<'a> {
         self.nodes.keys().copied().collect()
     }
 
-    /// Every node in a few words, for whoever reads why it failed.
+    /// Summarises the status of every node, for failure messages.
     pub(crate) fn statuses(&self) -> String {
         let one = |(id, node): (&u32, &crate::cluster::Node)| match node.core() {
             Some(core) => {

@@ -1,4 +1,4 @@
-//! Acknowledged records are in the ledger exactly once, where the promise said, with the verdict it said.
+//! Each acknowledged record is in the ledger exactly once, at the promised leaf and with the promised verdict.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use tamga_ledger::ids::RecordId;
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Compares promises with the ledger.
 #[derive(Debug, Default)]
 pub(super) struct Acknowledged {
     leaves: BTreeMap<RecordId, u64>,

@@ -1,12 +1,12 @@
-//! The tree is append-only: what a node's ledger was at a size, it is at that size for ever. A restart may take back only
-//! what no published checkpoint of this node covers.
+//! The tree is append-only: a node's roots at a given size never change. A restart may lose only entries that none of
+//! the node's published checkpoints covers.
 
 use std::collections::BTreeMap;
 
 use super::{Invariant, Look};
 use crate::observe::tree_size;
 
-/// See the module.
+/// Tracks the largest size that each node has published.
 #[derive(Debug, Default)]
 pub(super) struct AppendOnly {
     published: BTreeMap<u32, u64>,
@@ -29,7 +29,7 @@ impl Invariant for AppendOnly {
                         Ok(now) if now != roots => {
                             return Err(format!("n{} had other roots at size {size} before", node.id));
                         }
-                        // A store that cannot be read says so to its node.
+                        // The store reports read errors to its node, so we can ignore them here.
                         Ok(_) | Err(_) => {}
                     }
                 }

@@ -1,9 +1,9 @@
-//! An id has one life: a node whose disk was wiped neither votes nor holds an entry again. What it has forgotten it may have
-//! voted and acknowledged.
+//! A node id is used only once. A node whose disk was wiped never votes or stores an entry again, because it may have
+//! forgotten earlier votes and acknowledgements.
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Checks that wiped nodes stay out of consensus.
 #[derive(Debug)]
 pub(super) struct Births;
 

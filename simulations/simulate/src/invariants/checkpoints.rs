@@ -1,5 +1,5 @@
-//! Published checkpoints carry a quorum, as any reader would verify it, and never step back on a node. (That they do not
-//! contradict each other is with the roots.)
+//! Every published checkpoint has a quorum that a reader can verify, and a node's published size never decreases.
+//! `roots_agree` checks that checkpoints do not contradict each other.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,8 @@ use tamga_ledger::trust::Trust;
 
 use super::{Invariant, Look};
 
-/// As a reader who has the genesis record only, and asks the same node for the way to newer keys if it needs one.
+/// Verifies a checkpoint like a reader who has only the genesis record, and who gets the history of newer keys from the
+/// same node if necessary.
 fn verify(genesis: &Trust, note: &[u8], history: &[u8]) -> Result<(), String> {
     if genesis.verify_checkpoint(note).is_ok() {
         return Ok(());
@@ -18,7 +19,7 @@ fn verify(genesis: &Trust, note: &[u8], history: &[u8]) -> Result<(), String> {
     trust.verify_checkpoint(note).map(|_| ()).map_err(|error| error.to_string())
 }
 
-/// See the module.
+/// Tracks the size that each node published last.
 #[derive(Debug, Default)]
 pub(super) struct Checkpoints {
     latest: BTreeMap<u32, u64>,

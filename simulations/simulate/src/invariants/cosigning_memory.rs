@@ -1,4 +1,4 @@
-//! Cosigning memory never steps back: a node remembers at least every signature of its key that anybody has seen.
+//! A node's last-signed state never goes back: it covers every signature by the node's key that anyone has seen.
 
 use std::collections::BTreeMap;
 
@@ -6,10 +6,10 @@ use tamga_node::testing::successor;
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Compares each node's last-signed state with its known signatures.
 #[derive(Debug, Default)]
 pub(super) struct CosigningMemory {
-    /// Highest size signed by node, as it said itself or as its signature showed.
+    /// The highest size that each node has signed, according to its own report or a published signature.
     signed: BTreeMap<u32, u64>,
 }
 
@@ -32,7 +32,7 @@ impl Invariant for CosigningMemory {
                 }
             }
         }
-        // A wiped node has forgotten it, and signs nothing any more.
+        // A wiped node has forgotten its signatures, and never signs again.
         for node in look.seen.nodes.values().filter(|node| node.running && !look.wiped.contains(&node.id)) {
             let known = self.signed.entry(node.id).or_default();
             if node.cosigned < *known {

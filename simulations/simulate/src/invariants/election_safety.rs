@@ -1,19 +1,20 @@
-//! Election safety: a leadership has one leader, once (Raft, §5.2).
+//! Election safety: each leadership has one leader and is held only once (Raft, §5.2).
 //!
-//! openraft numbers leaderships by term *and* node: within one term a ballot for a higher node supersedes. So what Raft says
-//! of terms holds of these pairs: nobody but its owner leads under one, and no process takes one up that another process
-//! of the same node has led under before (it would have forgotten its vote).
+//! openraft identifies a leadership by term *and* node: within one term, a vote for a higher node supersedes one for a
+//! lower node. Raft's guarantees about terms therefore apply to these pairs. Only the named node may lead under a pair.
+//! After a restart, it must not resume a pair under which its earlier process led, because that would mean that it had
+//! forgotten its vote.
 
 use std::collections::BTreeMap;
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Tracks leaderships and votes.
 #[derive(Debug, Default)]
 pub(super) struct ElectionSafety {
-    /// Which process led under a leadership.
+    /// The process that led under each (term, node) pair.
     led: BTreeMap<(u64, u32), u64>,
-    /// The highest ballot of each running process.
+    /// The highest vote of each running process.
     ballots: BTreeMap<u32, (u64, u64)>,
 }
 
@@ -26,7 +27,7 @@ impl Invariant for ElectionSafety {
         for node in look.seen.nodes.values().filter(|node| node.running) {
             if let Some(term) = node.leads() {
                 let first = *self.led.entry((term, node.id)).or_insert(node.incarnation);
-                // A process may find at its start that the one before it led: it does not lead by that.
+                // At startup, a process may load the vote under which its predecessor led. That alone is not leading.
                 if first != node.incarnation && node.appends() {
                     return Err(format!("n{} led term {term} before and takes it up again after a restart", node.id));
                 }
@@ -34,7 +35,7 @@ impl Invariant for ElectionSafety {
             let Some((term, leader, _)) = node.ballot else { continue };
             let before = self.ballots.entry(node.id).or_default();
             if node.restarted {
-                // A ballot that was not durable yet was told to nobody.
+                // A restart may lose a vote that was not durable yet, but no other node has seen such a vote.
                 *before = (0, 0);
             }
             if (term, leader.0) < *before {

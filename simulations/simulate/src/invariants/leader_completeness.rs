@@ -1,7 +1,7 @@
-//! Leader completeness: what was committed in a term stands in the log of every leader of a later term (Raft, §5.4).
+//! Leader completeness: an entry committed in one term is in the log of every leader of a later term (Raft, §5.4).
 //!
-//! In which term something was committed is not seen; it was at most that of whoever knows of it. (A term is here term and
-//! node, see `election_safety`.)
+//! We cannot observe the term in which an entry was committed, but it is at most the term of any node that knows of the
+//! commit. Here "term" means the pair of term and node; see `election_safety`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,12 +9,12 @@ use tamga_consensus::LogPosition;
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Checks each new leader's log against the committed entries.
 #[derive(Debug, Default)]
 pub(super) struct LeaderCompleteness {
-    /// Committed positions by index, each with a leadership under which it was known to be.
+    /// The committed positions by index, each with a leadership under which it was known to be committed.
     committed: BTreeMap<u64, (LogPosition, (u64, u64))>,
-    /// Leaders looked at.
+    /// The leaderships that have already been checked.
     led: BTreeSet<(u64, u32)>,
 }
 
@@ -24,7 +24,7 @@ impl Invariant for LeaderCompleteness {
     }
 
     fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        // Leaders first, against what was committed before this step.
+        // Check the leaders first, against the entries that were committed before this step.
         for node in look.seen.nodes.values() {
             let Some(term) = node.leads() else { continue };
             if !self.led.insert((term, node.id)) {

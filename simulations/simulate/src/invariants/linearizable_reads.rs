@@ -1,8 +1,8 @@
-//! A read behind a barrier sees everything that was acknowledged before it was asked.
+//! A read after a barrier sees every record that was acknowledged before the read began.
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Reports any stale read that the clients saw.
 #[derive(Debug, Default)]
 pub(super) struct LinearizableReads;
 

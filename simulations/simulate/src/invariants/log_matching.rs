@@ -1,6 +1,6 @@
-//! Log matching: two logs with an entry of one index and term are the same up to it (Raft, §5.3).
+//! Log matching: if two logs have an entry with the same index and term, they are identical up to it (Raft, §5.3).
 //!
-//! By induction: wherever an entry stands, its payload and the entry before it are the same.
+//! The check is inductive: in every log that contains an entry, it has the same payload and the same predecessor.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use tamga_consensus::{EntrySeen, LogPosition};
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Remembers every log entry and its predecessor.
 #[derive(Debug, Default)]
 pub(super) struct LogMatching {
     entries: BTreeMap<LogPosition, (EntrySeen, Option<LogPosition>)>,

@@ -1,4 +1,4 @@
-//! What must hold after every step, one file each.
+//! The invariants that must hold after every step, one per file.
 
 mod acknowledged;
 mod append_only;
@@ -21,38 +21,38 @@ use crate::cluster::Nodes;
 use crate::model::Model;
 use crate::observe::Seen;
 
-/// What an invariant looks at.
+/// The state that an invariant can inspect.
 #[derive(Clone, Copy)]
 pub struct Look<'a> {
-    /// The nodes, as seen after the step.
+    /// The nodes, as observed after the step.
     pub seen: &'a Seen,
-    /// The nodes themselves, for what is read rarely.
+    /// The nodes themselves, for data that is rarely needed.
     pub nodes: &'a Nodes,
-    /// What clients were told.
+    /// The answers that clients received.
     pub model: &'a Model,
-    /// Nodes whose disk was damaged: of what they have on it, nothing is expected.
+    /// Nodes whose disk was damaged. Their stored data is not expected to be intact.
     pub damaged: &'a std::collections::BTreeSet<u32>,
     /// Nodes whose disk was wiped after they had taken part.
     pub wiped: &'a std::collections::BTreeSet<u32>,
-    /// Nodes that come later, and whose place each takes.
+    /// Nodes that join later, each mapped to the node that it replaces.
     pub newcomers: &'a std::collections::BTreeMap<u32, u32>,
-    /// The election.
+    /// The election's initial keys and trust policy.
     pub trust: &'a Arc<Trust>,
 }
 
-/// Something that must always hold.
+/// A property that must always hold.
 pub trait Invariant {
-    /// Its name, as in the name of its file.
+    /// Returns the invariant's name, which matches its file name.
     fn name(&self) -> &'static str;
 
-    /// Looks after a step.
+    /// Checks the invariant after a step.
     ///
     /// # Errors
-    /// What does not hold.
+    /// Returns a description of the violation.
     fn check(&mut self, look: Look<'_>) -> Result<(), String>;
 }
 
-/// All of them.
+/// Creates one checker for each invariant.
 #[must_use]
 pub fn all() -> Vec<Box<dyn Invariant>> {
     vec![

@@ -1,4 +1,4 @@
-//! One voter, one admission: no voter has two identifications that were accepted.
+//! Each voter is admitted at most once: no voter has two accepted identifications.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use tamga_ledger::ids::RecordId;
 use super::{Invariant, Look};
 use crate::model::Voter;
 
-/// See the module.
+/// Remembers the record that admitted each voter.
 #[derive(Debug, Default)]
 pub(super) struct OneAdmission {
     admitted: BTreeMap<Voter, RecordId>,

@@ -1,4 +1,4 @@
-//! Roots agree: ledgers of one size have the same roots, on all nodes and at all times.
+//! Ledgers of the same size have the same roots, on all nodes and at all times.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use tamga_ledger::tree::Roots;
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Remembers the first roots seen at each size, and the node that had them.
 #[derive(Debug, Default)]
 pub(super) struct RootsAgree {
     roots: BTreeMap<u64, (u32, Roots)>,

@@ -1,5 +1,5 @@
-//! State-machine safety: no two nodes have different entries committed at one index, nor different leaves at one place of
-//! the ledger (Raft, §5.4.3).
+//! State-machine safety: no two nodes commit different entries at the same log index, or store different leaves at the
+//! same leaf index (Raft, §5.4.3).
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,11 @@ use tamga_consensus::LogPosition;
 
 use super::{Invariant, Look};
 
-/// See the module.
+/// Remembers the position committed at each index.
 #[derive(Debug, Default)]
 pub(super) struct StateMachineSafety {
     committed: BTreeMap<u64, LogPosition>,
-    /// Compared so far: node and process, up to which index.
+    /// For each node, the index up to which its current process has been checked.
     compared: BTreeMap<u32, u64>,
 }
 
