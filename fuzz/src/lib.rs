@@ -2,7 +2,8 @@
 
 pub mod targets;
 
-/// The program that fuzzes one target. Without `--cfg fuzzing` it does nothing: an ordinary build has no libFuzzer.
+/// Defines the program that fuzzes one target. Without `--cfg fuzzing` it does nothing, because an ordinary build has
+/// no libFuzzer.
 #[macro_export]
 macro_rules! driver {
     ($name:literal) => {

@@ -1,4 +1,4 @@
-//! What must hold when everything is over and all nodes run again.
+//! The checks at the end of a test, once all nodes are running again.
 
 use crate::copy::Copy;
 use crate::load::Acknowledged;
@@ -7,12 +7,13 @@ use std::time::Duration;
 use tamga_client::source::HttpSource;
 use tamga_client::verify::{Opened, audit};
 
-/// Nobody is lost, nothing is twice, all nodes publish the same, and the audit of one of them finds nothing.
+/// Asserts that no acknowledged record is lost or duplicated, that all nodes publish the same ledger, and that an audit
+/// of one node has no findings.
 ///
 /// # Panics
-/// If one of these is not so.
+/// If any of these checks fails.
 pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged]) {
-    // A pending promise has its deadline; everything promised is published long before.
+    // Pending promises have a deadline, and every promised record is published long before it.
     for one in acknowledged.iter().filter(|one| one.promise.judged.is_none()) {
         let receipt = rehearsal.client(1).receipt(&one.promise.record, Duration::from_secs(60)).await;
         assert!(receipt.is_ok(), "{one:?}: {receipt:?}");

@@ -1,5 +1,7 @@
-//! A copy of what one node has published. Its roots are computed here from the entries as they were served, with the hash
-//! functions' own crates and the recursive definition of RFC 9162: none of the code under test.
+//! A copy of one node's published ledger.
+//!
+//! Its roots are recomputed from the served entries without any of the code under test, using only the hash functions'
+//! own crates and the recursive definition in RFC 9162.
 
 use crate::http;
 use crate::load::Acknowledged;
@@ -11,15 +13,15 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::trust::Trust;
 
-/// Entries of a full bundle.
+/// The number of entries in a full bundle.
 pub const BUNDLE: u64 = 256;
 
-/// What one node has published.
+/// One node's published checkpoint and entries.
 #[derive(Debug)]
 pub struct Copy {
-    /// The checkpoint, verified.
+    /// The verified checkpoint.
     pub checkpoint: VerifiedCheckpoint,
-    /// Every entry that it covers, as served.
+    /// Every entry that the checkpoint covers, as served.
     pub entries: Vec<Vec<u8>>,
     leaves: BTreeMap<RecordId, u64>,
 }
@@ -42,22 +44,23 @@ impl Copy {
         Self { checkpoint, entries, leaves }
     }
 
-    /// Size.
+    /// Returns the number of entries.
     #[must_use]
     pub const fn size(&self) -> u64 {
         self.entries.len() as u64
     }
 
-    /// The leaf of a record.
+    /// Returns the leaf index of a record.
     #[must_use]
     pub fn leaf(&self, record: &RecordId) -> Option<u64> {
         self.leaves.get(record).copied()
     }
 
-    /// Everything acknowledged is here: with a verdict, exactly as promised; without one, anywhere.
+    /// Asserts that the copy contains every acknowledged record. If a promise has a verdict, the entry must match it
+    /// exactly.
     ///
     /// # Panics
-    /// If something is missing or different.
+    /// If a record is missing or differs from its promise.
     pub fn holds(&self, acknowledged: &[Acknowledged]) {
         for one in acknowledged {
             let promise = &one.promise;
@@ -73,7 +76,7 @@ impl Copy {
     }
 }
 
-/// The first `size` entries, as bundles give them.
+/// Fetches the first `size` entries from a node's bundles.
 ///
 /// # Panics
 /// If one is missing.
@@ -90,7 +93,7 @@ pub async fn entries(address: SocketAddr, size: u64) -> Vec<Vec<u8>> {
     entries
 }
 
-/// `NNN`, `xNNN/NNN`, … with `.p/W` for a partial tile, as C2SP tlog-tiles writes it.
+/// Formats a tile's path as in C2SP tlog-tiles: `NNN`, `xNNN/NNN` and so on, with `.p/W` for a partial tile.
 #[must_use]
 pub fn tile_path(index: u64, width: u64) -> String {
     let mut path = format!("{:03}", index % 1_000);
@@ -102,10 +105,10 @@ pub fn tile_path(index: u64, width: u64) -> String {
     if width < BUNDLE { format!("{path}.p/{width}") } else { path }
 }
 
-/// Entries with their 16-bit big-endian length before each.
+/// Splits a bundle into its entries, each of which has a 16-bit big-endian length prefix.
 ///
 /// # Panics
-/// If a length goes beyond the end.
+/// If the bundle is truncated.
 #[must_use]
 pub fn split_bundle(mut bytes: &[u8]) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
@@ -118,15 +121,15 @@ pub fn split_bundle(mut bytes: &[u8]) -> Vec<Vec<u8>> {
     entries
 }
 
-/// Hashing of one tree.
+/// The hash functions of one tree.
 pub trait Hashing {
-    /// Hash of an entry.
+    /// Hashes an entry.
     fn leaf(entry: &[u8]) -> [u8; 32];
-    /// Hash of two subtrees.
+    /// Hashes two subtrees.
     fn node(left: &[u8; 32], right: &[u8; 32]) -> [u8; 32];
 }
 
-/// RFC 9162's, by crate `sha2`.
+/// The hashing of RFC 9162, implemented with the `sha2` crate.
 #[derive(Debug, Clone, Copy)]
 pub struct Sha256;
 
@@ -140,7 +143,7 @@ impl Hashing for Sha256 {
     }
 }
 
-/// FORMAT.md's: keyed BLAKE3, the keys derived from the contexts.
+/// The hashing of FORMAT.md: keyed BLAKE3, with keys derived from context strings.
 #[derive(Debug, Clone, Copy)]
 pub struct KeyedBlake3;
 
@@ -155,19 +158,19 @@ impl Hashing for KeyedBlake3 {
     }
 }
 
-/// The root over entries, by RFC 9162's recursive definition.
+/// Computes the root of `entries` by the recursive definition in RFC 9162.
 ///
 /// # Panics
-/// For no entries.
+/// If `entries` is empty.
 #[must_use]
 pub fn root<H: Hashing>(entries: &[Vec<u8>]) -> [u8; 32] {
     root_of::<H>(&entries.iter().map(|entry| H::leaf(entry)).collect::<Vec<_>>())
 }
 
-/// The root over leaf hashes, or of a subtree over complete subtrees of equal height.
+/// Computes the root of a list of leaf hashes, or of complete subtrees of equal height.
 ///
 /// # Panics
-/// For none.
+/// If `hashes` is empty.
 #[must_use]
 pub fn root_of<H: Hashing>(hashes: &[[u8; 32]]) -> [u8; 32] {
     match hashes {

@@ -1,4 +1,4 @@
-//! A small election day that leaves something of everything behind: for stories about what the public sees.
+//! A small election day that leaves a wide range of records in the ledger, for tests of what the public sees.
 
 use crate::rehearsal::Rehearsal;
 use crate::station::{Closing, Sums};
@@ -12,22 +12,23 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-/// What has happened, for those who look at it.
+/// A summary of the day, for tests to check against.
 #[derive(Debug)]
 pub struct Day {
-    /// Identifications, each with its verdict.
+    /// The identifications, each with its verdict.
     pub identifications: Vec<(Submission, Judged)>,
-    /// Who was admitted, in that order.
+    /// The admitted voters in order, each with the station where they voted.
     pub voters: Vec<(u32, Voter)>,
-    /// Leaf of the refused second attempt of a voter.
+    /// The leaf of a voter's refused second attempt.
     pub second_attempt: u64,
-    /// Leaf of the Voting seal.
+    /// The leaf of the Voting seal.
     pub voting_seal: u64,
-    /// Leaves of the hand protocols, by station from 1.
+    /// The leaves of the hand protocols, in station order from station 1.
     pub hand_protocols: Vec<u64>,
 }
 
-/// Voters who come: at home, and to the other constituency's and the remote station.
+/// Returns each voter with the station that they visit: their own, one in the other constituency, or the remote
+/// station.
 #[must_use]
 pub fn visits() -> Vec<(u32, Voter)> {
     let voter = |home, number| Voter { home, number };
@@ -36,16 +37,17 @@ pub fn visits() -> Vec<(u32, Voter)> {
     local.chain(away).collect()
 }
 
-/// Votes, one second attempt, closes all stations but leaves the last hand protocol out if `one_missing`, and seals the voting.
+/// Runs the whole day: the vote with one repeated attempt, the closing of all stations, and the Voting seal. If
+/// `one_missing` is set, the last hand protocol is left out.
 ///
 /// # Panics
-/// If something is not accepted.
+/// If a record is unexpectedly refused.
 pub async fn pass(rehearsal: &Rehearsal, one_missing: bool) -> Day {
     let voted = vote(rehearsal).await;
     count(rehearsal, voted, one_missing).await
 }
 
-/// Voters who have come, while the stations are still open.
+/// The state after the voters have voted, while the stations are still open.
 #[derive(Debug)]
 pub struct Voted {
     identifications: Vec<(Submission, Judged)>,
@@ -53,10 +55,10 @@ pub struct Voted {
     second_attempt: u64,
 }
 
-/// The first half of the day: everybody is identified, and somebody tries it twice.
+/// Runs the first half of the day: all voters are identified, and one of them tries a second time.
 ///
 /// # Panics
-/// If something is not accepted that should be, or the other way round.
+/// If a record is unexpectedly accepted or refused.
 pub async fn vote(rehearsal: &Rehearsal) -> Voted {
     let mut identifications = Vec::new();
     let voters = visits();
@@ -68,10 +70,10 @@ pub async fn vote(rehearsal: &Rehearsal) -> Voted {
     Voted { identifications, voters, second_attempt: again.leaf.get() }
 }
 
-/// The second half: stations close and count, the voting is sealed.
+/// Runs the second half of the day: the stations close and count, and voting is sealed.
 ///
 /// # Panics
-/// If something is not accepted.
+/// If a record is refused.
 pub async fn count(rehearsal: &Rehearsal, voted: Voted, one_missing: bool) -> Day {
     let Voted { identifications, voters, second_attempt } = voted;
     let world = Arc::clone(&rehearsal.world);
@@ -106,21 +108,21 @@ pub async fn count(rehearsal: &Rehearsal, voted: Voted, one_missing: bool) -> Da
     Day { identifications, voters, second_attempt, voting_seal, hand_protocols }
 }
 
-/// Serial numbers: in use at station 1 after a whole checklist, lost there, and, once it is [entered](enter_printer), never checked at
-/// station 2.
+/// The serial numbers of three devices: a scanner in use at station 1 after a full checklist, a modem lost there, and a
+/// printer at station 2 that is [entered](enter_printer) but never checked.
 pub const SERIALS: [&str; 3] = ["KEG-0117", "МОДЕМ-9", "PRN-2-1"];
 
-/// A scanner and a modem come to station 1.
+/// Records the custody of a scanner and a modem at station 1.
 ///
 /// # Panics
-/// If something is not accepted.
+/// If a record is refused.
 pub async fn enter_equipment(rehearsal: &Rehearsal) {
     let [scanner, modem, _] = SERIALS;
     for (serial, item, event, seals, checks) in [
         (scanner, Item::Scanner, CustodyEvent::Enter, &[][..], 0),
         (scanner, Item::Scanner, CustodyEvent::Seal, &["KG-771", "KG-772"], 0),
         (scanner, Item::Scanner, CustodyEvent::Store, &["KG-771", "KG-772"], 0),
-        // A seal less than when it was put away.
+        // One seal fewer than when the scanner was stored.
         (scanner, Item::Scanner, CustodyEvent::Check, &["KG-771"], CHECKS_ALL),
         (scanner, Item::Scanner, CustodyEvent::Deploy, &["KG-771", "KG-772"], 0),
         (modem, Item::Modem, CustodyEvent::Enter, &[], 0),
@@ -131,10 +133,10 @@ pub async fn enter_equipment(rehearsal: &Rehearsal) {
     }
 }
 
-/// A printer comes to station 2: something that changes nothing of what was recorded before.
+/// Records the arrival of a printer at station 2. This does not affect anything recorded earlier.
 ///
 /// # Panics
-/// If it is not accepted.
+/// If the record is refused.
 pub async fn enter_printer(rehearsal: &Rehearsal) {
     custody(rehearsal, 2, piece(SERIALS[2], Item::Printer, CustodyEvent::Enter)).await;
 }
@@ -153,7 +155,7 @@ fn piece(serial: &str, item: Item, event: CustodyEvent) -> Custody {
     }
 }
 
-/// Two members of the station's unit sign it.
+/// Submits a custody record signed by two members of the station's unit.
 async fn custody(rehearsal: &Rehearsal, station: u32, body: Custody) {
     let members = rehearsal.world.keys.members(station);
     let keys: Vec<_> = members.iter().map(sign::public_key).collect();
@@ -161,7 +163,8 @@ async fn custody(rehearsal: &Rehearsal, station: u32, body: Custody) {
     rehearsal.accepted(&draft.sign(&members.iter().collect::<Vec<_>>()).unwrap()).await;
 }
 
-/// Station 2 is annulled by its precinct commission, a complaint is filed, a court sets the decision aside: results are as before.
+/// Annuls station 2 by an act of its precinct commission, files a complaint, and has a court cancel the act. The
+/// results end up unchanged.
 async fn court(rehearsal: &Rehearsal) {
     let world = &rehearsal.world;
     let (scribe, commission) = (&world.scribe, sign::public_key(&world.commission));

@@ -1,25 +1,25 @@
-//! A desk at which a commission runs the programs, against running nodes.
+//! Runs a commission's command-line workflows against running nodes.
 
 use crate::Rehearsal;
 use crate::program::{Ran, run, tamga};
 use serde_json::Value;
 use std::path::PathBuf;
 
-/// Where the programs are run from.
+/// A commission's workstation, from which the programs are run.
 #[derive(Debug)]
 pub struct Desk<'a> {
     /// The cluster.
     pub rehearsal: &'a Rehearsal,
-    /// Of node 1.
+    /// The URL of node 1.
     pub url: String,
-    /// The pinned digest.
+    /// The pinned genesis digest.
     pub genesis: String,
 }
 
-/// Somebody with a key of their own.
+/// A person with their own key.
 #[derive(Debug)]
 pub struct Person {
-    /// Where their key is.
+    /// The folder that holds the key.
     pub folder: PathBuf,
     /// The public key.
     pub public: String,
@@ -28,17 +28,17 @@ pub struct Person {
 }
 
 impl<'a> Desk<'a> {
-    /// At node 1.
+    /// Creates a desk that talks to node 1.
     #[must_use]
     pub fn of(rehearsal: &'a Rehearsal) -> Self {
         let url = format!("http://{}", rehearsal.public(1));
         Self { rehearsal, url, genesis: rehearsal.world.trust.election_id().to_string() }
     }
 
-    /// A file in the rehearsal's folder.
+    /// Returns the path of a file in the rehearsal's folder.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the path is not UTF-8.
     #[must_use]
     pub fn path(&self, name: &str) -> String {
         self.rehearsal.folder().join(name).to_str().unwrap().to_owned()
@@ -47,15 +47,15 @@ impl<'a> Desk<'a> {
     /// Runs `tamga --json`.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the program cannot be run.
     pub async fn tamga(&self, arguments: &[&str]) -> Ran {
         run(tamga(), &[&["--json"], arguments].concat()).await
     }
 
-    /// Makes somebody a key.
+    /// Creates a key for a person.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the command fails.
     pub async fn person(&self, name: &str) -> Person {
         let folder = self.path(&format!("people/{name}"));
         let made = self.tamga(&["key", "new", "--clear", "--out", &folder]).await.ended_with(0).json();
@@ -63,10 +63,10 @@ impl<'a> Desk<'a> {
         Person { folder: folder.into(), public: text("public_key"), id: text("key") }
     }
 
-    /// Signs with these keys and merges, with the commands of a family such as `day`.
+    /// Signs a draft with each key and merges the signatures, using a command family such as `day`.
     ///
     /// # Panics
-    /// If it fails.
+    /// If a command fails.
     pub async fn merged(&self, family: &str, draft: &str, keys: &[String], record: &str) {
         let mut shares = Vec::new();
         for (number, key) in keys.iter().enumerate() {
@@ -79,10 +79,10 @@ impl<'a> Desk<'a> {
         self.tamga(&[&[family, "merge", draft], &shares[..], &["--out", record]].concat()).await.ended_with(0);
     }
 
-    /// Signs with these keys, merges and submits; what `submit` said.
+    /// Signs a draft with each key, merges and submits it, and returns the output of `submit`.
     ///
     /// # Panics
-    /// If it fails.
+    /// If signing or merging fails, or `submit` prints no JSON.
     pub async fn sealed(&self, draft: &str, keys: &[String]) -> Value {
         let record = self.path("day.record");
         self.merged("day", draft, keys, &record).await;
@@ -91,10 +91,10 @@ impl<'a> Desk<'a> {
         self.tamga(&submit).await.json()
     }
 
-    /// Registers keys; each with its class and the rest of the request's command line.
+    /// Registers people's keys. Each person comes with a key class and further arguments for the request.
     ///
     /// # Panics
-    /// If it fails.
+    /// If a command fails, or the record is not accepted.
     pub async fn registered(&self, people: &[(&Person, &str, &[&str])]) {
         let mut requests = Vec::new();
         for (number, (person, class, about)) in people.iter().enumerate() {
@@ -111,10 +111,10 @@ impl<'a> Desk<'a> {
         assert_eq!(judged["verdict"], "accepted", "{judged:#}");
     }
 
-    /// `tamga day draft` into `day.cbor`.
+    /// Runs `tamga day draft`, which writes `day.cbor`.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the program cannot be run.
     pub async fn drafted(&self, by: &[&Person], more: &[&str], what: &[&str]) -> Ran {
         let draft = self.path("day.cbor");
         let mut arguments = vec!["day", "draft", &self.url, "--genesis", &self.genesis, "--out", &draft];
@@ -122,10 +122,10 @@ impl<'a> Desk<'a> {
         self.tamga(&[&arguments[..], more, what].concat()).await
     }
 
-    /// Draft to verdict. Returns the record's id.
+    /// Drafts, signs and submits a record, checks its verdict, and returns its id.
     ///
     /// # Panics
-    /// If it fails.
+    /// If a command fails, or the verdict differs.
     pub async fn recorded(&self, by: &[&Person], more: &[&str], what: &[&str], verdict: &str) -> String {
         let drafted = self.drafted(by, more, what).await.ended_with(0).json();
         assert!(!drafted["says"].as_str().unwrap().is_empty());
@@ -135,20 +135,20 @@ impl<'a> Desk<'a> {
         judged["record"].as_str().unwrap().to_owned()
     }
 
-    /// A command that reads the ledger.
+    /// Runs a command that reads the ledger.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the program cannot be run.
     pub async fn shown(&self, command: &[&str]) -> Ran {
         self.tamga(&[command, &[&self.url, "--genesis", &self.genesis]].concat()).await
     }
 }
 
 impl Person {
-    /// Their record.key.
+    /// Returns the path of the person's `record.key`.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the path is not UTF-8.
     #[must_use]
     pub fn key(&self) -> String {
         self.folder.join("record.key").to_str().unwrap().to_owned()

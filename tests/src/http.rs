@@ -1,4 +1,4 @@
-//! One GET over HTTP/1.1, by hand.
+//! A minimal HTTP/1.1 client that makes one request per connection.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -8,25 +8,25 @@ use tokio::time::timeout;
 
 const WITHIN: Duration = Duration::from_secs(20);
 
-/// What came back.
+/// An HTTP response.
 #[derive(Debug, Clone)]
 pub struct Answer {
     /// The status code.
     pub status: u16,
-    /// Header lines as they came, names in lower case.
+    /// The headers in the order received, with lower-case names.
     pub headers: Vec<(String, String)>,
     /// The body.
     pub body: Vec<u8>,
 }
 
 impl Answer {
-    /// The first header of this name (lower case).
+    /// Returns the first header with this name, which must be in lower case.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
     }
 
-    /// The body as text.
+    /// Returns the body as text.
     ///
     /// # Panics
     /// If it is not UTF-8.
@@ -35,7 +35,7 @@ impl Answer {
         str::from_utf8(&self.body).unwrap()
     }
 
-    /// The body as JSON.
+    /// Parses the body as JSON.
     ///
     /// # Panics
     /// If it is not JSON.
@@ -45,18 +45,18 @@ impl Answer {
     }
 }
 
-/// Asks for a path, without TLS.
+/// Sends a GET request without TLS.
 ///
 /// # Errors
-/// If there is no whole answer.
+/// If no complete response arrives.
 pub async fn get(address: SocketAddr, path: &str) -> std::io::Result<Answer> {
     ask(address, "GET", path, &[]).await
 }
 
-/// Asks with another method, or with headers.
+/// Sends a request with the given method and headers.
 ///
 /// # Errors
-/// If there is no whole answer.
+/// If no complete response arrives.
 pub async fn ask(address: SocketAddr, method: &str, path: &str, headers: &[(&str, &str)]) -> std::io::Result<Answer> {
     let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
     let request = format!("{method} {path} HTTP/1.1\r\nHost: {address}\r\n{headers}Connection: close\r\n\r\n");
@@ -64,10 +64,10 @@ pub async fn ask(address: SocketAddr, method: &str, path: &str, headers: &[(&str
     parse(&bytes).ok_or_else(|| std::io::Error::other(format!("no HTTP answer to {path}: {bytes:?}")))
 }
 
-/// Sends a body.
+/// Sends a POST request.
 ///
 /// # Errors
-/// If there is no whole answer.
+/// If no complete response arrives.
 pub async fn post(address: SocketAddr, path: &str, media: &str, body: &[u8]) -> std::io::Result<Answer> {
     let head = format!(
         "POST {path} HTTP/1.1\r\nHost: {address}\r\nContent-Type: {media}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
@@ -77,20 +77,20 @@ pub async fn post(address: SocketAddr, path: &str, media: &str, body: &[u8]) -> 
     parse(&bytes).ok_or_else(|| std::io::Error::other(format!("no HTTP answer to {path}: {bytes:?}")))
 }
 
-/// As [`get`], where anything but 200 is a failure of the test.
+/// Like [`get`], but requires status 200.
 ///
 /// # Panics
-/// If the answer is another.
+/// If the request fails or the status is not 200.
 pub async fn found(address: SocketAddr, path: &str) -> Answer {
     let answer = get(address, path).await.unwrap_or_else(|error| panic!("{path}: {error}"));
     assert_eq!(answer.status, 200, "{path}: {}", String::from_utf8_lossy(&answer.body));
     answer
 }
 
-/// Writes bytes to a new connection and reads until the other side closes.
+/// Writes bytes to a new connection, and reads until the other side closes it.
 ///
 /// # Errors
-/// As the connection gives.
+/// Returns any I/O error on the connection.
 pub async fn exchange(address: SocketAddr, bytes: &[u8]) -> std::io::Result<Vec<u8>> {
     let mut stream = TcpStream::connect(address).await?;
     stream.write_all(bytes).await?;

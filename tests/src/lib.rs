@@ -1,49 +1,49 @@
-//! Whole clusters of real processes: what the system promises, told as stories in `tests/tests/`.
+//! Support for the end-to-end tests ("stories") in `tests/tests/`, which run whole clusters of real processes.
 //!
-//! | module | what |
+//! | module | provides |
 //! |---|---|
 //! | [`world`] | everything outside the cluster: a small rehearsal election, its keys, voters and authors |
-//! | [`station`] | what a station counts and signs at its close |
-//! | [`rehearsal`] | the cluster under test: `tamga-node` processes, started, killed, started again |
-//! | [`load`] | stations that submit until told to stop, and keep what was acknowledged |
-//! | [`copy`] | a copy of what one node has published, checked by hash functions of other people |
-//! | [`day`] | a small day that leaves something of everything behind |
-//! | [`desk`] | a desk at which a commission runs the programs |
-//! | [`http`] | one GET, by hand: what a stranger's client would see |
-//! | [`program`] | the program `tamga` as a process |
-//! | [`page`] | a page of the manual, its commands run as a reader pastes them |
-//! | [`aftermath`] | what must hold when everything is over |
-//! | [`faults`] | wires, disks, system calls and processes that fail; a crowd whose history is checked |
-//! | [`wait`] | waiting for conditions; nothing here sleeps in the hope that something has happened |
+//! | [`station`] | a station's count, and the records that it signs when it closes |
+//! | [`rehearsal`] | the cluster under test: starts, kills and restarts `tamga-node` processes |
+//! | [`load`] | stations that submit until they are stopped, and keep every promise |
+//! | [`copy`] | a copy of one node's published ledger, checked with third-party hash functions |
+//! | [`day`] | a small election day that leaves a wide range of records in the ledger |
+//! | [`desk`] | a commission's workflows on the command line |
+//! | [`http`] | a minimal HTTP client, which shows what a third-party client would see |
+//! | [`program`] | runs `tamga` as a process |
+//! | [`page`] | runs the commands on a page of the manual, as a reader would paste them |
+//! | [`aftermath`] | the checks at the end of a test |
+//! | [`faults`] | network, disk, system call and process faults; clients whose history is checked |
+//! | [`wait`] | waits for conditions, so that no test sleeps and hopes that something has happened |
 //!
-//! | story | tells |
+//! | story | covers |
 //! |---|---|
-//! | `submit_and_verify` | a whole small day, every kind of record; `tamga` verifies, refutes, says when it cannot check |
+//! | `submit_and_verify` | a whole day with every record kind; `tamga` verifies, rejects or says it cannot check |
 //! | `kill` | SIGKILL of leader and follower under load; a power cut of all nodes |
-//! | `one_voter` | one voter before two devices through two nodes at once |
-//! | `tampered` | files changed while a node stood still |
+//! | `one_voter` | one voter at two devices, through two nodes at once |
+//! | `tampered` | files that were changed while a node was stopped |
 //! | `strangers` | wrong certificates, unknown keys, bad bytes, garbage on every port |
-//! | `fail_closed` | no quorum of organisations, no publication |
-//! | `rolling` | every node restarted and upgraded in turn, and no request fails |
-//! | `members` | an organisation replaces its node; who may ask about a voter, answered by a learner |
-//! | `faults_network` | partitions of every kind, loss, delay, duplication, reordering, between real kernels |
-//! | `faults_process` | nodes killed and paused again and again |
-//! | `epochs` | the trust policy and a node's keys change while stations go on; everything verifies offline, from before and after |
-//! | `faults_disk` | full disks: refused cleanly, readable, recovered |
-//! | `faults_syscalls` | write, sync, rename, open that fail: fail-stop, and nothing is lost |
-//! | `founding_cli` | the definition and the voters' roll reach the ledger by command, and are amended |
-//! | `reliability` | what docs/RELIABILITY.md says exists |
-//! | `pages` | a reader follows pages of the manual, and every command does what the page says |
-//! | `manual` | every command in README.md and docs is one that the programs take; the manual's `node.toml` has every key |
-//! | `api` | the HTTP side for programs: pages of lists, tags, budgets, what the OpenAPI document promises |
-//! | `browser` | the site in Chromium: three languages, scripts on and off, receipts good and forged, accessibility |
-//! | `surface` | tiles, checkpoint, proofs and problems, judged by other people's code |
+//! | `fail_closed` | nothing is published without a quorum of organisations |
+//! | `rolling` | every node is restarted and upgraded in turn, and no request fails |
+//! | `members` | an organisation replaces its node; permission to ask about a voter; a learner answers |
+//! | `faults_network` | all kinds of partition, loss, delay, duplication and reordering, over real TCP |
+//! | `faults_process` | nodes are repeatedly killed and paused |
+//! | `epochs` | the trust policy and a node's keys change under load; old and new data verify offline |
+//! | `faults_disk` | with full disks, nodes refuse cleanly, stay readable and recover |
+//! | `faults_syscalls` | a failed write, sync, rename or open stops the node, and nothing is lost |
+//! | `founding_cli` | commands submit and amend the definition and the voter roll |
+//! | `reliability` | every test that docs/RELIABILITY.md names exists |
+//! | `pages` | every command on a page of the manual does what the page says |
+//! | `manual` | the programs accept every documented command; the manual's `node.toml` has every key |
+//! | `api` | the HTTP API: pagination, tags, budgets, and conformance to the OpenAPI document |
+//! | `browser` | the site in Chromium: three languages, scripts on and off, valid and forged receipts, accessibility |
+//! | `surface` | tiles, checkpoint, proofs and problem responses, checked by third-party code |
 //!
-//! Run one with `cargo test -p tamga-tests --test stories kill`; the programs under test are built first. Without cargo (the
-//! test's own executable) those beside it are used as they are. A new story is a file in `tests/` and a line in
-//! `tests/stories.rs`.
+//! Run one story with `cargo test -p tamga-tests --test stories kill`, which first builds the programs under test. If
+//! you run the test executable without cargo, it uses the programs next to it as they are. To add a story, add a file
+//! in `tests/` and a line in `tests/stories.rs`.
 //!
-//! Everything here panics when it does not find what it expects: it is called by tests only.
+//! Only tests call this crate, so its functions panic when they do not find what they expect.
 
 #![allow(clippy::unwrap_used, reason = "test code: a panic is how a test fails")]
 

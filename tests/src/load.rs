@@ -1,6 +1,7 @@
-//! Load: every station identifies one voter after the other through any node, until told to stop, and keeps each promise.
+//! Generates load. Each station identifies one voter after another through any node until it is stopped, and keeps
+//! every promise.
 //!
-//! When all voters of a station have come, they come again: then they are refused, which is an answer like any other.
+//! Once all of a station's voters have voted, they come again. They are then refused, which counts as an answer too.
 
 use crate::rehearsal::Rehearsal;
 use crate::wait::until;
@@ -13,21 +14,21 @@ use tamga_ledger::promise::Promise;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// After this without an answer from any node a station goes on with the next voter: the record was never acknowledged.
+/// The time that a station waits for any node to answer. It then treats the record as unacknowledged and moves on.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A record whose author holds a promise.
+/// A record for which its author holds a promise.
 #[derive(Debug, Clone)]
 pub struct Acknowledged {
-    /// The promise, its signature verified.
+    /// The promise, whose signature has been verified.
     pub promise: Promise,
-    /// Who answered.
+    /// The node that answered.
     pub node: u32,
 }
 
 type Kept = Arc<Mutex<Vec<Acknowledged>>>;
 
-/// Stations under way.
+/// A running load on all stations.
 #[derive(Debug)]
 pub struct Load {
     kept: Kept,
@@ -36,7 +37,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Begins at all stations, which spread over the nodes.
+    /// Starts the load on all stations, spread across the nodes.
     #[must_use]
     pub fn begin(rehearsal: &Rehearsal) -> Self {
         let (kept, stop) = (Kept::default(), Arc::new(AtomicBool::new(false)));
@@ -49,16 +50,16 @@ impl Load {
         Self { kept, stop, stations }
     }
 
-    /// How many records are acknowledged.
+    /// Returns the number of acknowledged records.
     #[must_use]
     pub fn acknowledged(&self) -> usize {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner).len()
     }
 
-    /// Waits until so many more are acknowledged than now.
+    /// Waits until `count` more records have been acknowledged.
     ///
     /// # Panics
-    /// If that takes too long.
+    /// If the wait times out.
     pub async fn more(&self, count: usize) {
         let due = self.acknowledged() + count;
         until("acknowledged records", async || {
@@ -68,7 +69,7 @@ impl Load {
         .await;
     }
 
-    /// Lets every station finish the voter before it, and returns what was acknowledged.
+    /// Lets each station finish its current voter, and returns the acknowledged records.
     pub async fn end(mut self) -> Vec<Acknowledged> {
         self.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.stations.join_next().await {
@@ -77,14 +78,14 @@ impl Load {
         std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Ends without waiting for answers that nobody is there to give, and returns what was acknowledged.
+    /// Stops without waiting for answers, for use when no node is left to give them. Returns the acknowledged records.
     pub async fn cut(mut self) -> Vec<Acknowledged> {
         self.stations.shutdown().await;
         std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-/// Local voters; at the station without a constituency, those of station 1 from the last one on.
+/// Returns the station's own voters. The station without a constituency gets station 1's voters in reverse order.
 fn visitors(world: &World, station: u32) -> Vec<Voter> {
     match world.list_total(station) {
         0 => world.voters_of(1).collect::<Vec<_>>().into_iter().rev().collect(),

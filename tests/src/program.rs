@@ -1,4 +1,4 @@
-//! The program `tamga` as a process: exit code and what it prints.
+//! Runs `tamga` and the other programs as processes, and captures their exit code and output.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -9,12 +9,12 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-/// How long one command may take.
+/// The time limit for one command.
 const WITHIN: Duration = Duration::from_secs(60);
-/// This package: it brings the features that `cargo test --workspace` has chosen.
+/// This package's name. Including it in the build selects the same features as `cargo test --workspace`.
 const ASKER: &str = env!("CARGO_PKG_NAME");
 
-/// `tamga-node`, built once a test process.
+/// Returns the path of `tamga-node`, which is built once per test process.
 ///
 /// # Panics
 /// If it cannot be built.
@@ -24,7 +24,7 @@ pub fn tamga_node() -> PathBuf {
     BINARY.get_or_init(|| cluster::program(ASKER, "tamga-node", "tamga-node").unwrap()).clone()
 }
 
-/// `tamga`, built once a test process.
+/// Returns the path of `tamga`, which is built once per test process.
 ///
 /// # Panics
 /// If it cannot be built.
@@ -34,7 +34,7 @@ pub fn tamga() -> PathBuf {
     BINARY.get_or_init(|| cluster::program(ASKER, "tamga-client", "tamga").unwrap()).clone()
 }
 
-/// `tamga-planted`, built once a test process.
+/// Returns the path of `tamga-planted`, which is built once per test process.
 ///
 /// # Panics
 /// If it cannot be built.
@@ -44,7 +44,7 @@ pub fn tamga_planted() -> PathBuf {
     BINARY.get_or_init(|| cluster::program(ASKER, "tamga-planted", "tamga-planted").unwrap()).clone()
 }
 
-/// What a program did.
+/// The result of running a program.
 #[derive(Debug)]
 pub struct Ran {
     /// Its exit code.
@@ -56,42 +56,42 @@ pub struct Ran {
 }
 
 impl Ran {
-    /// Standard output as one JSON object.
+    /// Parses standard output as one JSON value.
     ///
     /// # Panics
-    /// If it is none.
+    /// If the output is not JSON.
     #[must_use]
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// The same run, which had to end with this code.
+    /// Asserts that the program exited with `code`, and returns the result.
     ///
     /// # Panics
-    /// If it ended with another.
+    /// If the exit code differs.
     pub fn ended_with(self, code: i32) -> Self {
         assert_eq!(self.code, code, "{self:?}");
         self
     }
 }
 
-/// Runs a program to its end.
+/// Runs a program until it exits.
 ///
 /// # Panics
-/// If it cannot be started, or does not end.
+/// If it cannot be started, or does not exit in time.
 pub async fn run(binary: PathBuf, arguments: &[&str]) -> Ran {
     run_with(binary, arguments, "").await
 }
 
-/// As [`run`], with something to read from its standard input.
+/// Like [`run`], but writes `input` to the program's standard input.
 ///
 /// # Panics
-/// If it cannot be started, or does not end.
+/// If it cannot be started, or does not exit in time.
 pub async fn run_with(binary: PathBuf, arguments: &[&str], input: &str) -> Ran {
     let mut command = Command::new(binary);
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
     let mut child = command.spawn().unwrap();
-    // Whoever reads nothing may be gone already.
+    // A program that does not read its input may already have exited.
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes()).await;
     let output = timeout(WITHIN, child.wait_with_output()).await;
     let output = output.unwrap_or_else(|_| panic!("{arguments:?} does not end")).unwrap();

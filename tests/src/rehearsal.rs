@@ -1,6 +1,7 @@
-//! The cluster under test: one `tamga-node` process an organisation, data in a temporary folder, ports from the system.
+//! The cluster under test: one `tamga-node` process per organisation, with data in a temporary folder and ports
+//! assigned by the system.
 //!
-//! However a test ends, no process stays: each is killed by its own id when its handle is dropped.
+//! No process outlives its test: each is killed by its process id when its handle is dropped.
 
 use crate::http;
 use crate::program;
@@ -26,24 +27,25 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_simulations::cluster::{Cluster, ClusterError, Founded, Ground, Loopback, NodeProcess};
 use tempfile::TempDir;
 
-/// Log lines of each node that a failing test shows.
+/// The number of log lines per node that a failing test prints.
 const LOG_LINES: usize = 30;
 
-/// A running rehearsal.
+/// A rehearsal election on a running cluster.
 #[derive(Debug)]
 pub struct Rehearsal {
-    /// Everything outside the cluster.
+    /// The election and all parties outside the cluster.
     pub world: Arc<World>,
     /// The nodes.
     pub cluster: Cluster,
-    /// Keys and genesis record, as the ceremony left them.
+    /// The keys and the genesis record from the founding ceremony.
     pub founded: Founded,
     ground: Arc<dyn Ground>,
     folder: TempDir,
 }
 
 impl Rehearsal {
-    /// Nodes that are ready; the ledger holds the genesis record, and which program each node runs.
+    /// Starts a cluster and waits until it is ready. The ledger then holds the genesis record and each node's statement
+    /// of the program that it runs.
     ///
     /// # Panics
     /// If the cluster does not start.
@@ -51,7 +53,7 @@ impl Rehearsal {
         Self::start_of(plan, Arc::new(Loopback), &program::tamga_node()).await
     }
 
-    /// As [`start`](Self::start), on other ground than loopback.
+    /// Like [`start`](Self::start), but runs the nodes in the given environment instead of plain loopback.
     ///
     /// # Panics
     /// If the cluster does not start.
@@ -69,8 +71,8 @@ impl Rehearsal {
         rehearsal
     }
 
-    /// Waits until the ledger has each node's statement of the program it runs. Nodes write it unasked, soon after their
-    /// start: without this wait, a story that counts entries could find one too many.
+    /// Waits until the ledger has each node's statement of the program that it runs. Nodes write it by themselves soon
+    /// after they start, so without this wait a test that counts entries could find one too many.
     async fn programs_are_named(&self) {
         let Plan { nodes, rules, .. } = self.world.plan;
         let due = 1 + if rules >= 2 { u64::from(nodes) } else { 0 };
@@ -83,7 +85,8 @@ impl Rehearsal {
         }
     }
 
-    /// As [`start`](Self::start), and further: defined, keys registered, rolls sealed, all stations open.
+    /// Like [`start`](Self::start), but also defines the election, registers the keys, seals the roll and opens all
+    /// stations.
     ///
     /// # Panics
     /// If a record is not accepted.
@@ -91,7 +94,7 @@ impl Rehearsal {
         Self::opened(Self::start(plan).await).await
     }
 
-    /// As [`open`](Self::open), on other ground than loopback.
+    /// Like [`open`](Self::open), but runs the nodes in the given environment instead of plain loopback.
     ///
     /// # Panics
     /// If a record is not accepted.
@@ -99,7 +102,7 @@ impl Rehearsal {
         Self::opened(Self::start_on(plan, ground).await).await
     }
 
-    /// As [`open`](Self::open), with this build of the node's program.
+    /// Like [`open`](Self::open), but runs the given node binary.
     ///
     /// # Panics
     /// If a record is not accepted.
@@ -115,7 +118,7 @@ impl Rehearsal {
         rehearsal
     }
 
-    /// As [`open`](Self::open), but no station is open yet.
+    /// Like [`open`](Self::open), but leaves all stations unopened.
     ///
     /// # Panics
     /// If a record is not accepted.
@@ -123,16 +126,16 @@ impl Rehearsal {
         Self::sealed(Self::start(plan).await).await
     }
 
-    /// The zero report of a station, by its own members; node 1 has published it.
+    /// Submits a station's zero report, signed by its members, and waits until node 1 has published it.
     ///
     /// # Panics
-    /// If it is not accepted.
+    /// If the report is not accepted.
     pub async fn open_station(&self, station: u32) {
         self.seen(&self.world.opening(station)).await;
     }
 
-    /// As [`accepted`](Self::accepted), and node 1 has published it: who drafts the next record of this author from what
-    /// is published there takes a number of its own.
+    /// Like [`accepted`](Self::accepted), but also waits until node 1 has published the record. The author's next
+    /// record, if drafted from that node's published data, then gets a fresh sequence number.
     async fn seen(&self, record: &Submission) {
         let judged = self.accepted(record).await;
         self.published(1, judged.leaf.get() + 1).await;
@@ -149,19 +152,19 @@ impl Rehearsal {
         rehearsal
     }
 
-    /// What the nodes stand on.
+    /// Returns the environment in which the nodes run.
     #[must_use]
     pub fn ground(&self) -> Arc<dyn Ground> {
         Arc::clone(&self.ground)
     }
 
-    /// A folder of this test's own.
+    /// Returns this test's temporary folder.
     #[must_use]
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    /// A node's process.
+    /// Returns a node's process.
     ///
     /// # Panics
     /// If there is no such node.
@@ -170,7 +173,7 @@ impl Rehearsal {
         &self.cluster.nodes[id as usize - 1]
     }
 
-    /// A node's process, to be killed or started again.
+    /// Returns a node's process, so that it can be killed or restarted.
     ///
     /// # Panics
     /// If there is no such node.
@@ -178,18 +181,18 @@ impl Rehearsal {
         &mut self.cluster.nodes[id as usize - 1]
     }
 
-    /// All node ids.
+    /// Returns all node ids.
     pub fn ids(&self) -> std::ops::RangeInclusive<u32> {
         1..=self.world.plan.nodes
     }
 
-    /// Where a node keeps its data.
+    /// Returns a node's data folder.
     #[must_use]
     pub fn data(&self, id: u32) -> PathBuf {
         self.node(id).data.clone()
     }
 
-    /// What a node has logged.
+    /// Returns a node's log.
     ///
     /// # Panics
     /// If its log cannot be read.
@@ -198,24 +201,24 @@ impl Rehearsal {
         String::from_utf8_lossy(&std::fs::read(&self.node(id).log).unwrap()).into_owned()
     }
 
-    /// Starts a node again and waits until it serves.
+    /// Restarts a node and waits until it is ready.
     ///
     /// # Panics
-    /// If it does not.
+    /// If it does not become ready.
     pub async fn restart(&mut self, id: u32) {
         self.node_mut(id).restart().unwrap();
         self.serves(id).await;
     }
 
-    /// Waits until a node that was started serves.
+    /// Waits until a node that was just started is ready.
     ///
     /// # Panics
-    /// If it does not.
+    /// If it does not become ready.
     pub async fn serves(&mut self, id: u32) {
         let node = self.node_mut(id);
         until("a node to serve", async || {
             match node.check_alive() {
-                // Somebody else was given its port while it was away; they give it back.
+                // Another process took the node's port while it was down. Retry until the port is free.
                 Err(ClusterError::Ended { tail, .. }) if tail.contains("in use") => node.restart().unwrap(),
                 Err(error) => panic!("{error}"),
                 Ok(()) => {}
@@ -225,7 +228,7 @@ impl Rehearsal {
         .await;
     }
 
-    /// From their next start on, the nodes listen for the public where they do now: their clients find them again.
+    /// Pins each node's public address in its configuration, so that clients can still find it after a restart.
     ///
     /// # Panics
     /// If a configuration cannot be written.
@@ -235,10 +238,10 @@ impl Rehearsal {
         }
     }
 
-    /// A decision of all organisations: each signs where its key is, and the parts are merged.
+    /// Builds a decision signed by all organisations. Each signs separately, and the signatures are then merged.
     ///
     /// # Panics
-    /// If it cannot be written.
+    /// If the record cannot be built.
     #[must_use]
     pub fn decision(&self, change: &Governance) -> Submission {
         let organisations = &self.founded.organisations;
@@ -248,8 +251,8 @@ impl Rehearsal {
         draft.merge(&shares).unwrap()
     }
 
-    /// Keys of a node in place of its organisation's old one: it cosigns with the organisation's standby key, which the trust
-    /// policy has named from the beginning.
+    /// Generates keys for a node that replaces node `old`. It cosigns with its organisation's standby key, which the
+    /// trust policy has listed from the start.
     ///
     /// # Panics
     /// If there is no such organisation.
@@ -262,7 +265,7 @@ impl Rehearsal {
         node
     }
 
-    /// Starts a node that knows the address of node 1 only.
+    /// Starts a new node that knows only the address of node 1.
     ///
     /// # Panics
     /// If it does not start.
@@ -272,15 +275,15 @@ impl Rehearsal {
         self.cluster.join(node, &folder, &program::tamga_node(), peers).unwrap();
     }
 
-    /// Kills every node at once: a power cut.
+    /// Kills all nodes at once, as a power cut would.
     pub async fn power_cut(&mut self) {
         futures::future::join_all(self.cluster.nodes.iter_mut().map(NodeProcess::kill)).await;
     }
 
-    /// Starts every node again and waits until all serve.
+    /// Restarts all nodes and waits until they are ready.
     ///
     /// # Panics
-    /// If one does not.
+    /// If a node does not become ready.
     pub async fn power_back(&mut self) {
         self.cluster.nodes.iter_mut().for_each(|node| node.restart().unwrap());
         for id in self.ids() {
@@ -288,16 +291,16 @@ impl Rehearsal {
         }
     }
 
-    /// Where a node's public listener is.
+    /// Returns the address of a node's public listener.
     #[must_use]
     pub fn public(&self, id: u32) -> SocketAddr {
         self.node(id).public_address()
     }
 
-    /// A client of all nodes, beginning with this one.
+    /// Returns a client that uses all nodes, starting with `first`.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic for a valid node id.
     #[must_use]
     pub fn client(&self, first: u32) -> DeviceClient {
         let mut endpoints: Vec<NodeEndpoint> = self.ids().map(|id| self.endpoint(id)).collect();
@@ -305,10 +308,10 @@ impl Rehearsal {
         self.client_of(&endpoints)
     }
 
-    /// A client of one node only.
+    /// Returns a client that uses only one node.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic for a valid node id.
     #[must_use]
     pub fn client_alone(&self, id: u32) -> DeviceClient {
         self.client_of(&[self.endpoint(id)])
@@ -318,7 +321,7 @@ impl Rehearsal {
         NodeEndpoint { node: id, address: self.public(id).to_string(), transport: Transport::Tls }
     }
 
-    /// Where a node is for its clients.
+    /// Returns the endpoint at which clients reach a node.
     #[must_use]
     pub fn endpoint_of(&self, id: u32) -> NodeEndpoint {
         self.endpoint(id)
@@ -330,7 +333,7 @@ impl Rehearsal {
         DeviceClient::new(trust, endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap()
     }
 
-    /// Submits a record to the first node that takes it and waits for the verdict.
+    /// Submits a record to the first node that admits it, and waits for the verdict.
     ///
     /// # Panics
     /// If it is refused at admission.
@@ -338,7 +341,7 @@ impl Rehearsal {
         judged(&self.client(1), record).await
     }
 
-    /// As [`judged`](Self::judged), for a record that has to be accepted.
+    /// Like [`judged`](Self::judged), but requires the record to be accepted.
     ///
     /// # Panics
     /// If it is refused.
@@ -348,7 +351,7 @@ impl Rehearsal {
         judged
     }
 
-    /// As [`accepted`](Self::accepted), and no rule is broken either.
+    /// Like [`accepted`](Self::accepted), but also requires that the record has no flags.
     ///
     /// # Panics
     /// If it is refused or flagged.
@@ -358,15 +361,15 @@ impl Rehearsal {
         judged
     }
 
-    /// A record's receipt from any node.
+    /// Fetches a record's receipt from any node.
     ///
     /// # Panics
-    /// If there is none in time.
+    /// If no receipt arrives in time.
     pub async fn receipt(&self, record: &Submission, judged: &Judged) -> VerifiedBytes {
         self.client(1).receipt_at(&record.signed.id(), judged.leaf, wait::GENEROUS).await.unwrap()
     }
 
-    /// Identifies a voter, who has to be admitted.
+    /// Identifies a voter, requires that they are admitted, and casts their ballot.
     ///
     /// # Panics
     /// If the voter is refused.
@@ -377,7 +380,7 @@ impl Rehearsal {
         (record, judged)
     }
 
-    /// What a node says about itself on its admin listener.
+    /// Fetches a node's status from its admin listener.
     ///
     /// # Errors
     /// If it does not answer.
@@ -386,7 +389,7 @@ impl Rehearsal {
         if answer.status == 200 { Ok(answer.json()) } else { Err(format!("{answer:?}")) }
     }
 
-    /// Entries that a node has applied.
+    /// Returns the number of entries that a node has applied.
     ///
     /// # Panics
     /// If it does not answer.
@@ -394,7 +397,7 @@ impl Rehearsal {
         self.status(id).await.unwrap()["applied_size"].as_u64().unwrap()
     }
 
-    /// The node that leads, by its own word and that of all nodes in `among`.
+    /// Waits until all nodes in `among` name the same one of them as leader, and returns its id.
     ///
     /// # Panics
     /// If they do not agree in time.
@@ -414,13 +417,13 @@ impl Rehearsal {
         .await
     }
 
-    /// What a node has published last, verified.
+    /// Fetches and verifies a node's latest published checkpoint.
     ///
     /// # Errors
-    /// If it has published nothing, or does not answer.
+    /// If the node has published nothing, or does not answer.
     ///
     /// # Panics
-    /// If what it serves does not verify.
+    /// If the checkpoint does not verify.
     pub async fn checkpoint(&self, id: u32) -> Result<VerifiedCheckpoint, String> {
         let answer = http::get(self.public(id), "/checkpoint").await.map_err(|error| error.to_string())?;
         if answer.status != 200 {
@@ -429,18 +432,18 @@ impl Rehearsal {
         if let Ok(verified) = self.world.trust.verify_checkpoint(&answer.body) {
             return Ok(verified);
         }
-        // Decided since the genesis record: the node shows the way there, or what it serves does not verify.
+        // The keys or the policy may have changed since genesis. If so, the node's history must prove the change.
         let trust = self.walked(id).await?;
         Ok(trust.verify_checkpoint(&answer.body).unwrap())
     }
 
-    /// What may be trusted after the decisions that a node proves, from the genesis record.
+    /// Follows a node's history of decisions from the genesis record, and returns the resulting trust.
     ///
     /// # Errors
-    /// If it does not answer.
+    /// If the node does not answer.
     ///
     /// # Panics
-    /// If what it serves does not verify.
+    /// If the history does not verify.
     pub async fn walked(&self, id: u32) -> Result<Trust, String> {
         let answer = http::get(self.public(id), "/history").await.map_err(|error| error.to_string())?;
         if answer.status != 200 {
@@ -449,10 +452,10 @@ impl Rehearsal {
         Ok(self.world.trust.follow(&History::from_bytes(&answer.body).unwrap()).unwrap())
     }
 
-    /// Waits until a node has published at least this size.
+    /// Waits until a node has published at least `size` entries.
     ///
     /// # Panics
-    /// If it does not in time.
+    /// If the wait times out.
     pub async fn published(&self, id: u32, size: u64) -> VerifiedCheckpoint {
         until("a published checkpoint", async || {
             let checkpoint = self.checkpoint(id).await?;
@@ -462,7 +465,8 @@ impl Rehearsal {
         .await
     }
 
-    /// Waits until these nodes have applied and published the same, and nothing more is to come; returns the checkpoint.
+    /// Waits until these nodes have published everything that they have applied and show the same checkpoint, then
+    /// returns it.
     ///
     /// # Panics
     /// If they do not agree in time.
@@ -484,14 +488,15 @@ impl Rehearsal {
         .await
     }
 
-    /// As [`agreed`](Self::agreed) among all nodes, and this one shows every signature. Those that the quorum did not wait for
-    /// come later: until then two readings of one checkpoint can differ.
+    /// Like [`agreed`](Self::agreed) for all nodes, but also waits until node `id` shows every signature.
+    ///
+    /// Signatures that the quorum did not need arrive later. Until then, two reads of the same checkpoint can differ.
     ///
     /// # Panics
-    /// If one does not come in time.
+    /// If a signature does not arrive in time.
     pub async fn signed_by_all(&self, id: u32) -> VerifiedCheckpoint {
         self.agreed(self.ids()).await;
-        // Each node signs for its organisation, and as the log.
+        // Each node signs twice: for its organisation and with the log's key.
         let due = 2 * self.ids().count();
         until("late signatures", async || {
             let shown = self.checkpoint(id).await?;
@@ -516,12 +521,12 @@ impl Drop for Rehearsal {
                 eprintln!("--- node {}, the end of its log\n{}", node.id, tail.join("\n"));
             }
         }
-        // No story may end with a panic inside a node, even if nobody noticed.
+        // A panic inside a node fails the test, even if the test did not notice it.
         assert!(std::thread::panicking() || panicked.is_empty(), "nodes {panicked:?} panicked: see their logs above");
     }
 }
 
-/// Submits through this client and waits for the verdict.
+/// Submits a record through `client` and waits for the verdict.
 ///
 /// # Panics
 /// If it is refused at admission, or not judged in time.
@@ -533,10 +538,10 @@ pub async fn judged(client: &DeviceClient, record: &Submission) -> Judged {
     }
 }
 
-/// Submits through this client what has to be refused at admission.
+/// Submits a record that must be refused at admission, and returns the refusal.
 ///
 /// # Panics
-/// If it is taken.
+/// If the record is admitted.
 pub async fn refused(client: &DeviceClient, record: &Submission) -> NodeRefusal {
     match client.submit(record).await.unwrap_or_else(|error| panic!("{error}")).outcome {
         Outcome::Refused { refusal, .. } => refusal,
@@ -544,5 +549,5 @@ pub async fn refused(client: &DeviceClient, record: &Submission) -> NodeRefusal 
     }
 }
 
-/// How long nothing must happen before a test believes that nothing will.
+/// The time that a test waits before it concludes that something will not happen.
 pub const STILL: Duration = Duration::from_secs(3);

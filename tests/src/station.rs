@@ -1,4 +1,5 @@
-//! One station: whom it admitted, what lies in its boxes, and the records that its scanner and members sign at the close.
+//! One station: the voters it admitted, the ballots in its boxes, and the records that its scanner and members sign
+//! when it closes.
 
 use crate::world::{CELL_PAPERS_MIN, POSITIONS, Voter, World, constituency_of, unit};
 use ed25519_dalek::SigningKey;
@@ -32,7 +33,7 @@ struct Boxes {
     counters: Counters,
 }
 
-/// The commission's nationwide sums, machine and hand, by constituency.
+/// The commission's nationwide sums of the machine and hand counts, by constituency.
 #[derive(Debug)]
 pub struct Sums([Vec<Aggregator>; 2]);
 
@@ -53,12 +54,12 @@ impl Desk {
         Self { station, home: (home != 0).then_some(home), voters: AtomicU64::new(0), boxes: Mutex::new(boxes) }
     }
 
-    /// The device's own counter, advanced.
+    /// Advances the device's counter and returns the new value.
     pub(crate) fn next_voter(&self) -> u64 {
         self.voters.fetch_add(1, Ordering::Relaxed) + 1
     }
 
-    /// An admitted voter's ballot falls into the box; the choice follows from the voter's number.
+    /// Casts an admitted voter's ballot. The choice is derived from the voter's number.
     pub fn cast(&self, voter: Voter) {
         let mut boxes = self.boxes.lock().unwrap_or_else(PoisonError::into_inner);
         let row = boxes.pending.entry(constituency_of(voter.home)).or_insert_with(|| vec![0; POSITIONS]);
@@ -77,25 +78,25 @@ impl Desk {
     }
 }
 
-/// Everything that one station hands in after the last voter, in order.
+/// The records that a station submits after its last voter, in order.
 #[derive(Debug)]
 pub struct Closing {
     /// The scanner's last batch.
     pub batch: Submission,
     /// The final report.
     pub report: Submission,
-    /// Protocol of the machine's count.
+    /// The protocol of the machine count.
     pub machine: Submission,
-    /// Protocol of the count by hand.
+    /// The protocol of the hand count.
     pub hand: Submission,
-    /// Opens the machine's own count, where it may be shown.
+    /// The opening of the scanner's count for the station's constituency, if that count may be shown.
     pub opening: Option<Submission>,
-    /// Papers of the own constituency, by position, where they may be shown.
+    /// The ballots for the station's constituency by position, if they may be shown.
     pub own: Option<Vec<u64>>,
 }
 
 impl World {
-    /// Closes a station. What opens its other cells goes to `sums`.
+    /// Closes a station, and adds the openings of its hidden cells to `sums`.
     ///
     /// # Panics
     /// If it is closed twice.
@@ -129,10 +130,10 @@ impl World {
         }
     }
 
-    /// A protocol again in place of `entry`'s, with the same figures and the reason "a slip of the pen".
+    /// Builds a correction of the protocol in `entry`, with the same figures and the reason "a slip of the pen".
     ///
     /// # Panics
-    /// If the entry is no protocol.
+    /// If the entry is not a protocol.
     #[must_use]
     pub fn corrected(&self, station: u32, entry: &[u8]) -> Submission {
         let entry = Entry::from_bytes(entry).unwrap();
@@ -161,7 +162,7 @@ impl World {
         cells
     }
 
-    /// Opens the nationwide sums that have enough papers, or none at all.
+    /// Opens each nationwide sum that has either enough ballots or none at all.
     ///
     /// # Panics
     /// If no station was closed.

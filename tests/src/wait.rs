@@ -1,18 +1,18 @@
-//! Waiting for a condition, with a bound that only a broken system reaches.
+//! Waits for a condition, with a timeout that only a broken system reaches.
 
 use std::fmt::Debug;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Far beyond anything that a working cluster takes on a busy machine.
+/// A timeout far longer than a working cluster needs, even on a busy machine.
 pub const GENEROUS: Duration = Duration::from_secs(60);
 
 const PAUSE: Duration = Duration::from_millis(40);
 
-/// Asks until the answer is `Ok`, and returns it.
+/// Polls `ask` until it returns `Ok`, and returns that value.
 ///
 /// # Panics
-/// With the last `Err` when it takes longer than [`GENEROUS`].
+/// After [`GENEROUS`], with the last error in the message.
 pub async fn until<T, E: Debug>(what: &str, mut ask: impl AsyncFnMut() -> Result<T, E>) -> T {
     let began = Instant::now();
     loop {

@@ -1,10 +1,10 @@
-//! A small rehearsal election and everybody outside its cluster: organisations, registry, stations, voters.
+//! A small rehearsal election and all parties outside its cluster: organisations, registry, stations and voters.
 //!
-//! Its keys lie in files and its hours are today's, because real programs read them: `tests/election` has neither. Keys, cluster
-//! and the protocol's form are those of the simulated election day (`tamga-simulations`).
+//! Unlike in `tests/election`, the keys are stored in files and the polling hours are today's, because real programs
+//! read them. The keys, the cluster and the protocol form come from the simulated election day (`tamga-simulations`).
 //!
-//! Two constituencies of three candidates for two seats; stations 1 and 2 belong to the first, 3 and 4 to the second,
-//! 5 has no constituency and serves remote voters only.
+//! There are two constituencies, each with three candidates for two seats. Stations 1 and 2 belong to the first, and 3
+//! and 4 to the second. Station 5 has no constituency and serves only remote voters.
 
 use crate::station::Desk;
 use ed25519_dalek::SigningKey;
@@ -33,61 +33,61 @@ use tamga_simulations::cluster::Founded;
 use tamga_simulations::definition::form;
 use tamga_simulations::keys::{Keyring, MEMBER_QUORUM};
 
-/// Stations with the constituency they belong to; 0 for none.
+/// Each station with its constituency, or 0 if it has none.
 pub const STATIONS: [(u32, u32); 5] = [(1, 1), (2, 1), (3, 2), (4, 2), (5, 0)];
-/// Candidates, against all, invalid.
+/// The number of ballot positions: the candidates, "against all" and invalid.
 pub const POSITIONS: usize = 5;
-/// Fewest papers whose distribution may be shown.
+/// The minimum number of ballots whose counts may be shown.
 pub const CELL_PAPERS_MIN: u32 = 3;
-/// Synthetic personal numbers begin here: no real one begins with a 9.
+/// The first synthetic personal number. No real number starts with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
 const HOUR_MS: u64 = 3_600_000;
 
-/// What differs between rehearsals.
+/// The settings that differ between rehearsals.
 #[derive(Debug, Clone, Copy)]
 pub struct Plan {
-    /// Organisations, one node each.
+    /// The number of organisations. Each runs one node.
     pub nodes: u32,
-    /// Voters on the roll of each ordinary station.
+    /// The number of voters on each ordinary station's roll.
     pub voters: u32,
-    /// Cut a checkpoint that often.
+    /// The interval between checkpoints.
     pub checkpoint_interval_ms: u64,
-    /// Whether the embargo still holds for the whole test, or ended before it began.
+    /// Whether the embargo lasts for the whole test. Otherwise it ends before the test starts.
     pub embargoed: bool,
-    /// Version of the rules.
+    /// The rules version.
     pub rules: u32,
 }
 
 impl Plan {
-    /// So many nodes, and defaults.
+    /// Returns the default plan for `nodes` nodes.
     #[must_use]
     pub const fn of(nodes: u32) -> Self {
         Self { nodes, voters: 50, checkpoint_interval_ms: 250, embargoed: false, rules: NEW_ELECTIONS_RULES }
     }
 
-    /// An election whose units close, and whose voting is sealed, hours before the official closing hour. Version 2 of the rules
-    /// flags such closings and refuses the seal, so it is held under version 1.
+    /// Returns a plan in which units close, and voting is sealed, hours before the official closing hour. It uses rules
+    /// version 1, because version 2 flags such closings and refuses the seal.
     #[must_use]
     pub const fn closing_early(nodes: u32) -> Self {
         Self { rules: 1, ..Self::of(nodes) }
     }
 }
 
-/// A voter, by place on the roll of the home station.
+/// A voter, identified by their position on the home station's roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Voter {
-    /// On whose roll.
+    /// The station whose roll lists the voter.
     pub home: u32,
-    /// From 0.
+    /// The position on that roll, starting at 0.
     pub number: u32,
 }
 
-/// Everything outside the cluster.
+/// The election and all parties outside the cluster.
 #[derive(Debug)]
 pub struct World {
-    /// What differs from other rehearsals.
+    /// This rehearsal's settings.
     pub plan: Plan,
-    /// What verifiers pin.
+    /// The root of trust that verifiers pin.
     pub trust: Arc<Trust>,
     /// The signed genesis record.
     pub genesis: Submission,
@@ -95,23 +95,23 @@ pub struct World {
     pub definition: Definition,
     /// The commission's record key.
     pub commission: SigningKey,
-    /// Keys of devices, scanners, members, registry.
+    /// The keys of devices, scanners, members and the registry.
     pub keys: Keyring,
-    /// Writes records.
+    /// The record builder.
     pub scribe: Scribe,
-    /// Attests voters.
+    /// The registry, which attests voters.
     pub registry: Registry,
-    /// Stations in order of number, from 1.
+    /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
     parts: Vec<DefinitionPart>,
     tags: TagKeys,
 }
 
 impl World {
-    /// Founds the election: keys and files of all organisations below `folder`, and the signed genesis record.
+    /// Founds the election: writes every organisation's keys and files under `folder`, and signs the genesis record.
     ///
     /// # Panics
-    /// If the election cannot be.
+    /// If the plan does not describe a valid election.
     #[must_use]
     pub fn found(plan: Plan, folder: &Path) -> (Self, Founded) {
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
@@ -154,19 +154,19 @@ impl World {
         }
     }
 
-    /// The definition's records, in their order.
+    /// Returns the records that define the election, in order.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn definition_records(&self) -> Vec<Submission> {
         self.scribe.definition(&self.commission, &self.parts).unwrap()
     }
 
-    /// Registration of every author's key.
+    /// Returns the records that register every author's key.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn key_records(&self) -> Vec<Submission> {
         let election = *self.trust.election_id();
@@ -175,10 +175,10 @@ impl World {
         self.scribe.register_keys(&self.commission, &grants).unwrap()
     }
 
-    /// The rolls of all ordinary stations.
+    /// Returns the roll records of all ordinary stations.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn roll_records(&self) -> Vec<Submission> {
         let ordinary = STATIONS.iter().filter(|(_, constituency)| *constituency != 0);
@@ -189,19 +189,19 @@ impl World {
         ordinary.flat_map(|(station, _)| roll(*station)).collect()
     }
 
-    /// The Roll seal over a head that was cut.
+    /// Returns the Roll seal for `head`, which must be the head of a checkpoint.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn roll_seal(&self, head: &TreeHead) -> Submission {
         self.scribe.seal(&self.commission, &roll_seal(head)).unwrap()
     }
 
-    /// The zero report of a station.
+    /// Returns a station's zero report.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn opening(&self, station: u32) -> Submission {
         let members = self.keys.members(station);
@@ -209,18 +209,18 @@ impl World {
         self.scribe.phase(&members.iter().collect::<Vec<_>>(), unit(station), &phase).unwrap()
     }
 
-    /// Voters on a station's roll.
+    /// Returns the number of voters on a station's roll.
     #[must_use]
     pub fn list_total(&self, station: u32) -> u32 {
         if constituency_of(station) == 0 { 0 } else { self.plan.voters }
     }
 
-    /// The voters of a station.
+    /// Returns the voters on a station's roll.
     pub fn voters_of(&self, station: u32) -> impl Iterator<Item = Voter> + use<> {
         (0..self.list_total(station)).map(move |number| Voter { home: station, number })
     }
 
-    /// A station's desk.
+    /// Returns a station's desk.
     ///
     /// # Panics
     /// If there is no such station.
@@ -229,27 +229,27 @@ impl World {
         &self.desks[station as usize - 1]
     }
 
-    /// A voter's tag.
+    /// Returns a voter's tag.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn tag(&self, voter: Voter) -> Tag {
         let number = PERSONAL_NUMBER_FIRST + u64::from(voter.home) * 1_000_000 + u64::from(voter.number);
         self.tags.tag(&number.to_string().parse::<PersonalNumber>().unwrap())
     }
 
-    /// A voter before a station's device, attested by the registry now.
+    /// Builds the identification of a voter at a station's device, with a fresh attestation from the registry.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn identification(&self, station: u32, voter: Voter) -> Submission {
         let device = self.keys.device(station);
         self.scribe.identification(&device, &self.facts(station, voter)).unwrap()
     }
 
-    /// What [`identification`](Self::identification) would say.
+    /// Returns the facts that [`identification`](Self::identification) would record.
     #[must_use]
     pub fn facts(&self, station: u32, voter: Voter) -> IdentificationFacts {
         let device = sign::public_key(&self.keys.device(station)).id();
@@ -267,13 +267,13 @@ impl World {
     }
 }
 
-/// A station's only unit.
+/// Returns a station's only unit.
 #[must_use]
 pub const fn unit(station: u32) -> UnitId {
     UnitId { station, unit: 1 }
 }
 
-/// The constituency of a station; 0 for none.
+/// Returns a station's constituency, or 0 if it has none.
 #[must_use]
 pub fn constituency_of(station: u32) -> u32 {
     STATIONS.iter().find(|(number, _)| *number == station).map_or(0, |(_, constituency)| *constituency)

@@ -1,10 +1,10 @@
-//! Chance out of a seed: the same words give the same numbers everywhere.
+//! Seeded randomness: the same seed text gives the same numbers on every machine.
 
-/// Bytes without end.
+/// An endless stream of pseudorandom bytes.
 pub(crate) struct Chance(blake3::OutputReader);
 
 impl Chance {
-    /// For one purpose, so that a change in one place moves nothing in another.
+    /// Derives the stream for one purpose, so that a change in one stream does not shift the others.
     pub(crate) fn of(seed: &str, purpose: &str) -> Self {
         Self(blake3::Hasher::new().update(purpose.as_bytes()).update(b"\n").update(seed.as_bytes()).finalize_xof())
     }
@@ -15,7 +15,7 @@ impl Chance {
         bytes
     }
 
-    /// A number below `limit`.
+    /// Returns a number below `limit`.
     pub(crate) fn below(&mut self, limit: u64) -> u64 {
         let mut bytes = [0; 8];
         self.0.fill(&mut bytes);

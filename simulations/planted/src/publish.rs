@@ -1,4 +1,4 @@
-//! Checkpoints with the signatures that somebody has keys for, and the copy that a node would hand out.
+//! Builds checkpoints with a chosen set of signatures, and the copy of the ledger that a node would serve.
 
 use crate::day::Day;
 use tamga_ledger::entry::Entry;
@@ -10,18 +10,18 @@ use tamga_test_election::copy::Copy;
 use tamga_test_election::founding::{cosigner_name, standby_name};
 use tamga_test_election::{cosigner_key, log_key, standby_key};
 
-/// Who signs a checkpoint.
+/// The signers of a checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum By {
-    /// The organisations whose keys count at that size.
+    /// All organisations whose keys are valid at that size.
     All,
-    /// The commission's node alone.
+    /// Only the commission's node.
     Commission,
-    /// Everybody, organisation 3 with the key of the node that it has lost.
+    /// All organisations, but organisation 3 uses the key of the node that it has lost.
     LostKey,
 }
 
-/// A checkpoint of the first `size` of these entries.
+/// Returns a signed checkpoint for the first `size` entries.
 pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String {
     let mut frontier = TwinFrontier::new();
     for entry in &entries[..size as usize] {
@@ -31,7 +31,7 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
     let mut note =
         UnverifiedCheckpoint::unsigned(Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots })
             .unwrap();
-    // The cosigners' clocks are right, so they show the latest time that any entry has.
+    // The cosigners' clocks are correct, so they show the latest time of any entry.
     let readable = entries[..size as usize].iter().filter_map(|entry| Entry::from_bytes(entry).ok());
     let time_s = readable.map(|entry| entry.time_ms).max().unwrap() / 1_000 + 1;
     let spare = size > day.published[0] && by != By::LostKey;
@@ -47,7 +47,7 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
     note.note().to_string()
 }
 
-/// The ledger of a day as everybody publishes it.
+/// Returns a day's ledger as honest nodes would publish it.
 pub(crate) fn published(day: &Day) -> Copy {
     let ledger = Copy::of(&day.world.leaves);
     let archive: Vec<_> =
@@ -75,7 +75,7 @@ fn receipt(entries: &[Vec<u8>], leaf: u64, note: &str) -> Receipt {
     }
 }
 
-/// RFC 9162 §2.1.3.1.
+/// Computes an inclusion proof as in RFC 9162 §2.1.3.1.
 fn path<H: TreeHash>(entries: &[Vec<u8>], leaf: usize) -> InclusionProof<H> {
     let mut row: Vec<Hash> = entries.iter().map(|entry| H::leaf(entry)).collect();
     let (mut at, mut path) = (leaf, Vec::new());

@@ -1,4 +1,4 @@
-//! Every planted bug is found within the number of seeds that stands beside it; only in builds that have them.
+//! Checks that every planted bug is found within its stated number of seeds. Only builds with planted bugs run this.
 #![cfg(feature = "planted-bugs")]
 #![allow(clippy::unwrap_used, reason = "a test")]
 

@@ -1,12 +1,12 @@
-//! The program as it is called: seeds pass, the same seed gives the same trace in two processes, a command line that
-//! makes no sense is told so.
+//! Tests the simulator's command line: seeds pass, the same seed gives the same trace in two processes, and invalid
+//! arguments are reported.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// Seeds that run whenever the tests run, unless [`SEEDS_VARIABLE`] says another number. Before a release thousands run.
+/// The number of seeds in each test run, unless [`SEEDS_VARIABLE`] overrides it. Thousands are run before a release.
 const SEEDS: u64 = 12;
-/// How many seeds run, for the gate.
+/// The environment variable with which CI sets the number of seeds.
 const SEEDS_VARIABLE: &str = "TAMGA_SIMULATE_SEEDS";
 
 fn simulate(arguments: &[&str]) -> Output {
@@ -17,7 +17,7 @@ fn text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
-/// The first line in which two traces differ.
+/// Describes the first line in which two traces differ.
 fn first_difference(one: &Path, two: &Path) -> Option<String> {
     let read = |path| std::fs::read_to_string(path).expect("a trace");
     let (one, two): (String, String) = (read(one), read(two));

@@ -1,4 +1,4 @@
-//! What stations, registry and commission write, without who signs it.
+//! Unsigned record bodies for stations, the registry and the commission.
 
 use ed25519_dalek::SigningKey;
 use tamga_ledger::codec;
@@ -11,12 +11,12 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::tree::TreeHead;
 
-/// A station's only unit.
+/// Returns a station's only unit.
 pub const fn unit(station: u32) -> UnitId {
     UnitId { station, unit: 1 }
 }
 
-/// A grant to the holder of this key, who proves to have it.
+/// Builds a grant for `key`, with a proof of possession.
 pub fn grant(
     election: &ElectionId,
     key: &SigningKey,
@@ -38,7 +38,7 @@ pub fn grant(
     }
 }
 
-/// The whole roll of a station.
+/// Builds a station's whole roll as one chunk.
 pub fn roll(tags: impl Iterator<Item = Tag>) -> RollChunk {
     let mut leaves: Vec<RollLeaf> = tags.map(|tag| tag.roll_leaf()).collect();
     leaves.sort();
@@ -46,7 +46,7 @@ pub fn roll(tags: impl Iterator<Item = Tag>) -> RollChunk {
     RollChunk { list_version: 1, number: 0, chunks: 1, total, leaves: leaves.iter().flat_map(|leaf| leaf.0).collect() }
 }
 
-/// A seal over this head.
+/// Builds a seal for `head`.
 pub fn seal(stage: Stage, head: &TreeHead, admitted: Option<Digest>, tally: Option<Digest>) -> Seal {
     Seal {
         stage: stage as u8,
@@ -58,7 +58,7 @@ pub fn seal(stage: Stage, head: &TreeHead, admitted: Option<Digest>, tally: Opti
     }
 }
 
-/// A report of a unit whose chair has this key.
+/// Builds a phase report for a unit whose chair has the key `chair`.
 pub fn phase(phase: Phase, list_total: u32, counters: Counters, chair: KeyId) -> StationPhase {
     StationPhase {
         phase: phase as u8,
@@ -72,7 +72,7 @@ pub fn phase(phase: Phase, list_total: u32, counters: Counters, chair: KeyId) ->
     }
 }
 
-/// The registry attests a voter.
+/// Builds the registry's attestation of a voter.
 pub fn attest(
     registry: &SigningKey,
     election: &ElectionId,
@@ -89,7 +89,7 @@ pub fn attest(
     }
 }
 
-/// The confidential half of an identification; the salt comes from these bytes.
+/// Builds the confidential body of an identification. Its salt is the hash of `salt`.
 pub fn secret(salt: &[u8], tag: Tag, home_station: u32, attestation: Vec<Attestation>) -> Vec<u8> {
     let salt = Digest(*blake3::hash(salt).as_bytes());
     codec::encode(&IdentificationSecret { salt, tag, home_station, method: 1, attestation })

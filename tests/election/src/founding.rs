@@ -1,4 +1,4 @@
-//! What an election is made of, and its genesis record.
+//! The definition of a test election, and its genesis record.
 
 use ed25519_dalek::SigningKey;
 use tamga_ledger::codec;
@@ -14,7 +14,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-/// What an organisation or its node signs with a key.
+/// The role of a key that belongs to an organisation or its node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     Record,
@@ -25,13 +25,14 @@ pub enum Role {
     Batch,
 }
 
-/// What differs between test elections. Each has two constituencies of three candidates, and one node an organisation.
+/// The settings that differ between test elections. All have two constituencies of three candidates each, and one node
+/// per organisation.
 #[derive(Debug, Clone)]
 pub struct Founding {
     pub organisations: u32,
-    /// Version of the rules.
+    /// The rules version.
     pub rules: u32,
-    /// Number, kind (1: remote voters only), constituency (0: none).
+    /// Each station's number, kind (1 for remote voters only) and constituency (0 for none).
     pub stations: Vec<(u32, u8, u32)>,
     pub opens_ms: u64,
     pub closes_ms: u64,
@@ -39,14 +40,14 @@ pub struct Founding {
     pub official_hour: OfficialHour,
     pub checkpoint_interval_ms: u64,
     pub attestation_validity_ms: u64,
-    /// What a protocol must keep.
+    /// The control relations that a protocol must satisfy.
     pub relations: Vec<Relation>,
-    /// The key of an organisation in a role.
+    /// Returns an organisation's key for a role.
     pub key: fn(Role, u32) -> SigningKey,
 }
 
 impl Founding {
-    /// The definition's records, in their order.
+    /// Returns the parts of the definition, in order.
     pub fn parts(&self) -> Vec<DefinitionPart> {
         let candidate = |position, sex| Candidate { position, name_ky: "К".to_owned(), name_ru: "К".to_owned(), sex };
         let constituency = |number| Constituency {
@@ -72,7 +73,7 @@ impl Founding {
             relations: self.relations.clone(),
         };
         let mut contents = vec![(1, codec::encode(&vec![constituency(1), constituency(2)]))];
-        // A record has room for some 2,000 of them.
+        // One record can hold about 2,000 stations.
         contents.extend(self.stations.chunks(1_000).map(|stations| {
             let stations: Vec<Station> = stations.iter().map(station).collect();
             (2, codec::encode(&stations))
@@ -83,7 +84,7 @@ impl Founding {
         numbered.map(|((part_kind, content), number)| DefinitionPart { part_kind, number, content }).collect()
     }
 
-    /// The genesis record's body, with the smallest quorum that intersects.
+    /// Returns the genesis record's body, with the smallest quorum size at which any two quorums intersect safely.
     pub fn election(&self) -> Election {
         let vkey = |name: &str, key: &PublicKey| {
             VerifierKey::new(KeyName::new(name).unwrap(), KeyRole::Cosigner, &key.0).unwrap().to_string()
@@ -149,35 +150,35 @@ impl Founding {
     }
 }
 
-/// The genesis record, signed by these organisations' record keys.
+/// Returns the genesis record, signed by the given organisations' record keys.
 pub fn sign_by(election: &Election, keys: &[SigningKey]) -> Submission {
     let keys: Vec<&SigningKey> = keys.iter().collect();
     let record = Record::draft(ElectionId::ZERO, Scope::Election, &keys, 1, Nonce([7; 16]), election);
     Submission::public(record.sign(&keys).unwrap())
 }
 
-/// A sum of lines, compared with another one.
+/// Builds a relation that compares one sum of lines with another.
 pub fn relation(left: &[&str], comparator: u8, right: &[&str], hard: u8) -> Relation {
     let side = |lines: &[&str]| lines.iter().map(|line| Term { coefficient: 1, line: (*line).to_owned() }).collect();
     Relation { left: side(left), comparator, right: side(right), hard }
 }
 
-/// The same in all languages.
+/// Returns a title with the same text in all languages.
 pub fn title(text: &str) -> Title {
     Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
 }
 
-/// The name of the organisation with this number.
+/// Returns the name of the organisation with this number.
 pub fn organisation_name(number: u32) -> String {
     format!("org{number}")
 }
 
-/// The name under which a node cosigns.
+/// Returns the name under which a node cosigns.
 pub fn cosigner_name(node: u32) -> String {
     format!("node{node}.example/cosigner")
 }
 
-/// The name of an organisation's standby key.
+/// Returns the name of an organisation's standby key.
 pub fn standby_name(organisation: u32) -> String {
     format!("{}.example/standby", organisation_name(organisation))
 }

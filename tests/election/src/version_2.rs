@@ -1,4 +1,4 @@
-//! Worlds judged by version 2 of the rules, or a later one; the others are judged by version 1.
+//! Test worlds under rules version 2 or later. By default, a world uses version 1.
 
 use super::{EMBARGO_MS, NOON_MS, STATIONS, World, election, record_key, sign_genesis, title, unit};
 use tamga_ledger::ids::Digest;
@@ -7,20 +7,20 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::Verdict;
 
-/// Stations close here, as [`super::parts`] says.
+/// The stations' closing time, as defined in [`super::parts`].
 pub const CLOSES_MS: u64 = NOON_MS + 900_000;
 
 pub fn election_2() -> Election {
     election_under(2)
 }
 
-/// The same election under this version of the rules, 2 or later.
+/// Returns the test election under the given rules version, which must be 2 or later.
 pub fn election_under(rules_version: u32) -> Election {
     Election { rules_version, title: title("second"), ..election() }
 }
 
 impl World {
-    /// The genesis record, and nothing else.
+    /// Returns a world that contains only the genesis record.
     pub fn new_2() -> Self {
         Self::new_under(2)
     }
@@ -31,7 +31,7 @@ impl World {
         world
     }
 
-    /// Defined, keys registered, rolls of the ordinary stations loaded and not sealed.
+    /// Returns a world with the definition, the keys and the ordinary stations' rolls. The roll is not sealed yet.
     pub fn enrolled_2() -> Self {
         Self::enrolled_under(2)
     }
@@ -46,12 +46,12 @@ impl World {
         world
     }
 
-    /// The roll sealed, these stations open.
+    /// Returns a world in which the roll is sealed and the given stations are open.
     pub fn open_2(stations: &[u32]) -> Self {
         Self::open_under(2, stations)
     }
 
-    /// The same under this version of the rules, 2 or later.
+    /// Like `open_2`, but under the given rules version, which must be 2 or later.
     pub fn open_under(rules: u32, stations: &[u32]) -> Self {
         let mut world = Self::enrolled_under(rules);
         assert_eq!(world.seal(Stage::Roll), Verdict::Accepted(vec![]));
@@ -61,7 +61,7 @@ impl World {
         world
     }
 
-    /// The last batch, without papers, and the final report of these stations.
+    /// Submits an empty last batch and the final report for each of these stations.
     pub fn finish(&mut self, stations: &[u32]) {
         for station in stations {
             assert!(self.batch(*station, 1, [[0; 5]; 2], true).is_accepted());
@@ -69,19 +69,20 @@ impl World {
         }
     }
 
-    /// The Voting seal that names these stations' units as never opened.
+    /// Submits a Voting seal that lists these stations' units as never opened.
     pub fn seal_voting(&mut self, never_opened: &[u32]) -> Verdict {
         let seal = self.seal_of(Stage::Voting);
         let units = never_opened.iter().copied().map(unit).collect();
         self.record(Scope::Election, &[&record_key(1)], &VotingSeal { seal, units })
     }
 
-    /// The evening after the hours: these stations voted, without papers, the others never opened; voting is sealed.
+    /// Returns a world after closing time, with voting sealed. The given stations opened and closed without ballots,
+    /// and the others never opened.
     pub fn evening_2(stations: &[u32]) -> Self {
         Self::evening_under(2, stations)
     }
 
-    /// The same under this version of the rules, 2 or later.
+    /// Like `evening_2`, but under the given rules version, which must be 2 or later.
     pub fn evening_under(rules: u32, stations: &[u32]) -> Self {
         let mut world = Self::open_under(rules, stations);
         world.time_ms = CLOSES_MS;
@@ -96,7 +97,7 @@ impl World {
         self.record(Scope::Unit(unit(station)), &[&record_key(1)], &UnitClosure { reason })
     }
 
-    /// The commission records an act about a station.
+    /// Submits the commission's legal act about a station.
     pub fn act(&mut self, station: u32, number: &str, effect: ActEffect) -> Verdict {
         let act = LegalAct {
             number: number.to_owned(),

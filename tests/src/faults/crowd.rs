@@ -1,5 +1,8 @@
-//! A crowd before the cluster: every voter tries to vote at two stations at once, through nodes that may be dead, deaf or
-//! alone; asks again; the registry asks meanwhile who has been admitted; and everything that was asked and answered is recorded, with its beginning and its end.
+//! Concurrent clients whose history is recorded for the linearizability check.
+//!
+//! Each voter tries to vote at two stations at once, through nodes that may be dead or partly or fully cut off, and
+//! then resubmits. Meanwhile the registry asks whether the voter has been admitted. Every request and answer is
+//! recorded with its start and end.
 
 use super::directory::Directory;
 use super::linear::{Act, RecordNumber, Span, Told, is_linearizable};
@@ -20,13 +23,13 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::{OsEntropy, SeededEntropy, random_bytes};
 use tokio::task::JoinSet;
 
-/// Voters under way together.
+/// The number of voters in progress at the same time.
 const AT_ONCE: usize = 8;
-/// Records that are written for one voter; after that they are only submitted again.
+/// The maximum number of records created for one voter. After that, existing records are resubmitted.
 const RECORDS_MAX: usize = 4;
-/// Codes of refusals that only say that the node has not caught up.
+/// Refusal codes that only mean that the node has not caught up yet.
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
-/// A device that gets no answer gives up: nothing is known about the record then.
+/// The timeouts after which a device gives up. The record's outcome is then unknown.
 const PATIENCE: DeviceOptions = DeviceOptions {
     deadline: Duration::from_secs(5),
     attempt: Duration::from_secs(2),
@@ -36,22 +39,22 @@ const PATIENCE: DeviceOptions = DeviceOptions {
     window: 16,
 };
 
-/// One act, as it is recorded for people.
+/// One operation, with details that help to debug a failure.
 #[derive(Debug, Clone)]
 pub struct Recorded {
-    /// For the checker.
+    /// The part that the checker reads.
     pub span: Span,
-    /// Through which node.
+    /// The node that was asked.
     pub node: u32,
-    /// When it began, since the crowd gathered.
+    /// The start time, measured from the start of the crowd.
     pub at: Duration,
-    /// How long it took.
+    /// The operation's duration.
     pub took: Duration,
     /// The leaf, if the answer named one.
     pub leaf: Option<u64>,
 }
 
-/// One voter's records and what came of them.
+/// One voter's records and their outcomes.
 #[derive(Debug, Default)]
 struct File {
     records: Vec<Submission>,
@@ -73,7 +76,7 @@ struct Shared {
     acknowledged: Mutex<Vec<Acknowledged>>,
 }
 
-/// A crowd under way.
+/// A running crowd of clients.
 #[derive(Debug)]
 pub struct Crowd {
     shared: Arc<Shared>,
@@ -81,10 +84,10 @@ pub struct Crowd {
 }
 
 impl Crowd {
-    /// Gathers before all nodes.
+    /// Starts a crowd that uses all nodes.
     ///
     /// # Panics
-    /// Never.
+    /// Does not panic in practice.
     #[must_use]
     pub fn gather(rehearsal: &Rehearsal, seed: u64) -> Self {
         let world = Arc::clone(&rehearsal.world);
@@ -94,7 +97,7 @@ impl Crowd {
             let trust = Arc::clone(&world.trust);
             DeviceClient::new(trust, &[endpoint], PATIENCE, dial.clone(), Arc::new(OsEntropy)).unwrap()
         };
-        // Neighbours in this order belong to different stations.
+        // Order the voters so that consecutive ones belong to different stations.
         let voters =
             (0..world.plan.voters).flat_map(|number| (1..=4).map(move |home| Voter { home, number })).collect();
         let shared = Arc::new(Shared {
@@ -116,16 +119,16 @@ impl Crowd {
         Self { shared, workers }
     }
 
-    /// How many verdicts were given so far.
+    /// Returns the number of verdicts received so far.
     #[must_use]
     pub fn verdicts(&self) -> usize {
         self.shared.acknowledged().iter().filter(|one| one.promise.judged.is_some()).count()
     }
 
-    /// Waits until so many more verdicts were given than now.
+    /// Waits until `count` more verdicts have been received.
     ///
     /// # Panics
-    /// If that takes too long.
+    /// If the wait times out.
     pub async fn more(&self, count: usize) {
         let due = self.verdicts() + count;
         until("verdicts", async || {
@@ -135,10 +138,11 @@ impl Crowd {
         .await;
     }
 
-    /// Waits until so many more verdicts were given by nodes other than these: the rest of the cluster goes on.
+    /// Waits for `count` more verdicts from nodes that are not in `than`, which shows that the rest of the cluster is
+    /// making progress.
     ///
     /// # Panics
-    /// If that takes too long.
+    /// If the wait times out.
     pub async fn more_elsewhere(&self, than: &[u32], count: usize) {
         let elsewhere = || {
             let verdict = |one: &&Acknowledged| one.promise.judged.is_some() && !than.contains(&one.node);
@@ -152,10 +156,11 @@ impl Crowd {
         .await;
     }
 
-    /// Lets everybody finish; then every record is submitted once more, through another node: all must be told now.
+    /// Lets all clients finish, then resubmits every record once more through another node. Each must now get its
+    /// verdict.
     ///
     /// # Panics
-    /// If a worker panicked, or somebody is not told.
+    /// If a worker panicked, or a record gets no verdict.
     pub async fn disperse(mut self) -> Chronicle {
         self.shared.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.workers.join_next().await {
@@ -209,7 +214,7 @@ impl Shared {
         }
     }
 
-    /// Two stations at once through two nodes, then both records again through any.
+    /// Identifies a voter at two stations at once, then resubmits both records. Each request goes to a random node.
     async fn attend(&self, voter: Voter) {
         let [here, there] = stations_of(voter, self.throw(2));
         let (first, second) = (self.record(voter, here), self.record(voter, there));
@@ -218,7 +223,7 @@ impl Shared {
         self.read(voter).await;
     }
 
-    /// The registry asks a node whether the voter has been admitted, linearizably.
+    /// Asks a node, as the registry, whether the voter has been admitted. The read is linearizable.
     async fn read(&self, voter: Voter) {
         let place = self.throw(self.clients.len());
         let question = Question { home_station: voter.home, tag: self.world.tag(voter), standing: None };
@@ -233,7 +238,7 @@ impl Shared {
         self.files().entry(voter).or_default().recorded.push(Recorded { span, node: place as u32 + 1, at, took, leaf });
     }
 
-    /// A new record of the voter at a station, or one of those there are.
+    /// Creates a record for the voter at a station, or picks an existing one if the voter has enough.
     fn record(&self, voter: Voter, station: u32) -> RecordNumber {
         let mut files = self.files();
         let file = files.entry(voter).or_default();
@@ -249,7 +254,7 @@ impl Shared {
         self.identify_through(voter, record, place).await
     }
 
-    /// Submits and records; whether there was a verdict.
+    /// Submits a record, adds the attempt to the history, and returns whether it got a verdict.
     async fn identify_through(&self, voter: Voter, record: RecordNumber, place: usize) -> bool {
         let submission = self.files()[&voter].records[usize::from(record)].clone();
         let (began, at) = (self.instant(), self.began.elapsed());
@@ -265,10 +270,10 @@ impl Shared {
             Ok((Outcome::Refused { refusal, .. }, node)) => {
                 panic!("{voter:?} was refused at admission by node {node}: {}: {}", refusal.code, refusal.text)
             }
-            // Nobody answered in time: nothing is known.
+            // No node answered in time, so the outcome is unknown.
             Err(_) => None,
         };
-        // Taken after the answer: the act did not end later than this.
+        // Read the clock after the answer, so that the recorded end is never too early.
         let ended = judged.is_some().then(|| self.instant());
         let told = judged.as_ref().map(told);
         let span = Span { began, ended, act: Act::Identify(record, told) };
@@ -302,7 +307,7 @@ impl Shared {
     }
 }
 
-/// The voter's own station, or one of the other constituency, or the one without; any two of them.
+/// Picks two of three stations: the voter's own, one in the other constituency, and the one without a constituency.
 fn stations_of(voter: Voter, throw: usize) -> [u32; 2] {
     let away = if voter.home <= 2 { 3 } else { 1 } + voter.number % 2;
     [[voter.home, away], [away, 5], [voter.home, 5]][(voter.number as usize + throw) % 3]
@@ -316,20 +321,20 @@ fn told(judged: &Judged) -> Told {
     }
 }
 
-/// Everything that was asked and answered.
+/// The recorded history of all requests and answers.
 #[derive(Debug)]
 pub struct Chronicle {
-    /// By voter, in the order in which the acts ended.
+    /// Each voter's operations, in the order in which they ended.
     pub voters: BTreeMap<Voter, Vec<Recorded>>,
-    /// Every promise.
+    /// Every promise received.
     pub acknowledged: Vec<Acknowledged>,
 }
 
 impl Chronicle {
-    /// Each voter's history is linearizable, and there is something to it.
+    /// Asserts that each voter's history is linearizable, and that the histories are not trivial.
     ///
     /// # Panics
-    /// With the history of a voter for whom it is not.
+    /// If a voter's history is not linearizable. The message shows that history.
     pub fn is_linearizable(&self) {
         for (voter, recorded) in &self.voters {
             let spans: Vec<Span> = recorded.iter().map(|one| one.span).collect();
@@ -341,7 +346,7 @@ impl Chronicle {
             recorded.iter().any(|one| matches!(one.span.act, Act::Identify(_, Some(Told::Admitted))))
         };
         let admitted = self.voters.values().filter(admitted).count();
-        // Everybody's records were judged in the end, so somebody's was first.
+        // All records were judged in the end, so one of each voter's records must have admitted them.
         assert_eq!(admitted, self.voters.len());
         let reads = |one: &&Recorded| matches!(one.span.act, Act::Read(Some(_)));
         let reads = self.voters.values().flatten().filter(reads).count();

@@ -1,4 +1,4 @@
-//! Where the nodes are now. A node that starts again has new ports; a device looks them up whenever it dials.
+//! Looks up the nodes' current addresses. A restarted node has new ports, so a device looks them up each time it dials.
 
 use crate::rehearsal::Rehearsal;
 use std::collections::BTreeMap;
@@ -18,14 +18,14 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// The nodes of a rehearsal.
+    /// Creates a directory of a rehearsal's nodes.
     #[must_use]
     pub fn of(rehearsal: &Rehearsal) -> Self {
         let data = rehearsal.ids().map(|id| (Self::name(id), (id, rehearsal.data(id)))).collect();
         Self { ground: rehearsal.ground(), data }
     }
 
-    /// Under which address a node is dialled.
+    /// Returns the name under which a node is dialled.
     #[must_use]
     pub fn name(node: u32) -> String {
         format!("node-{node}.test:1")

@@ -1,7 +1,7 @@
-//! Ground with faults in it: nodes whose wires, disks and system calls are ours.
+//! An environment for nodes in which the test controls the network, the disks and the system calls.
 //!
-//! Readers reach a node's public and admin listeners directly, also while its wires to the other nodes are cut: a station
-//! stands beside its node, and what an isolated leader tells it is what the stories are about.
+//! Clients reach a node's public and admin listeners directly, even while its links to other nodes are cut. This models
+//! a station next to its node: the tests are about what an isolated leader answers to such a station.
 
 use super::links::Links;
 use super::namespace::Namespace;
@@ -20,27 +20,27 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::process::{Child, Command};
 use tokio::task::JoinSet;
 
-/// The nodes' port for peers in a namespace of their own.
+/// The port on which a node listens for peers when it has its own namespace.
 const PEER_PORT: u16 = 7_000;
 
-/// What the wires between nodes are made of.
+/// The kind of network between the nodes.
 #[derive(Debug)]
 enum Wires {
-    /// Loopback, untouched.
+    /// Plain loopback.
     Plain,
-    /// A namespace for each node, and our switch between them.
+    /// A namespace for each node, connected by our switch.
     Switched { namespaces: BTreeMap<u32, Arc<Namespace>>, _switch: Switch },
-    /// Loopback, and a proxy before each node.
+    /// Loopback, with a proxy in front of each node.
     Proxied { listens: BTreeMap<u32, ReservedPort>, proxies: Proxies },
 }
 
-/// See the module.
+/// An environment that can inject network, disk and system call faults.
 #[derive(Debug)]
 pub struct FaultyGround {
     wires: Wires,
     tuning: CoreTuning,
     pids: Pids,
-    /// What each node's program is started under, from the next start on.
+    /// The wrapper command under which each node runs from its next start.
     tracers: Mutex<BTreeMap<u32, Vec<String>>>,
     disk_mib: Option<u32>,
     disks: Mutex<BTreeMap<u32, SmallDisk>>,
@@ -66,13 +66,13 @@ impl FaultyGround {
         }
     }
 
-    /// Loopback, with whatever else is asked for.
+    /// Creates an environment on plain loopback. Other faults can still be added.
     #[must_use]
     pub fn plain() -> Self {
         Self::of(Wires::Plain)
     }
 
-    /// A namespace for each of so many nodes, our switch between them.
+    /// Creates a namespace for each of `nodes` nodes, connected by our switch.
     ///
     /// # Errors
     /// If the system does not permit it.
@@ -87,7 +87,7 @@ impl FaultyGround {
         Ok(Self::of(Wires::Switched { namespaces, _switch: switch }))
     }
 
-    /// Loopback, and a proxy before each of so many nodes.
+    /// Creates an environment on loopback, with a proxy in front of each of `nodes` nodes.
     ///
     /// # Errors
     /// If ports cannot be bound.
@@ -100,29 +100,30 @@ impl FaultyGround {
         Ok(Self { pids, ..Self::of(Wires::Proxied { listens, proxies }) })
     }
 
-    /// Another tuning of all nodes.
+    /// Sets the tuning of all nodes.
     #[must_use]
     pub fn tuned(mut self, tuning: CoreTuning) -> Self {
         self.tuning = tuning;
         self
     }
 
-    /// Each node's data on a file system of its own, of so many MiB.
+    /// Puts each node's data on its own file system of `mib` MiB.
     #[must_use]
     pub const fn on_small_disks(mut self, mib: u32) -> Self {
         self.disk_mib = Some(mib);
         self
     }
 
-    /// The file system of a node's data.
+    /// Calls `work` with the file system that holds a node's data.
     ///
     /// # Panics
-    /// If it has none of its own.
+    /// If the node has no file system of its own.
     pub fn with_disk<T>(&self, node: u32, work: impl FnOnce(&mut SmallDisk) -> T) -> T {
         work(locked(&self.disks).get_mut(&node).unwrap())
     }
 
-    /// Starts a node under this program (name and arguments) from the next start on; none: by itself again.
+    /// Runs a node under the command `under` (program and arguments) from its next start. An empty command removes the
+    /// wrapper.
     pub fn trace(&self, node: u32, under: &[String]) {
         locked(&self.tracers).insert(node, under.to_vec());
     }
@@ -138,7 +139,7 @@ impl FaultyGround {
         }
     }
 
-    /// A door on our loopback to an address inside a node's namespace.
+    /// Returns a loopback address that forwards to `target` inside a node's namespace.
     fn door(&self, node: u32, inside: &Arc<Namespace>, target: SocketAddr) -> io::Result<SocketAddr> {
         let mut doors = locked(&self.doors);
         if let Some(known) = doors.known.get(&(node, target)) {

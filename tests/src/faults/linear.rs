@@ -1,45 +1,51 @@
-//! What one voter's history must look like, for a checker that nobody here wrote.
+//! The specification of one voter's history, for a third-party linearizability checker.
 //!
-//! The algorithm is Wing and Gong's with Lowe's memory, as `todc-utils` implements it (tested there against Jepsen's etcd
-//! histories). Ours is only the specification: a voter is admitted by the first record that is judged, every other record is
-//! told so, the same record is always told the same, and a read says who was first. Voters are independent, so each voter's
-//! history is checked by itself: linearizability is local (Herlihy and Wing, 1990).
+//! The checker is `todc-utils`, which implements Wing and Gong's algorithm with Lowe's memoisation and is tested
+//! against Jepsen's etcd histories. We supply only the specification:
+//!
+//! - The first record to be judged admits the voter.
+//! - Every other record gets the answer that the voter was already admitted.
+//! - The same record always gets the same answer.
+//! - A read reports whether the voter has been admitted.
+//!
+//! Voters are independent and linearizability is a local property (Herlihy and Wing, 1990), so each voter's history is
+//! checked separately.
 
 use std::collections::BTreeMap;
 use todc_utils::linearizability::WGLChecker;
 use todc_utils::linearizability::history::{Action, History};
 use todc_utils::specifications::Specification;
 
-/// Which of a voter's records: 0 for the first that anybody wrote, and so on.
+/// The number of one of a voter's records, from 0 in the order in which they were created.
 pub type RecordNumber = u8;
 
-/// What the ledger said about one record.
+/// The ledger's answer to one record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Told {
-    /// Admitted by this record.
+    /// This record admitted the voter.
     Admitted,
-    /// Admitted before, by another.
+    /// Another record had already admitted the voter.
     Already,
 }
 
-/// What somebody did, and what they learned; `None` as long as they do not know.
+/// An operation with its result, which is `None` if the client never learned it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Act {
-    /// Submitted a record, for the first time or again.
+    /// A record was submitted or resubmitted.
     Identify(RecordNumber, Option<Told>),
-    /// Asked whether the voter has been admitted, linearizably.
+    /// A linearizable read asked whether the voter has been admitted.
     Read(Option<bool>),
 }
 
 impl Act {
-    /// Whether its doer knows what came of it.
+    /// Returns whether the client learned the result.
     #[must_use]
     pub const fn is_known(self) -> bool {
         matches!(self, Self::Identify(_, Some(_)) | Self::Read(Some(_)))
     }
 }
 
-/// One voter, as the ledger keeps them.
+/// The ledger's state for one voter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct Admission {
     /// The record that admitted the voter.
@@ -70,21 +76,21 @@ impl Specification for OneVoter {
     }
 }
 
-/// One act of one voter's history.
+/// One operation in a voter's history, with its start and end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Span {
-    /// When it began: an instant's number, all different.
+    /// The logical time at which it began. All logical times are distinct.
     pub began: u64,
-    /// When its doer knew; none if never.
+    /// The logical time at which the client learned the result, or `None` if it never did.
     pub ended: Option<u64>,
-    /// What was done and learned.
+    /// The operation and its result.
     pub act: Act,
 }
 
-/// Whether one voter's history is linearizable.
+/// Returns whether one voter's history is linearizable.
 ///
-/// An act whose doer never learned what came of it may have taken effect at any time after it began, or not at all: it is
-/// closed behind everything else, where its effect touches nobody.
+/// An operation with an unknown result may have taken effect at any time after it began, or not at all. Its response is
+/// therefore placed after all others, where it cannot affect them.
 #[must_use]
 pub fn is_linearizable(history: &[Span]) -> bool {
     let mut instants = BTreeMap::new();
@@ -119,7 +125,7 @@ mod tests {
         assert!(is_linearizable(&[]));
         assert!(is_linearizable(&[identify(0, 1, 4, Admitted), identify(1, 2, 3, Already)]));
         assert!(is_linearizable(&[identify(0, 1, 4, Already), identify(1, 2, 3, Admitted)]));
-        // The same record again is told the same.
+        // Resubmitting a record gives the same answer.
         assert!(is_linearizable(&[
             identify(0, 1, 2, Admitted),
             identify(1, 3, 4, Already),
@@ -137,7 +143,7 @@ mod tests {
     fn a_refusal_without_an_admission_is_refused() {
         assert!(!is_linearizable(&[identify(0, 1, 2, Already)]));
         assert!(!is_linearizable(&[identify(0, 1, 2, Already), identify(1, 3, 4, Admitted)]));
-        // Unless somebody began before and was never told.
+        // The refusal is valid if an earlier submission never got its answer.
         assert!(is_linearizable(&[lost(1, 1), identify(0, 2, 3, Already)]));
     }
 
@@ -153,11 +159,11 @@ mod tests {
     #[test]
     fn a_stale_read_is_refused() {
         assert!(is_linearizable(&[read(1, 2, false), identify(0, 3, 4, Admitted), read(5, 6, true)]));
-        // Before, within or after: only the read that began after the answer has to see it.
+        // Only a read that began after the answer must see the admission. A concurrent read may or may not.
         assert!(is_linearizable(&[identify(0, 1, 4, Admitted), read(2, 3, false)]));
         assert!(is_linearizable(&[identify(0, 1, 4, Admitted), read(2, 3, true)]));
         assert!(!is_linearizable(&[identify(0, 1, 2, Admitted), read(3, 4, false)]));
-        // Reads never go back.
+        // A later read must not see an older state.
         assert!(!is_linearizable(&[lost(0, 1), read(2, 3, true), read(4, 5, false)]));
     }
 
@@ -166,7 +172,7 @@ mod tests {
         assert!(is_linearizable(&[lost(0, 1), identify(1, 2, 3, Admitted)]));
         assert!(is_linearizable(&[lost(0, 1), identify(1, 2, 3, Already)]));
         assert!(is_linearizable(&[lost(0, 1), read(2, 3, false), read(4, 5, true)]));
-        // But it does not happen before it began.
+        // But an operation cannot take effect before it began.
         assert!(!is_linearizable(&[read(1, 2, true), lost(0, 3)]));
     }
 }

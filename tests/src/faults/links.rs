@@ -1,4 +1,5 @@
-//! What befalls the bytes that one node sends to another. Stories change it while nodes run; the switch and the proxy obey.
+//! The faults on the links between nodes. Tests change them while the nodes run, and the switch or the proxy applies
+//! them.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,28 +7,28 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// One direction between two nodes.
+/// The conditions in one direction between two nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Link {
-    /// Whether anything passes.
+    /// Whether any traffic passes.
     pub open: bool,
-    /// Packets lost, in a thousand.
+    /// The number of packets per thousand that are lost.
     pub loss: u32,
-    /// Packets that come twice, in a thousand.
+    /// The number of packets per thousand that are delivered twice.
     pub duplicate: u32,
-    /// Packets that are held back behind later ones, in a thousand.
+    /// The number of packets per thousand that are held back behind later ones.
     pub reorder: u32,
-    /// How long every packet takes.
+    /// The base delay of every packet.
     pub delay: Duration,
-    /// How much longer it may take; those held back take all of it and the delay once more.
+    /// The maximum extra delay. A packet that is held back takes twice the sum of `delay` and `jitter`.
     pub jitter: Duration,
 }
 
-/// Nothing befalls anything.
+/// A link without faults.
 pub const CLEAR: Link =
     Link { open: true, loss: 0, duplicate: 0, reorder: 0, delay: Duration::ZERO, jitter: Duration::ZERO };
 
-/// Between two continents on a bad day.
+/// A bad long-distance link, with loss, duplication, reordering and delay.
 pub const FOUL: Link = Link {
     open: true,
     loss: 30,
@@ -37,28 +38,28 @@ pub const FOUL: Link = Link {
     jitter: Duration::from_millis(12),
 };
 
-/// What befell packets so far: a story that asks for loss has to see some.
+/// Counts of what has happened to packets. A test that asks for loss uses them to check that some occurred.
 #[derive(Debug, Default)]
 pub struct Befallen {
-    /// Passed, whatever else.
+    /// Packets that passed, including duplicated and reordered ones.
     pub passed: AtomicU64,
-    /// Stopped where the link was cut.
+    /// Packets that met a cut link.
     pub cut: AtomicU64,
-    /// Lost by chance.
+    /// Packets that were dropped at random.
     pub lost: AtomicU64,
-    /// Delivered twice.
+    /// Packets that were delivered twice.
     pub duplicated: AtomicU64,
-    /// Held back.
+    /// Packets that were held back.
     pub reordered: AtomicU64,
 }
 
 impl Befallen {
-    /// One more.
+    /// Increments a counter.
     pub(super) fn count(counter: &AtomicU64) {
         counter.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Passed, cut, lost, duplicated, held back.
+    /// Returns the counts in this order: passed, cut, lost, duplicated, reordered.
     #[must_use]
     pub fn seen(&self) -> [u64; 5] {
         [&self.passed, &self.cut, &self.lost, &self.duplicated, &self.reordered]
@@ -79,7 +80,7 @@ struct Inner {
 }
 
 impl Links {
-    /// Clear links between nodes 1 to `nodes`.
+    /// Creates links without faults between nodes 1 to `nodes`.
     #[must_use]
     pub fn clear(nodes: u32) -> Self {
         let inner =
@@ -91,7 +92,7 @@ impl Links {
         self.0.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The link from one node to another.
+    /// Returns the link from one node to another.
     #[must_use]
     pub fn between(&self, from: u32, to: u32) -> Link {
         self.table().get(&(from, to)).copied().unwrap_or(CLEAR)
@@ -103,7 +104,7 @@ impl Links {
         self.0.changed.send_replace(());
     }
 
-    /// Nothing passes from one to the other; back it does.
+    /// Cuts the link from `from` to `to`. The opposite direction is unaffected.
     pub fn cut(&self, from: u32, to: u32) {
         self.change(from, to, |link| link.open = false);
     }
@@ -112,23 +113,23 @@ impl Links {
         (1..=self.0.nodes).filter(move |other| *other != node)
     }
 
-    /// A node hears nobody.
+    /// Cuts all links to a node.
     pub fn deafen(&self, node: u32) {
         self.others(node).for_each(|other| self.cut(other, node));
     }
 
-    /// Nobody hears a node.
+    /// Cuts all links from a node.
     pub fn mute(&self, node: u32) {
         self.others(node).for_each(|other| self.cut(node, other));
     }
 
-    /// A node is alone.
+    /// Cuts all links to and from a node.
     pub fn isolate(&self, node: u32) {
         self.deafen(node);
         self.mute(node);
     }
 
-    /// Nothing passes between two groups.
+    /// Cuts all links between two groups, in both directions.
     pub fn part(&self, one: &[u32], other: &[u32]) {
         for (a, b) in one.iter().flat_map(|a| other.iter().map(move |b| (*a, *b))) {
             self.cut(a, b);
@@ -136,7 +137,7 @@ impl Links {
         }
     }
 
-    /// The same weather everywhere; what was cut stays cut.
+    /// Applies the same conditions to all links. Links that are cut stay cut.
     pub fn weather(&self, weather: Link) {
         for from in 1..=self.0.nodes {
             for to in self.others(from) {
@@ -145,19 +146,19 @@ impl Links {
         }
     }
 
-    /// Nothing befalls anything any more.
+    /// Removes all faults.
     pub fn heal(&self) {
         self.table().clear();
         self.0.changed.send_replace(());
     }
 
-    /// What befell packets so far.
+    /// Returns the packet counters.
     #[must_use]
     pub fn befallen(&self) -> &Befallen {
         &self.0.befallen
     }
 
-    /// Waits until bytes may pass from one to the other; returns the link.
+    /// Waits until the link from `from` to `to` is open, and returns it.
     pub(super) async fn opened(&self, from: u32, to: u32) -> Link {
         let mut changed = self.0.changed.subscribe();
         loop {

@@ -1,17 +1,17 @@
-//! Faults brought upon real processes from outside, and the crowd whose history must stay linearizable meanwhile.
+//! Injects faults into real processes from outside, while clients check that their history stays linearizable.
 //!
-//! | module | what |
+//! | module | provides |
 //! |---|---|
-//! | [`ground`] | nodes whose wires, disks and system calls are ours |
-//! | [`links`] | what befalls the bytes between two nodes: cut, lost, late, twice, out of order |
-//! | [`namespace`], [`switch`] | a network namespace for each node, and the wire between them, packet by packet |
-//! | [`proxy`] | the wire where no namespace may be made: streams through loopback |
-//! | [`small_disk`] | a file system that is soon full |
-//! | [`syscalls`] | system calls that fail when we say, by strace |
-//! | [`signals`] | stopping and continuing a process |
-//! | [`directory`], [`crowd`] | clients that race, and the record of what they asked and were told |
-//! | [`linear`] | the specification of one voter, and somebody else's checker |
-//! | [`needs`] | what the machine must permit; what is skipped says so |
+//! | [`ground`] | an environment in which the test controls the nodes' network, disks and system calls |
+//! | [`links`] | the faults between two nodes: cuts, loss, delay, duplication and reordering |
+//! | [`namespace`], [`switch`] | a network namespace for each node, and a packet switch between them |
+//! | [`proxy`] | loopback stream proxies, for machines without namespaces |
+//! | [`small_disk`] | a file system that fills up quickly |
+//! | [`syscalls`] | system call failures, injected with strace |
+//! | [`signals`] | pausing and resuming a process |
+//! | [`directory`], [`crowd`] | racing clients, and the history of their requests and answers |
+//! | [`linear`] | the specification of one voter, for a third-party checker |
+//! | [`needs`] | checks of what the machine permits, and reports of skipped tests |
 
 pub mod crowd;
 pub mod directory;

@@ -1,5 +1,7 @@
-//! A network namespace without a name: a thread that has left ours. Whatever is opened or started on that thread is inside;
-//! when thread and children are gone, the kernel takes the namespace back, however the test ended.
+//! An anonymous network namespace, held by a thread that has left the process's namespace.
+//!
+//! Sockets opened and programs started on that thread are inside the new namespace. The kernel frees it once the thread
+//! and its children are gone, however the test ends.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -10,12 +12,12 @@ use tokio::process::{Child, Command};
 use tokio::runtime::Handle;
 use tokio_tun::Tun;
 
-/// Smaller than usual, so that a batch is several packets.
+/// A smaller MTU than usual, so that a batch takes several packets.
 const MTU: i32 = 1_280;
 
 type Work = Box<dyn FnOnce() + Send>;
 
-/// A namespace of its own for one node.
+/// The network namespace of one node.
 #[derive(Debug)]
 pub struct Namespace {
     work: mpsc::Sender<Work>,
@@ -23,7 +25,7 @@ pub struct Namespace {
 }
 
 impl Namespace {
-    /// A new namespace whose loopback is up. Called within a tokio runtime.
+    /// Creates a namespace with its loopback interface up. Must be called within a tokio runtime.
     ///
     /// # Errors
     /// If the system does not permit it.
@@ -39,7 +41,7 @@ impl Namespace {
         Ok(Self { work, runtime: Handle::current() })
     }
 
-    /// Does something inside.
+    /// Runs `work` inside the namespace.
     fn run<T: Send + 'static>(&self, work: impl FnOnce() -> io::Result<T> + Send + 'static) -> io::Result<T> {
         let (tell, told) = mpsc::channel();
         let runtime = self.runtime.clone();
@@ -51,7 +53,7 @@ impl Namespace {
         told.recv().map_err(io::Error::other)?
     }
 
-    /// A network interface with this address, whose packets we carry.
+    /// Creates a network interface with this address, whose packets the test forwards.
     ///
     /// # Errors
     /// If the system does not permit it.
@@ -68,24 +70,24 @@ impl Namespace {
         })
     }
 
-    /// Starts a program inside.
+    /// Starts a program inside the namespace.
     ///
     /// # Errors
-    /// As the system gives them.
+    /// If the program cannot be started.
     pub fn spawn(&self, mut command: Command) -> io::Result<Child> {
         self.run(move || command.spawn())
     }
 
-    /// A socket inside, to be connected anywhere.
+    /// Creates an unconnected socket inside the namespace.
     ///
     /// # Errors
-    /// As the system gives them.
+    /// If the socket cannot be created.
     pub fn socket(&self, towards: SocketAddr) -> io::Result<TcpSocket> {
         self.run(move || if towards.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() })
     }
 }
 
-/// Leaves the namespace of the process with this thread.
+/// Moves the current thread into a new network namespace.
 fn enter() -> io::Result<()> {
     nix::sched::unshare(nix::sched::CloneFlags::CLONE_NEWNET)?;
     let mut ip = std::process::Command::new("ip");

@@ -1,26 +1,26 @@
-//! What a story needs of the machine. Where it is missing the story says SKIPPED, loudly; where nothing may be skipped
-//! (`TAMGA_TESTS_NOTHING_SKIPPED=1`, as the gate sets it), it fails.
+//! Checks that the machine has what a test needs. If it does not, the test prints SKIPPED. With
+//! `TAMGA_TESTS_NOTHING_SKIPPED=1`, which CI sets, the test fails instead.
 
 use super::namespace::Namespace;
 use super::small_disk::SmallDisk;
 use std::process::{Command, Stdio};
 
-/// When set to 1, nothing may be skipped.
+/// The environment variable that forbids skipping when it is set to 1.
 pub const NOTHING_SKIPPED: &str = "TAMGA_TESTS_NOTHING_SKIPPED";
 
-/// Says that a story is skipped, and why.
+/// Reports that a test is skipped, and why.
 ///
 /// # Panics
-/// Where nothing may be skipped.
+/// If skipping is forbidden.
 pub fn skipped(story: &str, why: &str) {
     assert!(!std::env::var(NOTHING_SKIPPED).is_ok_and(|set| set == "1"), "{story} may not be skipped: {why}");
     eprintln!("SKIPPED {story}: {why}");
 }
 
-/// Whether namespaces with interfaces of our own may be made; else why not. Called within a tokio runtime.
+/// Checks that we may create network namespaces and interfaces. Must be called within a tokio runtime.
 ///
 /// # Errors
-/// What the system said.
+/// Describes what is missing, with the system's error.
 pub fn namespaces() -> Result<(), String> {
     let namespace =
         Namespace::new().map_err(|error| format!("no network namespace (root and iproute2 are needed): {error}"))?;
@@ -28,10 +28,10 @@ pub fn namespaces() -> Result<(), String> {
     interface.map(drop).map_err(|error| format!("no interface of our own (/dev/net/tun is needed): {error}"))
 }
 
-/// Whether small file systems may be mounted; else why not.
+/// Checks that we may mount small file systems.
 ///
 /// # Errors
-/// What the system said.
+/// Describes what is missing, with the system's error.
 pub fn mounts() -> Result<(), String> {
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let data = folder.path().join("data");
@@ -41,10 +41,10 @@ pub fn mounts() -> Result<(), String> {
         .map_err(|error| format!("no file system may be mounted (root is needed): {error}"))
 }
 
-/// Whether system calls may be made to fail; else why not.
+/// Checks that strace can inject system call failures.
 ///
 /// # Errors
-/// What the system said.
+/// Describes what is missing, with the system's error.
 pub fn strace() -> Result<(), String> {
     let mut strace = Command::new("strace");
     strace.args(["-f", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO", "true"]);

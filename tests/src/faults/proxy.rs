@@ -1,7 +1,7 @@
-//! The wire where no namespace may be made: one loopback proxy before each node's listener for peers.
+//! The fallback for machines without network namespaces: a loopback proxy in front of each node's peer listener.
 //!
-//! It knows streams, not packets: it parts, slows and stalls, but loses, doubles and reorders nothing. Who connects is read
-//! from `/proc`, because Raft knows one address of a node only, whoever dials it.
+//! It works on streams, so it can partition, delay and stall traffic, but cannot drop, duplicate or reorder packets. It
+//! identifies the caller through `/proc`, because Raft gives each node one address for all callers.
 
 use super::links::{Befallen, Links};
 use std::collections::BTreeMap;
@@ -16,10 +16,10 @@ use tokio::time::sleep;
 
 const CHUNK_BYTES: usize = 16 * 1024;
 
-/// Process ids of the nodes that run.
+/// The process ids of the running nodes.
 pub type Pids = Arc<Mutex<BTreeMap<u32, u32>>>;
 
-/// Proxies, until dropped.
+/// The proxies of all nodes, which run until dropped.
 #[derive(Debug)]
 pub struct Proxies {
     addresses: BTreeMap<u32, SocketAddr>,
@@ -27,7 +27,7 @@ pub struct Proxies {
 }
 
 impl Proxies {
-    /// Begins to pass on: to each node, what comes for it, as the links allow.
+    /// Starts a proxy for each node, which forwards traffic as `links` allows.
     ///
     /// # Errors
     /// If no port can be bound.
@@ -41,7 +41,7 @@ impl Proxies {
         Ok(Self { addresses, _doors: doors })
     }
 
-    /// Where a node is to be dialled.
+    /// Returns the address at which each node must be dialled.
     #[must_use]
     pub const fn addresses(&self) -> &BTreeMap<u32, SocketAddr> {
         &self.addresses
@@ -58,7 +58,7 @@ async fn serve(listener: TcpListener, to: u32, target: SocketAddr, links: Links,
 }
 
 async fn between(caller: TcpStream, from: u32, to: u32, target: SocketAddr, links: Links) {
-    // A call through a cut link hangs, as an unanswered SYN does.
+    // A connection over a cut link hangs, like an unanswered SYN.
     links.opened(from, to).await;
     links.opened(to, from).await;
     let Ok(called) = TcpStream::connect(target).await else { return };
@@ -85,10 +85,10 @@ async fn pump(mut reads: OwnedReadHalf, mut writes: OwnedWriteHalf, links: &Link
     }
 }
 
-/// The node whose process holds the socket with this local address.
+/// Returns the node whose process owns the socket with this local address.
 fn who(caller: SocketAddr, pids: &Pids) -> Option<u32> {
     let SocketAddr::V4(caller) = caller else { return None };
-    // As the kernel prints it: the address as a number of this machine's byte order, in hexadecimal.
+    // Match the kernel's format: the address as a hexadecimal number in this machine's byte order.
     let local = format!("{:08X}:{:04X}", u32::from_le_bytes(caller.ip().octets()), caller.port());
     let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
     let mut lines = table.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());

@@ -1,4 +1,4 @@
-//! Signals to one node's process, by its id and to nobody else.
+//! Sends signals to one node's process, and only to that process id.
 
 use crate::rehearsal::Rehearsal;
 use rustix::process::{Pid, Signal, kill_process};
@@ -8,18 +8,18 @@ fn send(rehearsal: &Rehearsal, node: u32, signal: Signal) {
     kill_process(pid.unwrap(), signal).unwrap();
 }
 
-/// The node stands still: its sockets stay open, nothing answers.
+/// Pauses a node. Its sockets stay open, but it does not answer.
 ///
 /// # Panics
-/// If it does not run.
+/// If the node is not running.
 pub fn pause(rehearsal: &Rehearsal, node: u32) {
     send(rehearsal, node, Signal::STOP);
 }
 
-/// The node goes on, as if no time had passed.
+/// Resumes a paused node, which continues as if no time had passed.
 ///
 /// # Panics
-/// If it does not run.
+/// If the node is not running.
 pub fn resume(rehearsal: &Rehearsal, node: u32) {
     send(rehearsal, node, Signal::CONT);
 }

@@ -1,25 +1,25 @@
-//! A file system of a few dozen MiB, mounted on a node's data folder, that can be filled and emptied again.
+//! A file system of a few dozen MiB, mounted on a node's data folder, that a test can fill up and free again.
 //!
-//! ext4 in a file where loop devices are permitted, else tmpfs: both refuse with ENOSPC, ext4 also has a journal and blocks
-//! that it takes for itself.
+//! It is ext4 in a file if loop devices are permitted, and tmpfs otherwise. Both return ENOSPC when full, but ext4 also
+//! has a journal and uses some blocks for itself.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// What fills the disk.
+/// The name of the file that fills the disk.
 const FILLER: &str = "filler";
 
-/// A mounted file system. Unmounted when dropped.
+/// A mounted file system, which is unmounted on drop.
 #[derive(Debug)]
 pub struct SmallDisk {
     folder: PathBuf,
-    /// The file that holds the file system, if one does.
+    /// The image file that holds the file system, if it is ext4.
     image: Option<PathBuf>,
 }
 
 impl SmallDisk {
-    /// Mounts a new file system of so many MiB on a folder.
+    /// Mounts a new file system of `mib` MiB on a folder.
     ///
     /// # Errors
     /// If the system does not permit it.
@@ -35,19 +35,19 @@ impl SmallDisk {
         Ok(Self { folder: folder.to_owned(), image: None })
     }
 
-    /// Bytes that can still be written.
+    /// Returns the number of free bytes.
     ///
     /// # Errors
-    /// As the system gives them.
+    /// Returns any I/O error.
     pub fn free_bytes(&self) -> io::Result<u64> {
         let found = rustix::fs::statvfs(&self.folder)?;
         Ok(found.f_bavail * found.f_frsize)
     }
 
-    /// Takes all space but so many bytes.
+    /// Fills the disk until only `left` bytes are free.
     ///
     /// # Errors
-    /// As the system gives them.
+    /// Returns any I/O error.
     pub fn fill_up_to(&mut self, left: u64) -> io::Result<()> {
         let filler = std::fs::File::options().create(true).append(true).open(self.folder.join(FILLER))?;
         let free = self.free_bytes()?;
@@ -58,10 +58,10 @@ impl SmallDisk {
         filler.sync_all()
     }
 
-    /// Gives the space back.
+    /// Frees the space that was filled.
     ///
     /// # Errors
-    /// As the system gives them.
+    /// Returns any I/O error.
     pub fn empty(&mut self) -> io::Result<()> {
         std::fs::remove_file(self.folder.join(FILLER))?;
         std::fs::File::open(&self.folder)?.sync_all()
@@ -70,7 +70,8 @@ impl SmallDisk {
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        // Lazily: a node that is being killed may still hold files. The image goes with the test's folder.
+        // Unmount lazily, because a node that is being killed may still have files open. At the latest, the image is
+        // deleted with the test's folder.
         if let Err(error) = text(&self.folder).and_then(|folder| run("umount", &["--lazy", folder])) {
             eprintln!("{} stays mounted: {error}", self.folder.display());
         }
@@ -82,7 +83,7 @@ impl Drop for SmallDisk {
 
 fn mount_ext4(folder: &Path, image: &Path, mib: u32) -> io::Result<()> {
     std::fs::File::create(image)?.set_len(u64::from(mib) << 20)?;
-    // No blocks kept for root, who we are here: what is free is free for the node.
+    // The tests run as root, so reserve no blocks for root. The node can then use exactly the reported free space.
     run("mkfs.ext4", &["-q", "-m", "0", text(image)?])?;
     run("mount", &["-o", "loop", text(image)?, text(folder)?])
 }

@@ -1,8 +1,8 @@
-//! The wire between namespaces: carries every IP packet from one node to another, or does not.
+//! A switch between network namespaces, which forwards or drops each IP packet that one node sends to another.
 //!
-//! The kernel's own emulator (netem) is a module that many machines lack, this one's included. Carrying the packets ourselves
-//! needs `/dev/net/tun` only, and the nodes' own kernels still speak real TCP over what arrives: retransmission, resets,
-//! half-open connections and stalled windows are theirs. The dice are seeded; which packet meets which throw is not.
+//! The kernel's network emulator (netem) is a module that many machines lack. Forwarding the packets ourselves needs
+//! only `/dev/net/tun`, and the kernel still runs real TCP on top, with retransmissions, resets, half-open connections
+//! and stalled windows. The random numbers are seeded, but which packet gets which number is not reproducible.
 
 use super::links::{Befallen, Links};
 use std::collections::BTreeMap;
@@ -14,26 +14,26 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_tun::Tun;
 
-/// Set aside for measurements of devices (RFC 2544): nobody routes them.
+/// A network reserved for benchmarking (RFC 2544), which is never routed.
 const NETWORK: [u8; 3] = [198, 18, 0];
-/// Longer than any packet of our interfaces.
+/// A size larger than any packet on our interfaces.
 const PACKET_BYTES_MAX: usize = 65_536;
 
-/// A node's address on the wire.
+/// Returns a node's address on the switch's network.
 #[must_use]
 pub fn address_of(node: u32) -> Ipv4Addr {
     let [a, b, c] = NETWORK;
     Ipv4Addr::new(a, b, c, u8::try_from(node).unwrap_or(u8::MAX))
 }
 
-/// Carries packets until it is dropped.
+/// Forwards packets until it is dropped.
 #[derive(Debug)]
 pub struct Switch {
     _carriers: JoinSet<()>,
 }
 
 impl Switch {
-    /// Begins to carry between these interfaces.
+    /// Starts forwarding packets between these interfaces.
     #[must_use]
     pub fn begin(interfaces: BTreeMap<u32, Tun>, links: &Links, seed: u64) -> Self {
         let interfaces: Arc<BTreeMap<u32, Tun>> = Arc::new(interfaces);
@@ -99,12 +99,12 @@ impl Wire {
 
     async fn hand_over(&self, to: u32, packet: &[u8]) {
         if let Some(interface) = self.interfaces.get(&to) {
-            // A full queue loses the packet, as on any wire.
+            // A full queue drops the packet, as in a real network.
             let _ = interface.send(packet).await;
         }
     }
 
-    /// 0 to 999.
+    /// Returns a random number from 0 to 999.
     fn throw(&self) -> u32 {
         u32::from(u16::from_le_bytes(random_bytes::<2>(&*self.dice as &dyn Entropy))) % 1_000
     }
@@ -114,7 +114,7 @@ impl Wire {
     }
 }
 
-/// The node that an IPv4 packet of our network is for.
+/// Returns the destination node of an IPv4 packet in our network.
 fn destination(packet: &[u8]) -> Option<u32> {
     let [a, b, c, node]: [u8; 4] = packet.get(16..20)?.try_into().ok()?;
     (packet[0] >> 4 == 4 && [a, b, c] == NETWORK).then_some(u32::from(node))

@@ -1,7 +1,7 @@
-//! System calls of a running node that fail when we say: `strace` attaches to it and injects the error.
+//! Makes a running node's system calls fail on demand: `strace` attaches to the node and injects the error.
 //!
-//! The n-th call is counted in each thread by itself, from the moment of attaching. A tracer slows its node down, which is a
-//! fault of its own kind that the cluster has to bear as well.
+//! Calls are counted per thread, from the moment of attaching. Tracing also slows the node down, which is a further
+//! fault that the cluster must tolerate.
 
 use std::io;
 use std::path::Path;
@@ -9,16 +9,16 @@ use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-/// What is to fail.
+/// A system call failure to inject.
 #[derive(Debug, Clone, Copy)]
 pub struct Failure<'a> {
-    /// The system call.
+    /// The name of the system call.
     pub call: &'a str,
-    /// With what.
+    /// The error that it returns.
     pub error: &'a str,
-    /// From which call on, counted from 1.
+    /// The first call that fails, counting from 1.
     pub from: u32,
-    /// Whether all later calls fail too, or this one only.
+    /// Whether all later calls fail too.
     pub lasting: bool,
 }
 
@@ -29,24 +29,24 @@ impl Failure<'_> {
         [format!("trace={call}"), format!("inject={call}:error={error}:when={when}")]
     }
 
-    /// What a node is to be started under so that its calls fail from its first breath on.
+    /// Returns the wrapper command that injects this failure from the moment the node starts.
     #[must_use]
     pub fn command(&self, log: &Path) -> Vec<String> {
         let [trace, inject] = self.expressions();
-        // -D: the node stays our child, the tracer is a grandchild of it.
+        // With -D the node stays our child, and the tracer becomes our grandchild.
         let words = ["strace", "-D", "-f", "-qq", "-o"].map(str::to_owned).into_iter();
         words.chain([log.display().to_string(), "-e".to_owned(), trace, "-e".to_owned(), inject]).collect()
     }
 }
 
-/// A tracer on a running node. Dropped, it lets go.
+/// A tracer attached to a running node. It detaches on drop.
 #[derive(Debug)]
 pub struct Tracer {
     strace: Child,
 }
 
 impl Tracer {
-    /// Attaches to a process: from when this returns, the failure is armed.
+    /// Attaches to a process. The failure is armed by the time this returns.
     ///
     /// # Errors
     /// If the system does not permit it.
@@ -60,7 +60,7 @@ impl Tracer {
         let mut lines = BufReader::new(said).lines();
         while let Some(line) = lines.next_line().await? {
             if line.contains("attached") {
-                // What else it says goes nowhere, but the pipe must not fill up.
+                // Discard the remaining output, so that the pipe does not fill up.
                 tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
                 return Ok(Self { strace });
             }
@@ -68,14 +68,14 @@ impl Tracer {
         Err(io::Error::other(format!("strace ended without attaching: {:?}", strace.wait().await?)))
     }
 
-    /// Lets go of the process, if it still runs.
+    /// Detaches from the process, if it is still running.
     pub async fn detach(mut self) {
-        // strace lets go of its tracees when it is interrupted; killed, the kernel does that.
+        // strace detaches from its tracees when interrupted. If it is killed, the kernel detaches them.
         let _ = self.strace.kill().await;
     }
 }
 
-/// Whether the tracer has made a call fail.
+/// Returns whether the tracer's log shows an injected failure.
 #[must_use]
 pub fn injected(log: &Path) -> bool {
     std::fs::read_to_string(log).is_ok_and(|text| text.contains("(INJECTED)"))
