@@ -1,4 +1,4 @@
-//! The audit finds every lie in a small ledger and says at which leaf it begins.
+//! Tests that the audit finds every falsification in a small ledger, and reports the leaf at which it begins.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -26,7 +26,7 @@ struct Copy {
     note: String,
 }
 
-/// A short day, sealed, cosigned by all three organisations.
+/// Returns the ledger of a short day, sealed and cosigned by all three organisations.
 fn copy() -> Copy {
     let mut world = World::open();
     for number in 0..3 {
@@ -114,7 +114,7 @@ fn every_flipped_byte_of_a_confidential_body_is_found_at_its_leaf() {
     }
 }
 
-/// What retention leaves: the node's files without the confidential bodies, which the trees never hashed.
+/// After the retention period, a node's files lack the confidential bodies. The trees never hashed those.
 #[test]
 fn a_ledger_whose_confidential_bodies_were_erased_still_audits() {
     let (mut copy, disk) = (copy(), Arc::new(MemDisk::default()));
@@ -197,7 +197,8 @@ fn a_checkpoint_without_the_quorum_or_with_another_root_is_refused() {
     );
 }
 
-/// Of a copy whose archive was left out, thousands of checkpoints are missing. That refutes nothing, and hides nothing that does.
+/// A copy without its archive lacks thousands of checkpoints. That proves no misconduct, and must not hide findings
+/// that do.
 #[test]
 fn a_thousand_missing_files_hide_no_contradiction() {
     let copy = copy();
@@ -244,8 +245,8 @@ fn an_honest_ledger_passes_without_bodies_whatever_mode_an_offline_device_states
     }
 }
 
-/// Version 1 lets the registry amend a roll while people vote. That a voter cannot be struck off any more says who
-/// voted, which nobody without confidential bodies can find out.
+/// Version 1 lets the registry amend a roll during the vote. Striking off a voter is refused if they have voted, which
+/// an auditor without confidential bodies cannot check.
 #[test]
 fn an_honest_refusal_to_strike_off_a_voter_passes_without_bodies() {
     let mut world = World::new();
@@ -310,7 +311,7 @@ fn a_receipt_holds_for_its_entry_only() {
     for at in 0..bytes.len() {
         let mut damaged = bytes.clone();
         damaged[at] ^= 4;
-        // The only bytes that may change are those of signatures nobody needs and of names nobody looks up; there are none.
+        // Only unneeded signatures and unused names could change unnoticed, and this receipt has none.
         assert!(Receipt::from_bytes(&damaged).and_then(|receipt| receipt.verify(&copy.trust)).is_err(), "byte {at}");
     }
 }

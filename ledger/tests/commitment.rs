@@ -1,4 +1,4 @@
-//! Commitments: they add up, open only to what was committed to, and rest on pinned generators.
+//! Tests that commitments add up, open only to the committed counts, and use the pinned generators.
 
 #![allow(clippy::unwrap_used, reason = "helpers of the tests fail the test")]
 
@@ -18,7 +18,7 @@ fn blinding(number: u64) -> Blinding {
     Blinding::derive(&[7; 32], number, 12, BlindingPurpose::BallotBatch)
 }
 
-/// Computed once, then pinned: another generator would make every commitment of an election unopenable.
+/// These values were computed once and pinned. With different generators, no existing commitment could be opened.
 #[test]
 fn the_generators_are_pinned() {
     let shown =
@@ -39,7 +39,7 @@ const PINNED_SAMPLE: [&str; 2] = [
     "9065e0b7d39d50ae7babbd00a28eb5a1e9ccee8fa9d80971f42dd426cfcb6004",
 ];
 
-/// The definition written out with the group library alone.
+/// Recomputes a commitment from its definition, using only the group library.
 #[test]
 fn a_commitment_is_the_sum_of_its_definition() {
     let point = |label: &[u8]| {
@@ -76,7 +76,7 @@ fn only_what_was_committed_to_opens() {
         assert_eq!(opens(wrong, blinding(1).reveal()), refused, "{wrong:?}");
     }
     assert_eq!(opens(&[3, 0, 5], blinding(2).reveal()), refused);
-    // Documented: trailing zeros are not committed to; the number of positions is the constituency's.
+    // As documented, trailing zeros are not committed to. The constituency determines the number of positions.
     assert_eq!(opens(&[3, 0, 5, 0], blinding(1).reveal()), Ok(()));
 }
 
@@ -85,7 +85,7 @@ fn encodings_are_canonical_or_refused() {
     let good = commit(&counts(&[1]), &blinding(1)).to_bytes();
     assert_eq!(Commitment::from_bytes(good).unwrap().to_bytes(), good);
     assert!(Commitment::from_bytes([0; 32]).is_ok(), "the identity has an encoding");
-    let mut p = [0xff; 32]; // the field's prime: another 0
+    let mut p = [0xff; 32]; // the field's prime, a non-canonical 0
     (p[0], p[31]) = (0xed, 0x7f);
     let mut negative = [0; 32];
     negative[0] = 1;
@@ -94,7 +94,7 @@ fn encodings_are_canonical_or_refused() {
     for bad in [p, negative, high_bit, [0xff; 32]] {
         assert_eq!(Commitment::from_bytes(bad), Err(CommitmentError::NotCanonical));
     }
-    // ℓ, the group order, is another 0.
+    // The group order ℓ is a non-canonical encoding of 0.
     let order = hex::decode("edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010").unwrap();
     let order: [u8; 32] = order.try_into().unwrap();
     assert_eq!(Blinding::from_canonical_bytes(order), Err(BlindingError::NotCanonical));
@@ -157,7 +157,7 @@ proptest! {
         let (counts, blinding) = sum_openings(&openings).unwrap().unwrap();
         prop_assert_eq!(verify_opening(&total, &counts, blinding.reveal()), Ok(()));
         prop_assert_eq!(commit(&counts, &blinding), total);
-        // One cell left out is noticed.
+        // Leaving out one cell is detected.
         if commitments.len() > 1 {
             let fewer = sum(&commitments[1..]);
             prop_assert!(verify_opening(&fewer, &counts, blinding.reveal()).is_err());

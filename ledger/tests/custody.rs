@@ -1,4 +1,4 @@
-//! Equipment from the store to the station and back, told as stories (decree 3.6).
+//! Scenarios that follow equipment from storage to the station and back (decree 3.6).
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -37,7 +37,7 @@ fn sealed(seals: &[&str], body: Custody) -> Custody {
     Custody { seals: seals.iter().map(|seal| (*seal).to_owned()).collect(), ..body }
 }
 
-/// Two custodians of the country, and a member of station 1 who may take equipment over.
+/// Two national custodians, and a member of station 1 who may take over equipment.
 struct Crew {
     first: SigningKey,
     second: SigningKey,
@@ -102,7 +102,7 @@ fn a_device_goes_from_the_store_to_its_unit_and_opens_it() {
     let piece = the_piece(&world);
     assert_eq!((piece.holder, piece.scope, piece.stand()), (id(&crew.member), Scope::Station(1), Stand::Held));
 
-    // The custodians have it no more: whatever they still sign about it is recorded, and said to be wrong.
+    // The custodians no longer hold the item. Anything they still sign about it is recorded, but flagged.
     let theirs = crew.store(&mut world, &sealed(&["S-1", "S-2"], event(CustodyEvent::Store)));
     assert_eq!(codes(&theirs), [FlagCode::NotTheHolder.number()]);
     let place = Scope::Unit(unit(1));

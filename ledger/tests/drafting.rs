@@ -1,4 +1,4 @@
-//! What is said of a record before anybody has signed it, and who may reserve its number.
+//! Tests the verdict predicted for an unsigned record, and who may reserve its sequence number.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -34,7 +34,7 @@ fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
             assert_eq!(world.state.head().size, size, "a question changes nothing");
             match world.try_submit(&Submission::public(record.sign(&keys).unwrap())) {
                 Outcome::Leaf(leaf) => assert_eq!(said, Ok(Some(leaf.verdict))),
-                // A kind that version 1 does not have is no record there.
+                // Under version 1, a kind that it does not define is rejected outright.
                 Outcome::Rejected(rejection) => assert_eq!((said, version), (Err(rejection), 1)),
                 Outcome::Duplicate => panic!("never sent before"),
             }

@@ -1,5 +1,5 @@
-//! Who must cosign, and which keys are in force: decided by the organisations, in force from a leaf on, walked from the genesis
-//! digest by whoever has nothing else.
+//! Tests changes to the trust policy and to keys. The organisations decide each change, it takes effect at a particular
+//! leaf, and a reader can follow the changes from the genesis digest alone.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -37,7 +37,7 @@ fn clean() -> Verdict {
     Verdict::Accepted(vec![])
 }
 
-/// A cosigner by its name and its key.
+/// A cosigner's name and key.
 type Cosigner = (String, SigningKey);
 
 fn cosigner(organisation: u32) -> Cosigner {
@@ -48,7 +48,7 @@ fn standby(organisation: u32) -> Cosigner {
     (format!("org{organisation}.example/standby"), standby_key(organisation))
 }
 
-/// A policy over organisations with these cosigners.
+/// Builds a policy that needs `k` of these organisations, each with the given cosigners.
 fn policy_of(k: usize, groups: &[(u32, Vec<Cosigner>)]) -> String {
     let (mut text, mut names) = (String::new(), String::new());
     for (organisation, cosigners) in groups {
@@ -64,7 +64,7 @@ fn policy_of(k: usize, groups: &[(u32, Vec<Cosigner>)]) -> String {
     text + &format!("group organisations {k}{names}\nquorum organisations\n")
 }
 
-/// The genesis record's cosigners of these organisations.
+/// Builds a policy that needs `k` of these organisations, with their cosigners from the genesis record.
 fn usual(k: usize, organisations: &[u32]) -> String {
     let groups = organisations.iter().map(|one| (*one, vec![cosigner(*one), standby(*one)]));
     policy_of(k, &groups.collect::<Vec<_>>())
@@ -74,7 +74,7 @@ fn epoch(number: u32, policy: &str) -> Governance {
     Governance::PolicyEpoch { number, policy: policy.to_owned() }
 }
 
-/// Why a policy is not taken, in words.
+/// Returns the explanation of why a policy is refused.
 fn objection(world: &mut World, organisations: &[u32], change: &Governance) -> String {
     let keys: Vec<SigningKey> = organisations.iter().copied().map(record_key).collect();
     let record = world.draft(Scope::Election, &keys.iter().collect::<Vec<_>>(), change);
@@ -93,7 +93,7 @@ fn a_policy_is_refused_unless_it_holds_together() {
     assert_eq!(decide(&epoch(1, &format!("log {log}\n{}", usual(4, &all)))), refused(Refusal::PolicyInvalid));
     let stranger = policy_of(4, &[1, 2, 3, 4, 6].map(|one| (one, vec![cosigner(one)])));
     assert_eq!(decide(&epoch(1, &stranger)), refused(Refusal::PolicyInvalid));
-    // Organisation 5 under a key of organisation 4, under a key of nobody, under its own key by another name.
+    // List organisation 5 with a key of organisation 4, with an unknown key, and with its own key under another name.
     let keys: [Cosigner; 3] =
         [standby(4), ("node5.example/cosigner".to_owned(), key(77)), ("another".to_owned(), cosigner_key(5))];
     for foreign in keys {
@@ -109,7 +109,7 @@ fn a_policy_is_refused_unless_it_holds_together() {
     );
     assert!(world.state.nodes().epochs().is_empty());
 
-    // In words, with the counter-example: whoever made it sees which two groups could part.
+    // The explanation gives a counterexample, so the policy's author can see which two groups could fork the ledger.
     let split = objection(&mut world, &all, &epoch(1, &usual(3, &all)));
     assert!(
         split.contains("{org1, org2, org3} and {org1, org4, org5} both satisfy") && split.contains("{org1}"),
@@ -132,11 +132,11 @@ fn an_epoch_is_signed_by_quorums_of_both_policies_and_counts_from_its_leaf_on() 
     let at = world.state.size().get();
     assert_eq!(world.govern(&[1, 2, 3, 4], &epoch(1, &without)), clean());
     assert_eq!(world.state.nodes().epochs()[0].leaf, at);
-    // Three are enough from here on, and the organisation that was left out does not count.
+    // From now on three organisations are enough, and the one that was left out does not count.
     let remove = Governance::NodeRemove { node: 5, reason: RemovalReason::Lost as u8 };
     assert_eq!(world.govern(&[1, 2, 5], &remove), refused(Refusal::GovernanceQuorum));
     assert_eq!(world.govern(&[1, 2, 3], &remove), clean());
-    // It comes back: through quorums of both again.
+    // Bringing it back again needs quorums under both policies.
     assert_eq!(world.govern(&[1, 2, 3], &epoch(2, &usual(4, &[1, 2, 3, 4, 5]))), refused(Refusal::PolicyInvalid));
     let by_standby: Vec<_> = (1..=4).map(|one| (one, vec![cosigner(one)])).chain([(5, vec![standby(5)])]).collect();
     assert_eq!(world.govern(&[1, 2, 3, 4], &epoch(2, &policy_of(4, &by_standby))), clean());
@@ -173,7 +173,7 @@ fn a_node_gets_other_keys_and_the_old_ones_stay_used() {
     for bytes in [&old, &new] {
         assert_eq!(Promise::verify(bytes, |id| nodes.promise_keys(id)), Ok(promise.clone()));
     }
-    // Let in by either TLS key, since it was replaced in good order; by the new one alone after a compromise.
+    // After an orderly rotation both TLS keys are accepted. After a compromise only the new one is.
     assert_eq!(
         (nodes.by_spki(&tamga_ledger::ids::Digest([1; 32])), nodes.by_spki(&tamga_ledger::ids::Digest([201; 32]))),
         (Some(1), Some(1))
@@ -185,7 +185,7 @@ fn a_node_gets_other_keys_and_the_old_ones_stay_used() {
     assert_eq!(world.state.nodes().by_spki(&tamga_ledger::ids::Digest([201; 32])), None);
     assert_eq!(world.state.nodes().by_spki(&tamga_ledger::ids::Digest([202; 32])), Some(1));
 
-    // No key is ever used twice, for anybody or anything.
+    // No key can be reused, by any party or in any role.
     let used: [PublicKey; 8] = [
         public(&promise_key(1)),
         public(&key(501)),
@@ -212,7 +212,7 @@ fn a_node_gets_other_keys_and_the_old_ones_stay_used() {
         ),
         refused(Refusal::NodeKeyUsed)
     );
-    // The standby key becomes the cosigner, under the name that the policy has for it, once.
+    // The standby key can become the cosigner key, but only once and only under its name in the policy.
     let by_standby = |name: &str| {
         let name = name.to_owned();
         rotated(2, |keys| (keys.cosigner_name, keys.cosigner_key) = (name, public(&standby_key(2))))
@@ -264,7 +264,7 @@ fn an_organisation_that_lost_its_record_key_gets_another_from_the_others() {
     let (leaf, nodes) = (world.state.size().get() - 1, world.state.nodes());
     let replaced_at = [&record_key(1), &new, &standby_key(1)].map(|key| nodes.replaced_at(&public(key)));
     assert_eq!(replaced_at, [Some(leaf), None, None], "the standby key has stayed");
-    // The commission's office goes with the new key; the old one signs nothing any more.
+    // The commission's role passes to the new key, and the old key can no longer sign.
     let part = &parts()[0];
     assert_eq!(world.record(Scope::Election, &[&record_key(1)], part), refused(Refusal::KeyRevoked));
     assert_eq!(world.record(Scope::Election, &[&new], part), clean());
@@ -272,7 +272,7 @@ fn an_organisation_that_lost_its_record_key_gets_another_from_the_others() {
     assert_eq!(world.govern(&[1, 2, 3, 4], &change), refused(Refusal::KeyRevoked));
     let keys = [&new, &record_key(2), &record_key(3), &record_key(4)];
     assert_eq!(world.record(Scope::Election, &keys, &change), clean());
-    // Another standby key counts once a policy lists it, and the old one may not be listed any more.
+    // A new standby key counts once a policy lists it. The old one can no longer be listed.
     let change = organisation_keys(&world, 1, &new, public(&key(602)));
     assert_eq!(world.record(Scope::Election, &keys, &change), clean());
     let listed = |standby: Cosigner| {
@@ -296,7 +296,7 @@ fn what_a_key_signed_before_its_revocation_stays_and_nothing_comes_after() {
     let before = world.identify(1, 1, voter(1, 0));
     assert_eq!(before, clean());
     let by = |world: &mut World, keys: &[&SigningKey], body: &KeyRevocation| world.record(Scope::Election, keys, body);
-    // By the commission, or by a quorum; not by anybody else, and not for organisations or strangers.
+    // Only the commission or a quorum may revoke, and neither may revoke an organisation's key or an unknown key.
     assert_eq!(by(&mut world, &[&record_key(2)], &revoke(&[&device])), refused(Refusal::GovernanceQuorum));
     assert_eq!(by(&mut world, &[&device], &revoke(&[&device])), refused(Refusal::KeyNotAuthorised));
     assert_eq!(by(&mut world, &[&commission], &revoke(&[&record_key(2)])), refused(Refusal::ContentInvalid));
@@ -308,24 +308,24 @@ fn what_a_key_signed_before_its_revocation_stays_and_nothing_comes_after() {
     assert_eq!(world.state.key(&public(&device).id()).unwrap().revoked, Some(at));
     assert_eq!(world.identify(1, 1, voter(1, 1)), refused(Refusal::KeyRevoked));
     assert_eq!(world.identify(2, 2, voter(2, 1)), clean());
-    // The registry's key, by all: its attestations are worth nothing any more.
+    // All organisations revoke the registry's key, which invalidates its attestations.
     let all = [record_key(1), record_key(2), record_key(3)];
     assert_eq!(by(&mut world, &all.iter().collect::<Vec<_>>(), &revoke(&[&registry_key()])), clean());
     assert_eq!(world.identify(2, 2, voter(2, 2)), refused(Refusal::AttestationInvalid));
-    // Everybody who replays judges alike, with the roll and the revocations as they were at each leaf.
+    // A replay reaches the same verdicts, using the roll and the revocations as they were at each leaf.
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     let bodies: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.confidential.clone()).collect();
     let mut auditor = Auditor::new(Trust::from_submission(sign_genesis(&election()), None).unwrap());
     auditor.add(&entries, &bodies);
     assert!(auditor.findings().is_empty(), "{:?}", auditor.findings());
-    // And so does a state that was saved in between.
+    // A saved and reloaded state has the same keys and nodes.
     let step = world.state.save(&Mark::new(), None);
     let loaded = load(&step.head.unwrap(), &mut step.append.as_slice(), &world.state.election_id()).unwrap().state;
     assert!(loaded.keys().all(|(id, _)| loaded.key(id) == world.state.key(id)));
     assert_eq!(loaded.nodes(), world.state.nodes());
 }
 
-/// Publishes what a world holds: notes and receipts by whoever is named.
+/// Builds notes and receipts for a world's ledger, with any chosen signers.
 struct Publisher {
     store: Store,
     trust: Trust,
@@ -341,7 +341,7 @@ impl Publisher {
         Self { store, trust: Trust::from_submission(Submission::public(signed), None).unwrap() }
     }
 
-    /// The note of the first `size` entries, cosigned and signed by a log.
+    /// Returns the note for the first `size` entries, signed by `cosigners` and by a log key.
     fn note(&self, size: u64, cosigners: &[Cosigner]) -> String {
         let size = TreeSize::new(size).unwrap();
         let roots = self.store.roots_at(size).unwrap();
@@ -366,8 +366,8 @@ impl Publisher {
     }
 }
 
-/// A server can put a line under a note that names a key which is not registered yet. It was passed over when the checkpoint was
-/// archived, and must not spoil it once the key is registered.
+/// A server can add a signature line that names a key that is not registered yet. The line was ignored when the
+/// checkpoint was archived, and must not invalidate the checkpoint once the key is registered.
 #[test]
 fn a_false_line_of_a_log_key_that_came_later_spoils_no_earlier_checkpoint() {
     let mut world = World::new();
@@ -390,7 +390,8 @@ fn a_false_line_of_a_log_key_that_came_later_spoils_no_earlier_checkpoint() {
     assert!(matches!(refused, CheckpointVerifyError::BadSignature { .. }), "{refused}");
 }
 
-/// Leaf 1 gives node 1 another cosigner key, leaf 2 the policy that lists it instead of the old one; then something more.
+/// Returns a world in which leaf 1 gives node 1 a new cosigner key, and leaf 2 sets a policy that lists it instead of
+/// the old one. More entries follow.
 fn changed() -> (World, Cosigner) {
     let mut world = World::new();
     let new: Cosigner = ("node1.example/cosigner-2".to_owned(), key(701));
@@ -421,7 +422,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     let stepped = history.steps.iter().try_fold(genesis.clone(), |trust, step| trust.step(step).unwrap()).unwrap();
     assert_eq!(stepped.registry(), trust.registry(), "one by one, as evidence is read");
     assert!(stepped.policies().eq(trust.policies()));
-    // What was published before the change verifies as ever, what comes after by the new policy only.
+    // Checkpoints from before the change still verify. Later ones verify only under the new policy.
     for note in [&before, &joining, &after] {
         assert!(trust.verify_checkpoint(note.as_bytes()).is_ok());
     }
@@ -432,12 +433,12 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     assert!(publisher.step(1, &before).verify(&trust).is_ok());
     let size = |size| TreeSize::new(size).unwrap();
     assert_eq!([2, 3, 4].map(|at| trust.epoch_at(size(at))), [0, 1, 1]);
-    // The first one that covers the change satisfies both; once it is there, the next need not.
+    // The first checkpoint that covers the change must satisfy both policies. Later ones need only the new policy.
     assert!(trust.verify_due(size(2), joining.as_bytes()).is_ok());
     assert!(trust.verify_due(size(2), after.as_bytes()).is_err());
     assert!(trust.verify_due(size(4), after.as_bytes()).is_ok());
 
-    // An auditor of the archive finds one that skipped the joint checkpoint, and a walk that is not the ledger's.
+    // An audit of the archive detects a skipped joint checkpoint, and a history that differs from the ledger's.
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     let audit = |trust: &Trust, notes: &[(u64, &String)]| {
         let mut auditor = Auditor::new(trust.clone());
@@ -450,7 +451,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     assert_eq!(audit(&trust, &[(0, &before), (2, &joining), (4, &after)]), []);
     assert_eq!(audit(&trust, &[(0, &before), (2, &after)]), [Check::CheckpointInvalid]);
     assert_eq!(audit(genesis, &[(0, &before), (2, &stale)]), [Check::PolicyDiffers]);
-    // The same walk page by page, as an archive is read; a joint checkpoint that is known from the history counts as published.
+    // The same, with the archive read page by page. A joint checkpoint known from the history counts as published.
     let archive = |known: &[&String], pages: &[&[(u64, &String)]]| {
         let mut auditor = Auditor::new(trust.clone());
         known.iter().for_each(|note| drop(auditor.checkpoint(note.as_bytes())));
@@ -472,7 +473,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     assert_eq!(archive(&[&joining], &[&[last]]), (1, vec![]), "an archive that begins late");
 }
 
-/// A repair that could not learn of the change may not accuse the nodes that follow it.
+/// A repair that could not learn of a policy change must not accuse the nodes that follow the new policy.
 #[test]
 fn a_checkpoint_by_unknown_decisions_is_no_lie_and_a_changed_one_is() {
     let (world, new) = changed();
@@ -483,7 +484,7 @@ fn a_checkpoint_by_unknown_decisions_is_no_lie_and_a_changed_one_is() {
         !publisher.trust.may_lack_decisions(note)
     };
     assert!(!is_lie(&after));
-    // A later key with the name and hash of one that is known here: its line looks like a bad one of that key.
+    // A later key may have the same name and hash as a known key. Its line then looks like a bad signature by that key.
     let other = publisher.note(2, &[cosigner(1)]);
     let line = other.lines().find(|line| line.contains("node1.example/cosigner ")).unwrap();
     assert!(!is_lie(&format!("{after}{line}\n")));
@@ -493,7 +494,8 @@ fn a_checkpoint_by_unknown_decisions_is_no_lie_and_a_changed_one_is() {
     assert!(is_lie("no checkpoint"));
 }
 
-/// A node steps back for a while and votes again. Its registry knows the last change only, which alone changes nothing.
+/// A node is demoted and later promoted again. The node registry keeps only the last change, which on its own has no
+/// effect.
 #[test]
 fn a_history_that_is_served_has_no_step_that_changes_nothing() {
     let mut world = World::new();
@@ -524,7 +526,7 @@ fn each_byte_of_a_history_is_guarded() {
         let mut bad = good.clone();
         bad[at] ^= 1 << (at % 8);
         let Ok(trust) = History::from_bytes(&bad).map(|history| publisher.trust.follow(&history)) else { continue };
-        // A log's line is not asked for here. Whatever passes leads to the same policies and keys.
+        // The log's signature is not required here. Any history that verifies must lead to the same policies and keys.
         if let Ok(trust) = trust {
             assert_eq!(trust.registry(), leads_to.registry(), "byte {at}");
             weightless += 1;
@@ -563,14 +565,14 @@ fn a_history_that_lacks_anything_leads_nowhere() {
     assert!(not_next(follow(vec![rotation(), rotation()])));
     assert!(not_next(follow(vec![publisher.step(0, &joining)])), "the genesis record is no step");
     assert!(not_next(follow(vec![publisher.step(3, &joining)])), "nor is what is no decision");
-    // A record that was refused puts nothing in force.
+    // A refused record has no effect.
     let mut refused_epoch = world;
     assert_eq!(refused_epoch.govern(&[1, 2, 3], &epoch(7, "quorum none\n")), refused(Refusal::PolicyEpochOrder));
     let publisher = Publisher::of(&refused_epoch);
     let last = refused_epoch.state.size().get();
     let step = publisher.step(last - 1, &publisher.note(last, &both));
     assert!(not_next(publisher.trust.follow(&History { steps: vec![step] })));
-    // Any byte that is changed anywhere.
+    // A step whose leaf index was altered does not verify.
     let mut moved = publisher.step(2, &publisher.note(4, &both));
     moved.leaf = LeafIndex::new(3).unwrap();
     assert!(publisher.trust.follow(&History { steps: vec![moved] }).is_err());
@@ -589,7 +591,7 @@ fn policy(names: &[u32], k: usize) -> Policy {
 }
 
 proptest! {
-    /// Against all pairs of sets, counted one by one.
+    /// Compares the check with a brute-force count over all pairs of sets.
     #[test]
     fn transitions_are_judged_as_counting_says(old in 1_u32..127, new in 1_u32..127, k_old in 1_usize..8, k_new in 1_usize..8) {
         let names = |set: u32| (0..7).filter(|bit| set >> bit & 1 == 1).collect::<Vec<u32>>();

@@ -1,4 +1,5 @@
-//! Each kind of evidence convinces from the genesis digest alone; whatever does not prove anything is refused.
+//! Tests that each kind of evidence verifies from the genesis digest alone, and that a file that proves nothing is
+//! refused.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -22,7 +23,7 @@ use tamga_test_election::*;
 
 const NOW_S: u64 = NOON_MS / 1_000;
 
-/// A ledger, and everything to make a file about it.
+/// A ledger, with everything needed to build an evidence file about it.
 struct Case {
     world: World,
     trust: Trust,
@@ -45,7 +46,7 @@ impl Case {
         Evidence::new(self.election, self.genesis.clone(), claim)
     }
 
-    /// Through its bytes and from the digest alone, as a court does it.
+    /// Verifies a claim as a court would: from the file's bytes and the genesis digest alone.
     fn verify(&self, claim: Claim) -> Result<VerifiedEvidence, EvidenceError> {
         self.verify_file(&self.file(claim))
     }
@@ -118,7 +119,7 @@ fn head(entries: &[Vec<u8>]) -> TreeHead {
     frontier.head()
 }
 
-/// Cosigned by the nodes of these organisations and signed as the log by the first.
+/// Returns a note cosigned by these organisations' nodes. The first one also signs as the log.
 fn note(checkpoint: &Checkpoint, cosigners: &[u32], time_s: u64) -> String {
     let mut note = UnverifiedCheckpoint::unsigned(checkpoint.clone()).unwrap();
     for number in cosigners {
@@ -133,7 +134,7 @@ fn note(checkpoint: &Checkpoint, cosigners: &[u32], time_s: u64) -> String {
     note.note().to_string()
 }
 
-/// Subtree hashes computed from scratch.
+/// Returns a reader that computes subtree hashes from scratch.
 fn reader<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Hash, ()> {
     move |level, index| {
         let first = (index << level) as usize;
@@ -154,7 +155,7 @@ fn convicted(verified: &VerifiedEvidence) -> Vec<(Option<u32>, KeyUse)> {
     verified.convicted().iter().map(|holder| (holder.node, holder.key_use)).collect()
 }
 
-/// The same ledger with one byte of time moved in one entry.
+/// Returns the same ledger with one bit changed in one entry.
 fn rewritten(entries: &[Vec<u8>], leaf: usize) -> Vec<Vec<u8>> {
     let mut other = entries.to_vec();
     *other[leaf].last_mut().unwrap() ^= 1;
@@ -175,7 +176,7 @@ fn one_key_under_two_roots_of_one_size_is_convicted() {
     assert_eq!(verified.statements()[0].signers.len(), 4);
     assert_eq!(verified.convicted()[0].organisation.as_deref(), Some("org2"));
 
-    // Swapped it says the same; the same note twice says nothing; a note that nobody signed binds nobody.
+    // The order of the notes does not matter. The same note twice proves nothing, and an unsigned note binds nobody.
     assert!(case.verify(Claim::Notes { first: second.clone(), second: first.clone(), link: None }).is_ok());
     let same = case.verify(Claim::Notes { first: first.clone(), second: first.clone(), link: None });
     assert!(matches!(same, Err(EvidenceError::NoContradiction(_))), "{same:?}");
@@ -189,7 +190,7 @@ fn a_signature_moved_to_another_text_convicts_nobody() {
     let case = Case::new();
     let (honest, lie) = (case.head(case.size()), head(&rewritten(&case.entries(case.size()), 5)));
     let first = case.note(honest, &[1, 2, 3], NOW_S);
-    // The liar's text under an honest key's line.
+    // Attach an honest key's signature line to the dishonest text.
     let stolen = first.lines().find(|line| line.contains("node1.example/cosigner")).unwrap();
     let forged = case.note(lie, &[2], NOW_S) + stolen + "\n";
     let verified = case.verify(Claim::Notes { first: first.clone(), second: forged, link: None }).unwrap();
@@ -221,7 +222,7 @@ fn a_rewritten_history_is_shown_by_a_valid_proof_from_another_root() {
         assert!(keys.contains(&(Some(1), KeyUse::Cosigner)) && keys.contains(&(Some(2), KeyUse::Cosigner)), "{keys:?}");
         assert!(!keys.iter().any(|(node, _)| *node == Some(3)), "node 3 signed one of them only: {keys:?}");
     }
-    // A proof that fails proves nothing, whichever way it fails.
+    // An invalid proof is no evidence, however it fails.
     let path = consistency::<Sha256Tree>(&other, old);
     let mut broken = path.clone();
     broken[0] = Hash::new([9; 32]);
@@ -233,7 +234,7 @@ fn a_rewritten_history_is_shown_by_a_valid_proof_from_another_root() {
         let failing = case.verify(claim);
         assert!(matches!(failing, Err(EvidenceError::Proof(_))), "{failing:?}");
     }
-    // Two honest sizes: a valid proof from the very root that was signed.
+    // Two honest checkpoints, with a valid proof from the root that was actually signed.
     let honest = case.note(case.head(case.size()), &[1, 2, 3], NOW_S + 60);
     let valid = consistency::<Sha256Tree>(&entries, old);
     let root = case.head(old).roots.sha256;
@@ -249,7 +250,7 @@ fn whoever_signs_alone_against_the_published_ledger_is_named_and_of_two_loners_n
     let case = Case::new();
     let (honest, lie) = (case.head(case.size()), head(&rewritten(&case.entries(case.size()), 5)));
     let published = case.note(honest, &[1, 2, 3], NOW_S);
-    // The standby key of organisation 3, which has not signed the published one.
+    // Use organisation 3's standby key, which has not signed the published checkpoint.
     let standby = CosignerKey::new(KeyName::new("org3.example/standby").unwrap(), standby_key(3)).unwrap();
     let checkpoint = Checkpoint { origin: case.trust.origin().clone(), size: lie.size, roots: lie.roots };
     let mut liar = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
@@ -279,7 +280,7 @@ fn two_batches_for_one_place_convict_their_proposer() {
     let refused = |other: Vec<u8>| case.verify(Claim::Batches { first: first.clone(), second: other }).unwrap_err();
     assert!(matches!(refused(first.clone()), EvidenceError::NoContradiction(_)));
     assert!(matches!(refused(case.signed(2, 8, NOON_MS, vec![])), EvidenceError::NoContradiction(_)));
-    // In one term of openraft a higher node may follow a lower one.
+    // In openraft, a node with a higher id may succeed one with a lower id within the same term.
     assert!(matches!(refused(case.signed(3, 7, NOON_MS, vec![])), EvidenceError::NoContradiction(_)));
     let forged = case.batch(2, 7, NOON_MS + 1, vec![]).sign(&batch_key(3)).bytes().to_vec();
     assert!(matches!(refused(forged), EvidenceError::Batch(_)));
@@ -305,13 +306,13 @@ fn an_unauthentic_item_convicts_the_proposer_who_signed_it() {
     );
     assert!(case.verify(item(2, &[])).is_ok(), "noise needs no key");
     assert_eq!(case.verify(item(0, &[device])), Err(EvidenceError::Authentic));
-    // Without the key, or with somebody else's, nothing is shown; beyond the items there is nothing.
+    // Without the right key the claim cannot be checked. An index past the last item is an error.
     for keys in [vec![], vec![public(&device_key(2))]] {
         let undecided = case.verify(item(1, &keys)).unwrap_err();
         assert!(undecided.is_unchecked(), "{undecided}");
     }
     assert_eq!(case.verify(item(3, &[])), Err(EvidenceError::NoItem(3)));
-    // The genesis record, and kinds of later software, convict nobody.
+    // The genesis record and record kinds from later software convict nobody.
     let genesis = sign_genesis(&election()).to_bytes();
     let mut later = case.world.draft(Scope::Election, &[&record_key(1)], &parts()[0]);
     later.kind = 900;
@@ -321,7 +322,7 @@ fn an_unauthentic_item_convicts_the_proposer_who_signed_it() {
         let undecided = case.verify(Claim::Item { batch: batch.clone(), item, keys: vec![] }).unwrap_err();
         assert!(undecided.is_unchecked(), "{undecided}");
     }
-    // What a node writes finds the keys by itself.
+    // The constructor that nodes use looks up the keys itself.
     let batch = case.signed(1, 1, NOON_MS, vec![bad.clone()]);
     assert!(case.verify(Claim::of_item(batch, 0, &bad, |id| case.world.state.key(id).map(|entry| entry.key))).is_ok());
 }
@@ -348,7 +349,8 @@ fn a_promise_is_broken_when_a_quorum_cosigned_after_the_deadline_without_the_rec
         (EvidenceKind::BrokenPromise, vec![(Some(2), KeyUse::Promise)])
     );
 
-    // The record is there; the quorum signed in time; an entry is missing, altered, or not the ledger's.
+    // No promise is broken if the record is present or the quorum signed before the deadline. Evidence with a missing,
+    // altered or foreign entry is refused.
     let kept = case.promise(2, case.world.leaves[4].id, deadline_ms, None);
     assert!(matches!(case.verify(claim(&kept, late(), all.clone())), Err(EvidenceError::Kept(_))));
     let early = case.note(case.head(case.size()), &[1, 2, 3], deadline_ms / 1_000);
@@ -365,7 +367,7 @@ fn a_promise_is_broken_when_a_quorum_cosigned_after_the_deadline_without_the_rec
     let forged = forged.sign(&promise_key(1));
     assert!(matches!(case.verify(claim(&forged, late(), all.clone())), Err(EvidenceError::Promise(_))));
 
-    // Of a large ledger the file refers to a copy.
+    // For a large ledger, the file refers to a separate copy.
     struct Copy(Vec<Vec<u8>>);
     impl LedgerCopy for Copy {
         fn entries(&mut self, from: u64) -> Result<Vec<Vec<u8>>, String> {
@@ -388,7 +390,7 @@ fn one_late_cosignature_over_an_old_size_breaks_no_promise() {
     let deadline_ms = NOON_MS + 60_000;
     let promise = case.promise(2, RecordId([3; 32]), deadline_ms, None);
     let head = case.head(case.size());
-    // Published in time by all; node 2 was away and its late signature was merged.
+    // The checkpoint was published in time. Node 2 was offline, and its late signature was merged in afterwards.
     let checkpoint = Checkpoint { origin: case.trust.origin().clone(), size: head.size, roots: head.roots };
     let mut merged = UnverifiedCheckpoint::from_bytes(note(&checkpoint, &[1, 3], NOW_S).as_bytes()).unwrap();
     let late = UnverifiedCheckpoint::from_bytes(note(&checkpoint, &[2], NOW_S + 3_600).as_bytes()).unwrap();
@@ -401,7 +403,7 @@ fn one_late_cosignature_over_an_old_size_breaks_no_promise() {
     assert!(matches!(case.verify(claim), Err(EvidenceError::NotDue { .. })));
 }
 
-/// The author has made two records whose ids share the first half, and the rules dropped one as a duplicate.
+/// The author created two records whose ids share their first half, and the rules dropped one as a duplicate.
 #[test]
 fn a_collision_on_half_a_record_id_breaks_no_promise() {
     let case = Case::new();
@@ -468,7 +470,7 @@ fn a_number_used_twice_names_its_author_and_convicts_nobody() {
     let verified = case.verify(claim(&key, &first, &second)).unwrap();
     let signer = |verified: &VerifiedEvidence| verified.statements()[0].signers[0].holder.clone();
     assert_eq!((verified.convicted(), signer(&verified).key_use), (&[][..], KeyUse::Unknown));
-    // With the receipt of its registration the file also says whose the key is.
+    // With the receipt of the key's registration, the file also identifies the key's holder.
     let registered = case.world.leaves.iter().position(|leaf| {
         let record = signed(leaf).parse().unwrap();
         record.kind == Kind::Key as u16
@@ -510,13 +512,13 @@ fn a_key_that_signs_what_it_is_not_for_is_convicted() {
         (batch_key(1), Domain::Batch),
         (promise_key(1), Domain::Answer),
         (record_key(1), Domain::Record),
-        // What a node refused is a record under its promise key.
+        // A node signs its summary of refusals as a record, with its promise key.
         (promise_key(1), Domain::Record),
     ] {
         assert_eq!(case.verify(sign(&key, domain)), Err(EvidenceError::RightfulUse));
     }
     assert_eq!(case.verify(sign(&key(77), Domain::Batch)), Err(EvidenceError::UnknownKey));
-    // A cosigner key that signs the bare text is not a log.
+    // Signing the bare text is the log's job, so a cosigner key that does it is misused.
     let head = case.head(3);
     let text = Checkpoint { origin: case.trust.origin().clone(), size: head.size, roots: head.roots }.to_string();
     let bare = |key: &SigningKey, text: &str| Claim::Misuse {
@@ -555,7 +557,8 @@ fn nothing_is_believed_but_the_pinned_digest() {
     assert!(matches!(forged.trust(&case.election), Err(EvidenceError::Receipt(_))));
 }
 
-/// A node that Governance added later is convicted with the receipt of its addition, and unknown without.
+/// A node that a Governance record added later can be convicted with the receipt of that record. Without the receipt it
+/// is unknown.
 #[test]
 fn nodes_that_came_later_are_known_by_receipts() {
     let mut case = Case::new();
@@ -571,7 +574,7 @@ fn nodes_that_came_later_are_known_by_receipts() {
     assert_eq!(verified.convicted()[0].node, Some(9));
 }
 
-/// The last of many decisions is needed as much as the first.
+/// The file must hold all decisions, because the last is as necessary as the first.
 #[test]
 fn a_file_has_room_for_a_whole_history() {
     let mut case = Case::new();
@@ -624,7 +627,7 @@ fn no_flipped_byte_convicts_anybody_else() {
             flipped[at] ^= 1 << (at % 8);
             let verified = Evidence::from_bytes(&flipped).and_then(|file| file.verify(&file.trust(&case.election)?));
             if let Ok(verified) = verified {
-                // A signature may be lost by it, never one be won.
+                // A flipped bit may remove a conviction, but must never add one.
                 let known = |holder| honest.convicted().contains(holder);
                 assert!(verified.convicted().iter().all(known), "byte {at}: {verified:?}");
             }
@@ -638,7 +641,7 @@ proptest! {
         let _ = Evidence::from_bytes(&bytes);
     }
 
-    /// Any content under any kind, with a sound file around it.
+    /// Tries arbitrary content under any kind, inside a well-formed file.
     #[test]
     fn no_content_makes_it_panic(kind in 0_u16..10, content in proptest::collection::vec(any::<u8>(), 0..200)) {
         let genesis = sign_genesis(&election());

@@ -1,5 +1,5 @@
-//! Relations: what the text says is what is computed. The oracle evaluates a generated expression with signed 128-bit
-//! integers and never sees the parser's result.
+//! Tests that a relation computes what its text says. The oracle evaluates a generated expression with signed 128-bit
+//! integers, and never sees the parser's result.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::forms::{Comparator, Operand, Sides, holds, in_words, parse_relation, sides};
 use tamga_ledger::kinds::Relation;
 
-/// One summand as the generator means it.
+/// One summand of a generated expression.
 #[derive(Debug, Clone)]
 struct Summand {
     minus: bool,
@@ -85,11 +85,11 @@ proptest! {
         let relation = parse_relation(&text).unwrap().into_relation(true);
         let found = evaluate(&relation, &figures);
         let (left, right) = (value_of(&left, &figures), value_of(&right, &figures));
-        // What is subtracted stands on the other side: differences are kept, and so is the comparison.
+        // Subtracted terms move to the other side, which preserves both the difference and the comparison.
         prop_assert_eq!(found.left as i128 - found.right as i128, left - right, "{}", text);
         let expected = match comparator { "=" => left == right, ">=" => left >= right, _ => left <= right };
         prop_assert_eq!(holds(&relation, found), expected, "{}", text);
-        // What is shown is read back as the same.
+        // A formatted relation parses back to the same relation.
         prop_assert_eq!(parse_relation(&in_words(&relation)).unwrap().into_relation(true), relation);
     }
 

@@ -1,4 +1,4 @@
-//! Who is a node: decided by the organisations, judged by everybody, never twice.
+//! Tests node membership: the organisations decide it, every node judges those decisions, and no id or key is reused.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -93,7 +93,7 @@ fn nobody_else_signs() {
     let members = [member_key(1, 1), member_key(1, 2)];
     let verdict = world.record(Scope::Election, &[&members[0], &members[1]], &body);
     assert_eq!(verdict, refused(Refusal::KeyNotAuthorised));
-    // An organisation that is not the commission has got no other right by this.
+    // Being able to sign decisions gives an organisation none of the commission's other rights.
     let part = world.record(Scope::Election, &[&record_key(2)], &parts()[0]);
     assert_eq!(part, refused(Refusal::KeyNotAuthorised));
     let verdict = world.record(Scope::Station(1), &[&keys[0], &keys[1], &keys[2]], &body);
@@ -108,7 +108,7 @@ fn nobody_puts_a_node_in_anothers_name() {
     assert_eq!(world.govern(&[1, 2, 3, 5], &body), clean());
     let stranger = node_add(6, NodeRole::Learner, node_keys(10));
     assert_eq!(world.govern(&[1, 2, 3, 4, 5], &stranger), refused(Refusal::OrganisationUnknown));
-    // Its node can be removed without it: it may be the one that misbehaves.
+    // A node can be removed without its organisation's consent, because that organisation may be the one misbehaving.
     let remove = Governance::NodeRemove { node: 9, reason: RemovalReason::Misbehaved as u8 };
     assert_eq!(world.govern(&[1, 2, 3, 4], &remove), clean());
 }
@@ -143,7 +143,7 @@ fn ids_and_keys_are_used_once_for_ever() {
     let nameless = NodeKeys { cosigner_name: "no name+".to_owned(), ..node_keys(4) };
     assert_eq!(add(nameless), refused(Refusal::ContentInvalid));
 
-    // Removed is not forgotten.
+    // A removed node's id and keys stay reserved.
     assert_eq!(add(node_keys(4)), clean());
     let remove = Governance::NodeRemove { node: 4, reason: RemovalReason::Lost as u8 };
     assert_eq!(world.govern(&ALL, &remove), clean());
@@ -220,7 +220,7 @@ fn numbers_that_mean_nothing_are_refused() {
     }
     let unknown = Governance::NodeSetRole { node: 77, role: 1 };
     assert_eq!(world.govern(&ALL, &unknown), refused(Refusal::NodeUnknown));
-    // An action of a later version is no record of this one.
+    // An action from a later version does not parse.
     let mut bytes = Governance::NodeSetRole { node: 1, role: 1 }.to_bytes();
     assert_eq!(bytes, [0x82, 2, 0x82, 1, 1]);
     bytes[1] = 16;
@@ -258,7 +258,7 @@ fn there_is_an_end_of_nodes() {
             }
         }
     }
-    // A verifier takes them all.
+    // A verifier accepts the maximum number of nodes.
     let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
     assert_eq!(trust.with_nodes(world.state.nodes()).unwrap().nodes().len(), tamga_ledger::nodes::NODES_MAX);
 }
@@ -292,7 +292,7 @@ fn batches_of_an_added_node_count_and_those_of_a_removed_one_do_not() {
     assert_eq!(verify(&world, &batch_of(&world, 1, &batch_key(1))), Ok(()));
 }
 
-/// A receipt of the last leaf, published by all organisations and by one log key.
+/// Returns a receipt for the last leaf, cosigned by all organisations and signed with one log key.
 fn receipt_of_last(world: &World, trust: &Trust, log: &ed25519_dalek::SigningKey) -> Receipt {
     let (store, _) = Store::open(Arc::new(MemDisk::default()), "/ledger".as_ref(), Options::default()).unwrap();
     let entries: Vec<NewEntry<'_>> = world.leaves.iter().map(|leaf| NewEntry::public(&leaf.entry)).collect();
@@ -334,7 +334,7 @@ fn a_verifier_learns_of_a_node_from_a_receipt() {
     let mut nodes = trust.registry().clone();
     assert_eq!(Promise::verify(&bytes, |id| nodes.promise_keys(id)), Err(PromiseError::UnknownNode(4)));
 
-    // Refused decisions teach nothing.
+    // A refused decision does not change the registry.
     world.govern(&[1, 2], &node_add(1, NodeRole::Learner, node_keys(4)));
     let receipt = receipt_of_last(&world, &trust, &log_key(1)).verify(&trust).unwrap();
     assert!(!nodes.learn(&receipt, &trust));
@@ -345,14 +345,14 @@ fn a_verifier_learns_of_a_node_from_a_receipt() {
     assert_eq!(&nodes, world.state.nodes().as_ref());
     assert_eq!(Promise::verify(&bytes, |id| nodes.promise_keys(id)), Ok(promise.clone()));
 
-    // What the added node publishes verifies with the registry, and only with it.
+    // The added node's checkpoints verify only with the updated registry.
     let later = trust.with_nodes(&nodes).unwrap();
     assert_eq!(later.node(4).unwrap().organisation, "org1");
     let own_log = key(100_000 + 4 * 10 + 2);
     assert!(receipt_of_last(&world, &trust, &own_log).verify(&trust).is_err());
     assert!(receipt_of_last(&world, &trust, &own_log).verify(&later).is_ok());
 
-    // A promise outlives its node; the node is no member any more.
+    // A promise stays valid after its node has been removed from the membership.
     world.govern(&ALL, &Governance::NodeRemove { node: 4, reason: RemovalReason::Lost as u8 });
     let receipt = receipt_of_last(&world, &trust, &log_key(1)).verify(&trust).unwrap();
     assert!(nodes.learn(&receipt, &trust));
@@ -375,7 +375,7 @@ fn a_replay_gives_the_same_registry() {
     assert!(auditor.findings().is_empty(), "{:?}", auditor.findings());
     assert_eq!(auditor.state().nodes(), world.state.nodes());
     assert_eq!(auditor.state().head(), world.state.head());
-    // An auditor finds an acceptance that the organisations did not sign for.
+    // An audit detects a decision that was accepted without a quorum's signatures.
     let mut forged = Entry::from_bytes(&entries[2]).unwrap();
     assert_eq!(forged.verdict, refused(Refusal::GovernanceQuorum));
     forged.verdict = clean();
@@ -392,7 +392,7 @@ proptest! {
         }
     }
 
-    /// Any series of decisions, by anybody: ids and keys have one holder, and somebody votes.
+    /// After any series of decisions by any signers, each id and key has one holder, and at least one node is a voter.
     #[test]
     fn the_registry_keeps_its_promises(
         steps in proptest::collection::vec((0_u8..4, 1_u32..9, 1_u32..4, 1_u8..4), 1..40),
@@ -444,7 +444,7 @@ fn a_cluster_begins_anew_at_the_very_leaf_that_says_so_and_with_nobody_else() {
     assert_eq!(nodes.members().map(|(id, _)| id).collect::<Vec<_>>(), [1, 2, 4]);
     assert_eq!(nodes.get(3).unwrap().removed, Some(at));
     assert_eq!((nodes.last_leaf(), nodes.leaves().contains(&at)), (at, true));
-    // Who has left comes back neither by a role nor by another beginning.
+    // A node that has left cannot return, either by a role change or by a new cluster epoch.
     let back = Governance::NodeSetRole { node: 3, role: NodeRole::Voter as u8 };
     assert_eq!(world.govern(&ALL, &back), refused(Refusal::NodeUnknown));
     assert_eq!(world.govern(&ALL, &begin_anew(&world, &[1, 3], &[])), refused(Refusal::NodeUnknown));
@@ -458,7 +458,7 @@ fn a_new_beginning_neither_rolls_back_nor_skips_nor_names_anybody_twice() {
     world.define();
     let good = begin_anew(&world, &[1, 2], &[3]);
     assert_eq!(world.govern(&[1, 2], &good), refused(Refusal::GovernanceQuorum));
-    // One leaf later it stands at another place.
+    // One leaf later, the position that the decision names is out of date.
     assert_eq!(world.govern(&ALL, &good), refused(Refusal::ClusterEpochPlace));
     let mut other_roots = begin_anew(&world, &[1, 2], &[3]);
     if let Governance::ClusterEpoch { blake3, .. } = &mut other_roots {

@@ -1,4 +1,4 @@
-//! Who may ask whether a voter has been admitted, and what an answer is good for.
+//! Tests who may ask whether a voter has been admitted, and what an answer proves.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -37,7 +37,7 @@ fn of_registry(voter: u32) -> Inquiry {
     }
 }
 
-/// The registry's word that a voter stands before this device.
+/// Builds the registry's attestation that a voter is at this device.
 fn standing(attested: &AttestedVoter, at_ms: u64, registry: &SigningKey) -> VoterPresence {
     let nonce = Nonce([8; 16]);
     let message = Attestation::message(&WORLD.state.election_id(), attested, at_ms, &nonce);
@@ -74,7 +74,7 @@ fn the_registry_and_the_device_before_which_the_voter_stands_may_ask_and_are_tol
             assert_eq!(Answer::verify(&bytes, &inquiry, &sent, &public(&promise_key(NODE))).unwrap(), answer);
         }
     }
-    // Of another station's roll, and of nobody.
+    // Ask about a voter under the wrong home station, and about one who does not exist.
     for inquiry in [Inquiry { home_station: 2, ..of_registry(voter(1, 5)) }, of_registry(9_999_999)] {
         let answer = inquiry.answer(&inquiry.sign(&registry_key()), &WORLD.state, NOW_MS);
         assert_eq!((answer.listed, answer.admitted), (false, None));
@@ -130,7 +130,7 @@ fn nobody_else_may_ask() {
     for (what, inquiry, key, expected) in wrong {
         assert_eq!(admit(&inquiry, &key), Err(expected), "{what}");
     }
-    // What was attested to one device, for another one in the same unit.
+    // An attestation for one device cannot be used by another device, even with the unit changed to match.
     let mut stolen = of_device(1, voter);
     stolen.standing = vec![standing(&attested(2, voter), NOW_MS, &registry_key())];
     stolen.standing[0].unit = unit(1);
@@ -152,7 +152,7 @@ fn a_question_is_for_one_node_one_election_and_one_minute() {
     ] {
         assert_eq!(admit(&Inquiry { at_ms, ..good.clone() }, &registry_key()).err(), expected, "{at_ms}");
     }
-    // An attestation lasts as long as the election says, and no longer.
+    // An attestation is valid for exactly the period that the election defines.
     let validity_ms = WORLD.state.election().unwrap().attestation_validity_ms;
     for (at_ms, holds) in
         [(NOW_MS - validity_ms, true), (NOW_MS - validity_ms - 1, false), (NOW_MS + validity_ms + 1, false)]
@@ -201,7 +201,7 @@ fn an_answer_is_good_for_its_own_question_and_node_only() {
     let verify = |bytes: &[u8], asked: &Inquiry, sent: &[u8]| Answer::verify(bytes, asked, sent, &public(&node_key));
     assert!(verify(&bytes, &asked, &sent).is_ok());
 
-    // Recorded, and played back to whoever asks later, about somebody else, or elsewhere.
+    // A recorded answer cannot be replayed for another nonce, time, voter or station.
     for other in [
         Inquiry { nonce: Nonce([5; 16]), ..asked.clone() },
         Inquiry { at_ms: NOW_MS + 1, ..asked.clone() },
@@ -215,7 +215,7 @@ fn an_answer_is_good_for_its_own_question_and_node_only() {
     let election = ElectionId([9; 32]);
     assert_eq!(verify(&bytes, &Inquiry { election, ..asked.clone() }, &sent), Err(AnswerError::OtherInquiry));
     assert_eq!(Answer::verify(&bytes, &asked, &sent, &public(&promise_key(1))), Err(AnswerError::Signature));
-    // Signed with the right key, and impossible.
+    // An impossible answer is refused even if the right key signed it.
     let size = answer.size.get();
     for impossible in [
         Answer { listed: false, ..answer.clone() },
@@ -223,7 +223,7 @@ fn an_answer_is_good_for_its_own_question_and_node_only() {
     ] {
         assert_eq!(verify(&impossible.sign(&node_key), &asked, &sent), Err(AnswerError::Content));
     }
-    // A promise key signs promises too; one is not the other.
+    // The same key also signs promises, but an answer must not verify as a promise.
     assert!(tamga_ledger::promise::Promise::verify(&bytes, |_| Some(public(&node_key))).is_err());
 }
 

@@ -1,5 +1,5 @@
-//! Legal acts as stories (constituency 13 of 2025 among them): results are a function of protocols and acts, and nothing is
-//! overwritten. The oracle adds up plain numbers.
+//! Scenarios with legal acts, including constituency 13 in 2025. Results are a function of protocols and acts, and
+//! nothing is overwritten. The oracle adds up plain numbers.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -41,7 +41,7 @@ fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     }
 }
 
-/// The commission records an act; gives the verdict and the record's id.
+/// Submits an act signed by the commission, and returns the verdict and the record's id.
 fn record(world: &mut World, scope: Scope, act: &LegalAct) -> (Verdict, RecordId) {
     let verdict = world.record(scope, &[&record_key(1)], act);
     (verdict, world.leaves.last().unwrap().id)
@@ -57,7 +57,7 @@ fn hand_blinding(station: u32, constituency: u32) -> Blinding {
     Blinding::derive(&[station as u8; 32], 1, constituency as u16, BlindingPurpose::Protocol)
 }
 
-/// Own counts, and what was cast there for each constituency elsewhere, by station.
+/// Each station's counts for its own constituency. `ELSEWHERE` has its hidden counts for each constituency.
 const OWN: [[u64; 5]; 3] = [[12, 2, 6, 1, 0], [1, 10, 9, 0, 1], [2, 12, 8, 0, 0]];
 const ELSEWHERE: [[[u64; 5]; 2]; 4] = [
     [[0; 5], [4, 2, 1, 0, 0]],
@@ -66,7 +66,7 @@ const ELSEWHERE: [[[u64; 5]; 2]; 4] = [
     [[2, 3, 4, 2, 1], [5, 5, 1, 0, 0]],
 ];
 
-/// By hand: what is not shown of a constituency, without some stations.
+/// Adds up a constituency's hidden counts, leaving out the stations in `without`.
 fn elsewhere(constituency: u32, without: &[u32]) -> [u64; 5] {
     let mut sum = [0; 5];
     for station in (1..=4).filter(|station| !without.contains(station)) {
@@ -127,7 +127,7 @@ fn protocol(station: u32) -> Protocol {
     }
 }
 
-/// All hand protocols are in; nothing is opened nationwide yet.
+/// Returns a world with all hand protocols, in which no nationwide total has been opened yet.
 fn counted() -> World {
     let mut world = World::open();
     world.time_ms = EMBARGO_MS;
@@ -137,7 +137,7 @@ fn counted() -> World {
     world
 }
 
-/// Both nationwide totals are opened too.
+/// Like `counted`, but with both nationwide totals opened.
 fn complete() -> World {
     let mut world = counted();
     assert_eq!(open_total(&mut world, 1, &[]), clean());
@@ -145,7 +145,8 @@ fn complete() -> World {
     world
 }
 
-/// What the hand counts of a constituency add up to, if only these stations' own papers count.
+/// Returns a constituency's expected hand count: the shown counts of `stations`, plus the hidden counts of all stations
+/// except `elsewhere_without`.
 fn sum(constituency: u32, stations: &[u32], elsewhere_without: &[u32]) -> Vec<u64> {
     let mut sum = elsewhere(constituency, elsewhere_without);
     for station in stations {
@@ -161,7 +162,7 @@ fn elected(world: &World, constituency: usize) -> Option<Vec<u32>> {
 #[test]
 fn constituency_13_is_annulled_reinstated_and_a_candidate_struck() {
     let mut world = complete();
-    // Men 1 and 3, woman 2; two seats, one of a sex.
+    // Candidates 1 and 3 are men, and 2 is a woman. There are two seats, and at most one per sex.
     assert_eq!(elected(&world, 1), Some(vec![2, 3]));
     let before_all = world.state.clone();
     let place = Scope::Constituency(1);
@@ -190,7 +191,7 @@ fn constituency_13_is_annulled_reinstated_and_a_candidate_struck() {
     assert_eq!(result.hand.counts, counts);
     assert_eq!(result.valid(), [counts[0], counts[1], 0, counts[3]], "shares are of votes that count");
 
-    // Any past state again, from the entries below its size.
+    // Any past result can be recomputed from the entries up to that size.
     assert_eq!(tally(&before_court).constituencies[0].seats.positions(), Some(vec![2, 3]));
     assert!(tally(&before_all).acts_in_force.is_empty());
     assert_eq!(tally(&world.state).acts_in_force.len(), 3, "the two about others' acts, and the strike");
@@ -218,14 +219,14 @@ fn annulled_stations_leave_sum_and_coverage_and_the_womans_seat_moves() {
 #[test]
 fn a_total_already_opened_is_not_opened_again_for_one_cell() {
     let mut world = complete();
-    // Twelve papers of constituency 1 were cast at station 3, twelve at station 4: too few cells for a difference to hide them.
+    // Stations 3 and 4 each have twelve ballots of constituency 1. With so few cells, a difference would reveal them.
     decide(&mut world, "5", Issuer::Central, Scope::Unit(unit(3)), ActEffect::Annul);
     assert_eq!(open_total(&mut world, 1, &[3]), refused(Refusal::SmallCell));
     let row = &tally(&world.state).constituencies[0];
     assert_eq!(row.hand.remote_uncertain, 12);
     assert_eq!(row.seats, Seats::Uncertain { papers: 12 }, "they might change who is elected, so nobody is named");
     assert_eq!(open_total(&mut world, 2, &[]), refused(Refusal::OpeningExists), "nothing of it changed");
-    // Three cells of constituency 2 (stations 1, 2 and 4) and 25 papers hide each other.
+    // Three cells of constituency 2 (stations 1, 2 and 4), with 25 ballots, are enough to hide each other.
     for station in [1, 2, 4] {
         decide(&mut world, &format!("6-{station}"), Issuer::Central, Scope::Station(station), ActEffect::Annul);
     }
@@ -244,7 +245,7 @@ fn a_lot_decides_a_tie_and_only_a_tie() {
     let place = Scope::Constituency(1);
     let early = act("1", Issuer::Constituency, ActEffect::Lot { order: vec![3, 1] });
     assert_eq!(flags(&record(&mut world, place, &early).0), [FlagCode::LotNotDue]);
-    // Another day, on which both men of constituency 2 have 16 votes.
+    // Start again with counts in which both men in constituency 2 have 16 votes.
     let mut world = World::open();
     world.time_ms = EMBARGO_MS;
     for station in 1..=4 {
@@ -293,7 +294,7 @@ fn a_seat_given_back_goes_to_the_next_of_the_rule() {
     decide(&mut world, "5", Issuer::Central, place, ActEffect::Succeed { vacated: 3, successor: 1 });
     let standing = tally(&world.state).constituencies[0].standing.clone();
     assert_eq!((standing.seated, standing.vacant), (vec![2, 1], vec![]));
-    // Withdrawn before the declaration: seats are given without them.
+    // A candidate who withdraws before the declaration is left out of the seat allocation.
     let mut world = complete();
     decide(&mut world, "1", Issuer::Candidate, place, ActEffect::Withdraw { position: 3 });
     assert_eq!(elected(&world, 1), Some(vec![1, 2]));
@@ -444,14 +445,14 @@ fn what_if_names_the_places_that_decide() {
     let mut world = complete();
     let legal = world.state.legal();
     let result = tally(&world.state).constituencies[0].clone();
-    // Men 1 and 3 have 17 and 23 votes; without station 2 it is 16 and 14.
+    // The men, candidates 1 and 3, have 17 and 23 votes. Without station 2 they have 16 and 14.
     let found: Vec<u32> = flips(&world.state, &result, &legal).iter().map(|flip| flip.station).collect();
     let oracle: Vec<u32> = [1, 2]
         .into_iter()
         .filter(|left_out| {
             let kept: Vec<u32> = [1, 2].into_iter().filter(|station| station != left_out).collect();
             let counts = sum(1, &kept, &[]);
-            // The woman has votes; of the men the one with more.
+            // The woman always wins a seat. The other goes to the man with more votes.
             (counts[0] > counts[2]) != (result.hand.counts[0] > result.hand.counts[2]) || counts[0] == counts[2]
         })
         .collect();
@@ -481,7 +482,7 @@ fn acts_and_cases_are_saved() {
     assert_eq!(tally(&loaded), tally(&world.state));
 }
 
-/// In force by the definition itself: an act stands unless a standing one sets it aside.
+/// Applies the definition directly: an act is in force unless another act in force sets it aside.
 fn stands(acts: &[RecordedAct], index: usize, time_ms: u64) -> bool {
     let act = &acts[index];
     act.act.effective_ms <= time_ms
@@ -490,7 +491,7 @@ fn stands(acts: &[RecordedAct], index: usize, time_ms: u64) -> bool {
 }
 
 proptest! {
-    /// Chains of acts about acts, against the recursive definition.
+    /// Compares chains of acts about acts with the recursive definition.
     #[test]
     fn acts_about_acts_are_in_force_by_definition(
         choices in prop::collection::vec((0..3_u8, any::<prop::sample::Index>(), 0..3_u64), 1..24),
@@ -523,7 +524,7 @@ fn a_member_of_the_unit_may_file_and_a_device_may_not() {
     let mut world = complete();
     let member: KeyId = id(&member_key(1, 1));
     assert!(world.state.key(&member).is_some());
-    // The keys of this election were registered without the kind.
+    // This election's keys were registered without permission for this kind.
     let filed = case(CaseState::Filed, None, 0);
     let verdict = world.record(Scope::Unit(unit(1)), &[&member_key(1, 1)], &filed);
     assert_eq!(verdict, refused(Refusal::KeyNotAuthorised));

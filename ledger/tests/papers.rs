@@ -1,4 +1,4 @@
-//! Paper protocols, told as stories: corrections, recounts, transcriptions, observers' copies, summary tables.
+//! Scenarios with paper protocols: corrections, recounts, transcriptions, observers' copies and summary tables.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -23,14 +23,14 @@ fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
     Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
 }
 
-/// The evening: the embargo is over, no unit has papers in its batches.
+/// Returns a world in which the embargo has ended and no unit has any ballots in its batches.
 fn evening() -> World {
     let mut world = World::open();
     world.time_ms = EMBARGO_MS;
     world
 }
 
-/// A hand protocol of station 1 with these counts of constituency 1 and nothing else.
+/// Builds a hand protocol for station 1 that has only these counts for constituency 1.
 fn hand(counts: [u64; 5]) -> Protocol {
     let (papers, valid): (u64, u64) = (counts.iter().sum(), counts[..4].iter().sum());
     let line = |code: &str, value| LineValue { code: code.to_owned(), value };
@@ -66,7 +66,7 @@ fn last(world: &World) -> (RecordId, u64) {
     (leaf.id, leaf.index.get())
 }
 
-/// Papers in the hand protocol, none in batches: flag 17 with 0.
+/// Flag 17 with detail 0: the hand protocol has ballots, but the batches have none.
 const NO_BATCHES: (FlagCode, u64) = (FlagCode::PapersDiffer, 0);
 
 #[test]
@@ -235,7 +235,7 @@ fn table(sources: &[RecordId], lines: [u64; 4], counts: &[u64]) -> SummaryTable 
     }
 }
 
-/// Stations 1 and 2 are constituency 1.
+/// Stations 1 and 2 make up constituency 1.
 #[test]
 fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
     let mut world = evening();
@@ -254,7 +254,7 @@ fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
     assert_eq!(world.record(place, &[&commission], &wrong), flagged(&[(FlagCode::SummaryDiffers, 3)]));
     let (replaced, wrong_leaf) = last(&world);
 
-    // The constituency's own commission: two members registered for tables only.
+    // The constituency's commission consists of two members, whose keys may sign only summary tables.
     let members = [key(7_101), key(7_102)];
     for member in &members {
         let more = world.grant(member, HolderClass::Member, place, &[Kind::Protocol, Kind::SummaryTable]);
@@ -274,11 +274,11 @@ fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
     let (district, _) = last(&world);
     assert!(!world.state.tables().contains_key(&replaced));
 
-    // The nation's table: one district's table, and a district that has not reported.
+    // The national table covers one district's table, while another district has not reported.
     let nation = table(&[district], [60, 24, 1, 23], &[]);
     assert_eq!(world.record(Scope::Election, &[&commission], &nation), flagged(&[(FlagCode::SummaryIncomplete, 2)]));
 
-    // One protocol is corrected: the table that was right no longer is, and everybody can see where.
+    // After a protocol is corrected, the table no longer matches, and the check shows where.
     assert!(check_table(&world.state, place, &right, &world.state.legal()).holds());
     let corrected = Protocol { explanation: 2, ..hand([1, 8, 2, 0, 1]) };
     sign(&mut world, 2, &corrected, Some(second));
@@ -292,7 +292,7 @@ fn a_table_shows_nothing_of_a_unit_with_few_papers() {
     let mut world = evening();
     sign(&mut world, 1, &hand([8, 2, 1, 1, 0]), None);
     let (first, _) = last(&world);
-    // Station 2 has three papers: its own cell is committed, the lines that disclose are 0.
+    // Station 2 has only three ballots, so its own cell is hidden and the lines that disclose counts are 0.
     let mut few = hand([0; 5]);
     few.counts = vec![];
     few.lines[1].value = 0;
@@ -320,7 +320,7 @@ fn the_code_on_paper_is_the_records() {
     let code = paper_code(&id);
     assert_eq!(code.len(), 11);
     assert!(code.chars().all(|sign| "0123456789ABCDEFGHJKMNPQRSTVWXYZ-".contains(sign)), "{code}");
-    // By hand: the first 50 bits of the digest, five at a time, from the most significant one.
+    // Recompute the code from the digest's first 50 bits, five at a time, starting with the most significant.
     let digest = blake3::Hasher::new_derive_key("tamga 2025 paper code v1").update(&[3; 32]).finalize();
     let bits: String = digest.as_bytes().iter().take(7).map(|byte| format!("{byte:08b}")).collect();
     let by_hand: String = (0..10)

@@ -1,4 +1,5 @@
-//! Nodes say in the ledger what they refused: each about itself, with the promise key in force.
+//! Tests the records in which a node reports what it refused. It may report only about itself, with its current promise
+//! key.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -30,7 +31,7 @@ fn clean() -> Verdict {
 
 #[test]
 fn a_node_speaks_about_itself_only_and_from_the_beginning() {
-    // Before the election is defined too: refusals begin with the first submission.
+    // This works even before the election is defined, because refusals can begin with the first submission.
     let mut world = World::new();
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &one(1)), clean());
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &one(2)), refused(Refusal::KeyNotAuthorised));
@@ -39,7 +40,7 @@ fn a_node_speaks_about_itself_only_and_from_the_beginning() {
     assert_eq!(world.record(Scope::Election, &both, &one(1)), refused(Refusal::KeyNotAuthorised));
     assert_eq!(world.record(Scope::Election, &[&record_key(1)], &one(1)), refused(Refusal::KeyNotAuthorised));
     assert_eq!(world.record(Scope::Station(1), &[&promise_key(1)], &one(1)), refused(Refusal::ScopeInvalid));
-    // A node signs nothing else.
+    // A node may not sign other kinds of record.
     let remove = Governance::NodeRemove { node: 2, reason: RemovalReason::Lost as u8 };
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &remove), refused(Refusal::KeyNotAuthorised));
 }
@@ -91,7 +92,7 @@ fn rows_are_in_order_and_fit() {
         let verdict = world.record(Scope::Election, &[&promise_key(1)], &body);
         assert_eq!(verdict, refused(Refusal::ContentInvalid), "{body:?}");
     }
-    // The longest there is fits a record.
+    // The longest possible summary fits in a record.
     let mut numbers: Vec<u32> = (0..REFUSAL_ROWS_MAX as u32).collect();
     numbers.sort_by_key(|number| id(&key(10_000 + number)));
     let most = (1 << 53) - 1;

@@ -1,4 +1,4 @@
-//! The rules of version 1, told as stories; each verdict has its code.
+//! Scenarios for the rules of version 1, which check the code of each verdict.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -222,7 +222,7 @@ fn no_ghost_voters_after_the_roll_seal() {
     assert_eq!(verdict, refused(Refusal::StageClosed));
 }
 
-/// The seal is the last moment at which a voter could be put on two rolls.
+/// The seal is the last point at which a voter could end up on two rolls.
 #[test]
 fn nobody_is_on_two_rolls_once_the_roll_is_sealed() {
     let mut world = World::new();
@@ -247,7 +247,7 @@ fn nobody_is_on_two_rolls_once_the_roll_is_sealed() {
     assert_eq!(world.state.on_two_rolls(1), found[..1]);
     assert_eq!(world.seal(Stage::Roll), refused(Refusal::SealRollsOverlap));
 
-    // One of them still is.
+    // After the first amendment, one voter is still on two rolls.
     for (removed, total, due) in [(twice[0], 1, refused(Refusal::SealRollsOverlap)), (twice[1], 0, clean())] {
         let amendment = RollAmendment {
             list_version: 1,
@@ -287,7 +287,8 @@ fn genesis_rules_have_teeth() {
     }
 }
 
-/// Ten own papers at station 1, two of constituency 2; enough elsewhere.
+/// Returns a world in which station 1 has ten ballots for its own constituency and two for constituency 2. The other
+/// stations have enough ballots.
 fn voted() -> World {
     let mut world = World::open();
     for number in 0..12 {

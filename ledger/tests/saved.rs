@@ -1,4 +1,4 @@
-//! The saved state is the state, or it is discarded with a reason.
+//! Tests that a saved state either loads exactly as it was, or is discarded with a reason.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -31,7 +31,7 @@ impl Files {
         files
     }
 
-    /// Saves; says how many bytes the journal grew.
+    /// Saves the state, and returns the number of bytes by which the journal grew.
     fn save(&mut self, state: &State) -> usize {
         let before = self.mark.journal_bytes();
         loop {
@@ -54,7 +54,7 @@ impl Files {
     }
 }
 
-/// One whole election with refusals, flags, collisions, corrections; `at` sees the world after each record.
+/// Runs a whole election with refusals, flags, collisions and corrections. Calls `at` with the world after each record.
 fn story(mut at: impl FnMut(&World)) -> World {
     let mut world = World::new();
     at(&world);
@@ -107,7 +107,7 @@ fn story(mut at: impl FnMut(&World)) -> World {
     world
 }
 
-/// A hand protocol; whether it is accepted does not matter here.
+/// Submits a hand protocol. It does not matter here whether it is accepted.
 fn protocol(world: &mut World, station: u32) -> Verdict {
     let line = |code: &str, value| LineValue { code: code.to_owned(), value };
     let body = Protocol {
@@ -134,14 +134,14 @@ fn protocol(world: &mut World, station: u32) -> Verdict {
     world.by_members(station, &body)
 }
 
-/// Every byte that is saved of both is the same, and everything of a state is saved.
+/// Asserts that two states are equal by comparing their saved bytes, which cover the whole state.
 fn assert_same(a: &State, b: &State) {
     assert_eq!(a.head(), b.head());
     let (a, b) = (Files::of(a), Files::of(b));
     assert!(a.head == b.head && a.journal == b.journal);
 }
 
-/// Replays leaves; each has to come out as it was.
+/// Replays leaves, and asserts that each is reproduced exactly.
 fn replay(state: &mut State, leaves: &[NewLeaf]) {
     for leaf in leaves {
         let entry = Entry::from_bytes(&leaf.entry).unwrap();
@@ -206,7 +206,7 @@ fn a_save_goes_on_where_the_one_before_it_ended() {
 
 #[test]
 fn a_crash_during_a_save_costs_nothing() {
-    // Each save is cut before its head, and the next one goes on from what was loaded.
+    // Interrupt each save before its head is written. The next save continues from the state that was loaded.
     let mut files = Files::default();
     files.save(&World::new().state);
     story(|world| {
@@ -215,7 +215,7 @@ fn a_crash_during_a_save_costs_nothing() {
         let mut torn = files.clone();
         torn.mark = before.mark.clone();
         torn.save(&world.state);
-        // The journal is ahead by any number of bytes; the head is the old one.
+        // The journal is ahead by some number of bytes, but the head is still the old one.
         for cut in [files.journal.len(), usize::midpoint(files.journal.len(), torn.journal.len()), torn.journal.len()] {
             let torn = Files { head: files.head.clone(), journal: torn.journal[..cut].to_vec(), ..files.clone() };
             assert_same(&torn.load(&election).unwrap().state, &before.state);
@@ -232,13 +232,13 @@ fn a_new_journal_overwrites_a_useless_one() {
     let mut files = Files { journal: vec![0x55; 1 << 20], ..Files::default() };
     files.save(&world.state);
     assert_same(&files.load(&world.state.election_id()).unwrap().state, &world.state);
-    // A mark of a later state than the one that is saved.
+    // Save with a mark that belongs to a later state than the one being saved.
     let earlier = World::new();
     files.save(&earlier.state);
     assert_same(&files.load(&earlier.state.election_id()).unwrap().state, &earlier.state);
 }
 
-/// The story's end, saved.
+/// The saved state at the end of the scenario.
 static SAVED: LazyLock<(Files, ElectionId)> = LazyLock::new(|| {
     let world = story(|_| {});
     (Files::of(&world.state), world.state.election_id())
@@ -264,7 +264,7 @@ fn each_doubt_has_its_own_reason() {
     assert!(matches!(with(&|files| files.journal[100] ^= 1), SavedError::Journal { at: 0, .. }));
     let other = ElectionId([9; 32]);
     assert!(matches!(files.load(&other).unwrap_err(), SavedError::OtherElection(id) if id == *election));
-    // Two blocks in each other's place.
+    // Move the journal's first block to the end.
     let first = 8 + u32::from_le_bytes(files.journal[4..8].try_into().unwrap()) as usize + 32;
     assert!(matches!(
         with(&|files| files.journal.rotate_left(first)),
@@ -285,7 +285,7 @@ fn it_is_read_from_a_disk() {
 
 const fn ignore(_: &Verdict) {}
 
-/// One thing that happens on an election day; whether it is allowed does not matter.
+/// Performs one election-day event. It does not matter whether the rules allow it.
 fn happen(world: &mut World, what: u8, station: u32, number: u32) {
     let home = station.min(3);
     match what {
@@ -332,7 +332,7 @@ proptest! {
         }
         replay(&mut loaded, &world.leaves[from..]);
         prop_assert_eq!(loaded.head(), world.state.head());
-        // Verdicts on what comes next are the same, too.
+        // The next record also gets the same verdict.
         let next = world.identification(1, 1, voter(1, 29));
         let mut other = World { state: loaded, leaves: Vec::new(), time_ms: world.time_ms, sequence: world.sequence };
         let alike = other.submit(&next);
@@ -341,7 +341,7 @@ proptest! {
     }
 }
 
-/// A head whose payload was changed by somebody who can compute checksums.
+/// Recomputes the length and checksum of a modified head, as an attacker could.
 fn resealed(mut head: Vec<u8>) -> Vec<u8> {
     let end = head.len() - 32;
     let length = (end - 20) as u64;
@@ -383,7 +383,7 @@ proptest! {
         prop_assert!(load(&resealed(framed), &SAVED.0.journal));
     }
 
-    /// Checksums that hold over content that nobody wrote: read or refused, never a panic.
+    /// Forged content with valid checksums is either loaded or refused, but never causes a panic.
     #[test]
     fn false_content_under_true_checksums_does_no_harm(
         changes in proptest::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..4),

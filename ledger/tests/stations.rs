@@ -1,4 +1,5 @@
-//! What a precinct commission reports on the day, told as stories: the running balance, voids, the mobile box, replaced equipment.
+//! Scenarios for a precinct commission's reports on the day: the running balance, voided identifications, the mobile
+//! box and replaced equipment.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -27,7 +28,7 @@ fn numbers(flags: &[FlagCode]) -> Vec<u16> {
     flags.iter().map(|flag| flag.number()).collect()
 }
 
-/// Voters at home, each with slip, signature and one ballot.
+/// Returns balanced counters for local voters, each with a slip, a signature and one ballot.
 fn in_order(voters: u32) -> Counters {
     Counters { identified_local: voters, slips: voters, signatures: voters, printed_own: voters, ..Counters::default() }
 }
@@ -121,7 +122,8 @@ fn a_void_needs_two_members_an_admission_of_this_unit_and_counts_in_the_balance(
     assert_eq!(world.identify(1, 1, voter(1, 0)), refused(Refusal::AlreadyAdmitted), "a void admits nobody again");
     assert_eq!(void(&mut world, admitted[1], VoidedBallot::Spoiled), clean());
 
-    // Three identified, one ballot given; one was never printed, one is among the spoiled. The slip of the first did not come out.
+    // Three voters were identified and one got a ballot. Of the other two ballots, one was never printed and one was
+    // spoiled. The first of these voters got no slip either.
     let counters = Counters { printed_own: 2, spoiled: 1, slips: 2, ..in_order(3) };
     assert_eq!(world.phase(1, Phase::Balance, counters), clean());
     let unit_state = world.state.unit(unit(1)).unwrap();
@@ -212,8 +214,8 @@ fn cell(constituency: u32, counts: [u64; 5]) -> Cell {
     Cell { constituency, papers: counts.iter().sum::<u64>() as u32, commitment }
 }
 
-/// One voter is identified offline at two stations, and both give out a ballot. Neither station did anything wrong: the
-/// ledger says which records explain the figures of the second.
+/// One voter is identified offline at two stations, and both issue a ballot. Neither station is at fault, and the
+/// ledger shows which records explain the second station's figures.
 #[test]
 fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
     let mut world = World::open();
@@ -237,7 +239,7 @@ fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
     for flag in [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified] {
         assert_eq!(world.state.flag_explained_by_collisions(unit(3), flag), [leaf], "{flag}");
     }
-    // Each of the two names the other.
+    // The collision is listed for both units.
     let collision = Collision { leaf, unit: unit(3), remote: true, first_leaf, first_unit: Some(unit(1)) };
     for station in [1, 3] {
         assert_eq!(world.state.collisions_of(unit(station)).collect::<Vec<_>>(), [&collision]);
@@ -245,7 +247,7 @@ fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
     assert_eq!(world.state.collisions_of(unit(2)).count(), 0);
 }
 
-/// A collision explains as many voters as it has, and no other mistake.
+/// Each collision explains exactly one voter, and no other discrepancy.
 #[test]
 fn a_collision_explains_one_voter_and_not_two() {
     let mut world = World::open();

@@ -1,6 +1,7 @@
-//! Incidents of past elections, each told to its end (docs: the incidents that DOMAIN lists). Others stand where their rules are
-//! tested: constituency 13 and the woman's seat in `legal`, the replaced scanner in `stations`, broken relations in `rules`,
-//! the regional outage in `simulations/tests/outage`.
+//! Replays incidents from past elections, as listed in DOMAIN.
+//!
+//! Other incidents are tested with their rules: constituency 13 and the woman's seat in `legal`, the replaced scanner
+//! in `stations`, broken relations in `rules`, and the regional outage in `simulations/tests/outage`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -30,7 +31,8 @@ fn blinding_of(seed: u8, constituency: u32) -> Blinding {
     Blinding::derive(&[seed; 32], 1, constituency as u16, BlindingPurpose::Protocol)
 }
 
-/// A hand protocol: own counts, or none, and a cell for each other constituency, blinded by `seed`.
+/// Builds a hand protocol with the shown counts `own`, if any, and a hidden cell for each other constituency, blinded
+/// with `seed`.
 fn hand(seed: u8, own: &[u64], cells: &[(u32, [u64; 5])]) -> Protocol {
     let (papers, invalid) = (own.iter().sum::<u64>(), own.last().copied().unwrap_or(0));
     let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
@@ -95,14 +97,14 @@ fn an_opening_that_was_lost_is_superseded_from_paper() {
     assert!(world.by_members(4, &hand(4, &[], &abroad)).is_accepted());
     let lost = world.leaves.last().unwrap().id;
 
-    // The envelope with station 4's seed is gone: nobody can open the sum, and guesses do not.
+    // The envelope with station 4's seed is lost, so nobody can open the sum, and a guess fails.
     let (place, commission) = (Scope::Constituency(1), record_key(1));
     let total = [3, 3, 4, 2, 1];
     let guess = world.record(place, &[&commission], &remote_opening(total, &[1, 2, 3, 9]));
     assert_eq!(guess, Verdict::Refused(Refusal::OpeningInvalid));
     assert!(!tally(&world.state).constituencies[0].hand.remote_opened);
 
-    // The papers are there: a recount under a new seed replaces the protocol, and says why.
+    // The ballots still exist. A recount under a new seed replaces the protocol, and states the reason.
     let order = act("7", Issuer::Central, ActEffect::Recount);
     assert_eq!(world.record(Scope::Unit(unit(4)), &[&commission], &order), clean());
     let again = Protocol { basis: ProtocolBasis::Recount as u8, explanation: 6, ..hand(40, &[], &abroad) };
@@ -133,7 +135,7 @@ fn a_late_protocol_is_corrected_and_the_result_before_it_can_still_be_shown() {
     };
     assert_eq!(shown(&before), (1, 2, vec![8, 2, 1, 1, 0]), "n of N, before it came");
     assert_eq!(shown(&world.state), (2, 2, vec![17, 2, 3, 1, 1]));
-    // Replayed from the entries, the version in between is there again: nothing was overwritten.
+    // Replaying the entries restores the intermediate version, because nothing was overwritten.
     let between = world.leaves[..world.leaves.len() - 1].iter().fold(State::empty(), |mut state, leaf| {
         let entry = tamga_ledger::entry::Entry::from_bytes(&leaf.entry).unwrap();
         let submission = Submission { signed: signed(leaf), confidential: leaf.confidential.clone() };
@@ -145,7 +147,7 @@ fn a_late_protocol_is_corrected_and_the_result_before_it_can_still_be_shown() {
     assert_eq!(shown(&between).2, [8, 11, 3, 1, 1]);
 }
 
-/// Station 1 has a mobile box: unit 2.
+/// Returns a world in which station 1 has a mobile box, unit 2.
 fn with_mobile_box() -> World {
     let mut parts = parts();
     let mut stations: Vec<Station> = codec::decode(&parts[1].content, RECORD_BYTES_MAX).unwrap();
@@ -180,7 +182,7 @@ fn a_mobile_box_is_annulled_alone() {
         checkpoint_size_seen: 0,
         protocol_digest: Maybe(None),
     };
-    // The day before: out under two seals, back under others.
+    // On the day before, the box leaves with two seals and returns with different ones.
     let place = Scope::Unit(mobile);
     assert_eq!(world.record(place, &keys, &phase(Phase::Open, &["5"])), clean());
     assert_eq!(world.record(place, &keys, &phase(Phase::BoxOut, &["11", "12"])), clean());
@@ -220,7 +222,8 @@ fn nobody_used_my_name_and_anybody_can_check_it() {
     let Seal { admitted_root, .. } =
         Seal::from_bytes(&signed(world.leaves.last().unwrap()).parse().unwrap().body).unwrap();
 
-    // What a reader gets: all admitted roll leaves, ascending. They hash to the sealed root, and mine is not among them.
+    // A reader gets all admitted roll leaves in ascending order. They hash to the sealed root, and the reader's own
+    // leaf is not among them.
     let leaves: Vec<_> = world.state.admitted().into_iter().map(|(leaf, _)| leaf).collect();
     assert!(leaves.is_sorted() && leaves.len() == 3);
     let [a, b, c] = [0, 1, 2].map(|place| Blake3Tree::leaf(&leaves[place].0));

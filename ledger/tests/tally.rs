@@ -1,4 +1,4 @@
-//! Results: percentages, successors, margins. Oracles try everything.
+//! Tests percentages, successors and margins against brute-force oracles.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -25,7 +25,7 @@ fn a_share_above_the_whole_is_withheld() {
     assert_eq!(share(u64::MAX, u64::MAX), Ok(WHOLE));
     assert_eq!((share(15_844, 42_942), permille(15_844, 42_942)), (Ok(3_690), Ok(369)));
     assert_eq!((share(36_946, 100_000), permille(36_946, 100_000)), (Ok(3_695), Ok(369)), "each is rounded once");
-    // Half a hundredth, of an odd whole too.
+    // Test the rounding at half a hundredth, also with an odd total.
     assert_eq!([share(1, 20_000), share(1, 20_001), share(3, 20_000)], [Ok(1), Ok(0), Ok(2)]);
     assert_eq!((share(19_999, 20_000), permille(19_999, 20_000)), (Ok(9_999), Ok(999)), "not all");
     assert_eq!(shares(&[0, 0]), Shares::Withheld { reason: Withheld::NothingCounted });
@@ -65,19 +65,19 @@ fn a_womans_seat_goes_to_the_next_woman() {
     assert_eq!(successor(&list, &counts, &seated, 3, &[], 2), next(5, 50));
     assert_eq!(successor(&list, &counts, &seated, 3, &[5], 2), next(6, 40));
     assert_eq!(successor(&list, &counts, &seated, 3, &[5, 6], 2), Succession::Nobody);
-    // A man's seat goes to the next by votes.
+    // A man's seat goes to the candidate with the next most votes.
     assert_eq!(successor(&list, &counts, &seated, 1, &[], 2), next(4, 60));
     assert_eq!(successor(&list, &counts, &seated, 9, &[], 2), Succession::Nobody);
 }
 
 #[test]
 fn the_most_of_one_sex_is_kept_and_ties_ask_for_a_lot() {
-    // A man leaves beside two women: a third woman may not follow.
+    // A man leaves while two women are seated, so a third woman may not succeed him.
     let list = candidates(&[1, 1, 0, 1, 0]);
     assert_eq!(successor(&list, &[90, 80, 70, 60, 50], &[1, 2, 3], 3, &[], 2), next(5, 50));
     let list = candidates(&[0, 1, 0, 0, 0]);
     let tied = successor(&list, &[90, 80, 70, 60, 60], &[1, 2, 3], 1, &[], 2);
-    // The man at position 3 stays, so one more man may follow.
+    // The man at position 3 stays, so one more man may be seated.
     assert_eq!(tied, Succession::NeedsLot { tied: vec![4, 5] });
     assert_eq!(successor(&list, &[90, 80, 70, 0, 0], &[1, 2, 3], 1, &[], 2), Succession::Nobody);
 }
@@ -87,7 +87,7 @@ fn margins_know_the_sex_rule() {
     let list = candidates(&[0, 0, 0, 1, 1]);
     let contest = Contest { candidates: &list, counts: &[50, 40, 30, 20, 10, 0, 0], seats: 3, same_sex_max: 2 };
     let votes: Vec<Option<u64>> = contest.margins().unwrap().iter().map(|margin| margin.votes).collect();
-    // The third man has to reach the second man, not the woman who is elected with fewer votes; a lot is enough.
+    // The third man must catch up with the second man, not with the woman who won on fewer votes. A tie is enough.
     assert_eq!(votes, [Some(20), Some(10), Some(10), Some(10), Some(10)]);
 }
 
@@ -95,14 +95,14 @@ fn margins_know_the_sex_rule() {
 fn a_station_that_moves_the_womans_seat_is_decisive() {
     let list = candidates(&[0, 0, 1, 1]);
     let contest = Contest { candidates: &list, counts: &[50, 40, 30, 20, 0, 0], seats: 3, same_sex_max: 2 };
-    // The last one is no part of the result and is left out.
+    // The last station cannot be part of the result, so it is ignored.
     let parts: [(u32, &[u64]); 3] = [(7, &[0, 0, 15, 0, 0, 0]), (8, &[10, 0, 0, 0, 0, 0]), (9, &[99, 0, 0, 0, 0, 0])];
     let decisive = contest.decisive(parts);
     let [(7, Seats::Filled { elected })] = &decisive[..] else { panic!("{decisive:?}") };
     assert_eq!(elected.iter().map(|one| one.position).collect::<Vec<_>>(), [1, 2, 4]);
 }
 
-/// Whether a candidate has a seat for sure, and whether at all, if one count were another.
+/// Returns whether a candidate with `votes` votes would certainly win a seat, and whether they could win one.
 fn with(contest: &Contest<'_>, place: usize, votes: u64) -> (bool, bool) {
     let mut counts = contest.counts.to_vec();
     counts[place] = votes;
@@ -120,7 +120,8 @@ fn with(contest: &Contest<'_>, place: usize, votes: u64) -> (bool, bool) {
     }
 }
 
-/// Who is elected by more than half, who goes on, or that a lot decides about it: from the words of the law, by trying everything.
+/// The outcome of a majority contest: a winner, the candidates for a second round, or a lot. The oracle derives it from
+/// the text of the law by brute force.
 #[derive(Debug, PartialEq)]
 enum Named {
     Elected(u32),
@@ -128,7 +129,7 @@ enum Named {
     Lot,
 }
 
-/// Counts of three candidates, against all, invalid.
+/// Applies the law to the counts for three candidates, "against all" and invalid ballots.
 fn by_the_law(counts: &[u64; 5]) -> Named {
     let took_part: u64 = counts.iter().sum();
     let votes = |position: u32| counts[position as usize - 1];
@@ -144,7 +145,7 @@ fn by_the_law(counts: &[u64; 5]) -> Named {
     Named::GoOn(voted.into_iter().filter(|one| better(*one) < 2).collect())
 }
 
-/// Every result that so many papers more or less can make.
+/// Returns every result that adding or removing up to `papers` ballots can produce.
 fn changed(counts: [u64; 5], papers: u64) -> Vec<[u64; 5]> {
     let mut all = vec![counts];
     for _ in 0..papers {
@@ -166,7 +167,7 @@ fn changed(counts: [u64; 5], papers: u64) -> Vec<[u64; 5]> {
     all
 }
 
-/// What the ledger says, and that the seats say the same: nobody is elected while somebody goes on.
+/// Converts the ledger's outcome, and checks that it is consistent: nobody is elected if there is a second round.
 fn said((seats, second_round): &(Seats, Option<SecondRound>)) -> Named {
     match (seats, second_round) {
         (Seats::Filled { elected }, None) => Named::Elected(elected[0].position),
@@ -176,7 +177,7 @@ fn said((seats, second_round): &(Seats, Option<SecondRound>)) -> Named {
     }
 }
 
-/// Holds outcome and margins against [`by_the_law`], also where up to two papers are uncertain.
+/// Compares the outcome and margins with [`by_the_law`], also with up to two uncertain ballots.
 fn check_majority(counts: [u64; 5]) {
     let list = candidates(&[0, 1, 0]);
     let contest = MajorityContest { candidates: &list, counts: &counts, took_part: counts.iter().sum() };
@@ -219,7 +220,8 @@ fn a_lot_says_who_goes_on_and_votes_for_nobody_count_against_a_majority() {
     let (_, Some(SecondRound { going_on, tied, took_part })) = contest.outcome(0, &[]) else { panic!() };
     assert_eq!((going_on.len(), going_on[0].position, tied, took_part), (1, 1, vec![2, 3], 85));
     assert_eq!(said(&contest.outcome(0, &[vec![3, 2]])), Named::GoOn(vec![1, 3]));
-    // 40 of 79 are more than half. Struck candidates, against all and invalid papers are among the 80 who took part.
+    // 40 votes are a majority of 79, but not of 80. Those who took part include votes for struck candidates, "against
+    // all" and invalid ballots.
     assert_eq!(MajorityContest { took_part: 79, ..contest }.outcome(0, &[]).0.positions(), Some(vec![1]));
     assert_eq!(MajorityContest { took_part: 80, ..contest }.outcome(0, &[]).0.positions(), None);
 }
@@ -250,7 +252,7 @@ proptest! {
         }
     }
 
-    /// Against trying every number of votes, each with the seat rule itself.
+    /// Compares the margins with a brute-force search that applies the seat rule to every number of votes.
     #[test]
     fn margins_are_the_least_changes(
         people in prop::collection::vec((0..2_u8, 0..25_u64), 2..7),

@@ -1,4 +1,4 @@
-//! Many submissions authenticated together give what each gives alone.
+//! Tests that authenticating submissions in a batch gives the same results as authenticating each alone.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -10,12 +10,13 @@ use tamga_ledger::submission::{
 };
 use tamga_test_election::*;
 
-/// 150 identifications with two signatures each: enough for a check in groups, by either kind of chance.
+/// Returns 150 identifications with two signatures each. That is enough for batch verification with either source of
+/// randomness.
 fn identifications(world: &mut World) -> Vec<Submission> {
     (0..150).map(|number| world.identification(1, 1, voter(1, number % 10))).collect()
 }
 
-/// How many are authentic.
+/// Asserts that batch and single authentication agree, and returns the number of authentic submissions.
 fn assert_alike(world: &World, submissions: &[Submission]) -> usize {
     let (election, policy) = (world.state.election_id(), Confidential::Required);
     let alone: Vec<_> =
@@ -50,7 +51,7 @@ fn together_or_alone_the_results_are_the_same() {
     }
 }
 
-/// The record stays authentic, and its verdict says that the registry did not vouch for the voter.
+/// The record is still authentic, but its verdict says that the registry did not attest the voter.
 #[test]
 fn a_false_attestation_is_seen_among_many() {
     let mut world = World::open();

@@ -1,4 +1,4 @@
-//! The program: exit codes, signals, and what it says when something is wrong.
+//! Tests of the program: exit codes, signals and error messages.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
@@ -33,7 +33,7 @@ fn config_of(cluster: &Cluster) -> String {
     cluster.path(1).join("node.toml").to_str().unwrap().to_owned()
 }
 
-/// Waits until the node says where it listens.
+/// Waits until the node has written its listening addresses.
 fn wait_until_started(child: &mut Child, data: &Path) -> Addresses {
     let start = Instant::now();
     loop {
@@ -84,7 +84,7 @@ fn two_processes_never_share_a_folder() {
     let cluster = Cluster::new(1);
     let mut child = program(&["run", "--config", &config_of(&cluster)]).spawn().unwrap();
     wait_until_started(&mut child, &cluster.path(1).join("data"));
-    // The same data under another configuration: the ports are free, the folder is not.
+    // Use the same data with another configuration. Its ports are free, but the folder is locked.
     let other = Cluster::new(1);
     let mut config = other.config(1);
     config.data_dir = cluster.path(1).join("data");
@@ -148,7 +148,7 @@ fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     let (code, text) = run_to_end(&["run", "--config", &config, "--passphrase-file", &wrong]);
     assert!(code == Some(1) && text.contains("the passphrase does not open it"), "{text}");
     assert!(!text.contains("surely"), "{text}");
-    // By file, by descriptor, by environment.
+    // Pass the passphrase in a file, through a descriptor, and in the environment.
     let by_file = program(&["run", "--config", &config, "--passphrase-file", &right]);
     let mut by_descriptor = program(&["run", "--config", &config, "--passphrase-fd", "0"]);
     by_descriptor.stdin(std::fs::File::open(&right).unwrap());
@@ -163,7 +163,7 @@ fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     }
 }
 
-/// One answer of the node's own HTTP, over a connection of its own: status line, head and body.
+/// Sends a GET request on a new connection, and returns the raw response: status line, headers and body.
 fn get(address: SocketAddr, path: &str) -> String {
     let mut stream = TcpStream::connect(address).unwrap();
     write!(stream, "GET {path} HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n").unwrap();
@@ -187,7 +187,7 @@ fn flip(path: &Path, at: u64) {
     file.write_all_at(&[byte[0] ^ 1], at).unwrap();
 }
 
-/// As `tamga-node run 2>> node.log` when the disk has filled up.
+/// Models `tamga-node run 2>> node.log` on a full disk.
 #[test]
 fn a_log_that_takes_no_more_lines_stops_no_node() {
     let cluster = Cluster::new(1);
@@ -196,12 +196,12 @@ fn a_log_that_takes_no_more_lines_stops_no_node() {
     let addresses = wait_until_started(&mut child, &cluster.path(1).join("data"));
     wait_for("published", || get(addresses.public, "/api/v1/entries/0").starts_with("HTTP/1.1 200"));
     assert_eq!(signalled(child, Signal::TERM).0, Some(0));
-    // What is wrong is told by the exit code alone.
+    // Only the exit code can report the error.
     let misused = program(&["run", "--config", "/nonexistent/node.toml"]).stderr(full()).status().unwrap();
     assert_eq!(misused.code(), Some(2));
 }
 
-/// Shells start programs with 1,024 open files, and a crowd of readers needs more.
+/// Shells start programs with a limit of 1,024 open files, and many concurrent readers need more.
 #[test]
 fn a_node_raises_its_limit_of_open_files_or_takes_fewer_connections() {
     let cluster = Cluster::new(1);
@@ -245,7 +245,7 @@ fn a_leader_that_reads_a_damaged_byte_gives_way_says_which_byte_and_is_repaired_
     let config = |node: u32| cluster.path(node).join("node.toml").to_str().unwrap().to_owned();
     let data = |node: u32| cluster.path(node).join("data");
     let log = |node: u32| cluster.folder.path().join(format!("{node}.log"));
-    // Into files: a pipe that is not read would stop a node that has much to say about the one that is away.
+    // Log to files. An unread pipe would block a node that logs a lot about its missing peer.
     let start = |node: u32| {
         let mut command = program(&["run", "--config", &config(node)]);
         command.stderr(std::fs::File::create(log(node)).unwrap()).spawn().unwrap()
@@ -265,7 +265,7 @@ fn a_leader_that_reads_a_damaged_byte_gives_way_says_which_byte_and_is_repaired_
     let hurt = status(at(1))["leader"].as_u64().unwrap() as u32;
     let others: Vec<u32> = (1..=3).filter(|node| *node != hurt).collect();
 
-    // In the genesis record: behind the headers of segment and frame, and its length.
+    // Damage the genesis record, after the segment header, the frame header and the entry's length.
     let file = data(hurt).join("ledger/entries/00000000.seg");
     flip(&file, 128 + 64 + 2 + 40);
     let answer = genesis(at(hurt));

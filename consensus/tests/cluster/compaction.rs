@@ -1,4 +1,5 @@
-//! Snapshots of metadata: purging, catching up beyond what was purged, and every way in which that can be interrupted.
+//! Tests of metadata snapshots: purging the log, catching up past the purged part, and interrupting that in every
+//! possible way.
 
 use std::time::Duration;
 
@@ -6,7 +7,7 @@ use tamga_consensus::{CompactError, Config, LogPosition, NodeId, Role};
 
 use crate::harness::{Cluster, Meets, Node, PATIENCE, config};
 
-/// A cluster of three whose member at the returned place is down and lacks what the others have purged.
+/// Returns a cluster of three, and the index of a member that is down and lacks entries that the others have purged.
 async fn one_left_behind() -> (Cluster, usize) {
     let mut cluster = Cluster::start(3).await;
     cluster.propose("seen by all").await;
@@ -45,7 +46,7 @@ async fn a_replica_cut_off_beyond_the_purge_point_catches_up_by_installing() {
     let last = cluster.propose("afterwards").await;
     assert_eq!(cluster.converge(last.position).await.len(), 43);
     assert_eq!(*cluster.0[behind].kept.watch_installations().borrow(), 1);
-    // What it got that way it keeps, and so do its members.
+    // The installed state and its membership survive a restart.
     cluster.0[behind].stop().await;
     cluster.0[behind].start().await;
     let last = cluster.propose("after a restart").await;
@@ -63,8 +64,8 @@ async fn a_long_installation_keeps_neither_leadership_nor_votes_from_going_on() 
     cluster.0[behind].start().await;
     installations(&cluster.0[behind], 1).await;
     let term = cluster.0[leader].consensus().status().term;
-    // Several election timeouts long: had it fallen silent, its vote would be missing below; had the leader lost
-    // anything by it, the term would have changed.
+    // This takes several election timeouts. If the installing replica stopped responding, its vote would be missing
+    // below. If the installation disturbed the leader, the term would change.
     for i in 0..30 {
         cluster.propose(&format!("meanwhile {i}")).await;
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -72,7 +73,7 @@ async fn a_long_installation_keeps_neither_leadership_nor_votes_from_going_on() 
     let status = cluster.0[behind].consensus().status();
     assert!(status.installing.is_some());
     assert_eq!((status.leader, status.term), (Some(cluster.0[leader].member.clone()), term));
-    // With the leader gone, the third can only be elected by the one that installs.
+    // With the leader gone, the third replica needs the vote of the one that is installing.
     cluster.0[leader].kill().await;
     cluster.0[other].wait("leadership", |status| status.role == Role::Leader).await;
     assert!(cluster.0[behind].consensus().status().installing.is_some());
@@ -89,14 +90,14 @@ async fn an_installation_that_is_interrupted_leaves_everything_as_it_was_and_is_
     cluster.0[behind].start().await;
     installations(&cluster.0[behind], 3).await;
     assert_eq!(cluster.0[behind].kept.applied(), before);
-    // A crash in the middle of one.
+    // Crash during an installation.
     cluster.0[behind].kept.meets(Meets::Delay);
     cluster.0[behind].wait("an installation", |status| status.installing.is_some()).await;
     cluster.0[behind].kill().await;
     assert_eq!(cluster.0[behind].kept.applied(), before);
     cluster.0[behind].start().await;
     cluster.0[behind].wait("an installation", |status| status.installing.is_some()).await;
-    // A stop in the middle of one does not wait for its end.
+    // A shutdown during an installation does not wait for it to finish.
     cluster.0[behind].stop().await;
     assert_eq!(cluster.0[behind].kept.applied(), before);
     cluster.0[behind].kept.meets(Meets::Nothing);
@@ -149,7 +150,7 @@ async fn a_cluster_that_compacted_and_restarted_still_takes_in_a_new_member() {
     cluster.0.push(learner);
     let last = cluster.propose("last").await;
     assert_eq!(cluster.converge(last.position).await.len(), 31);
-    // The members came with the snapshot and the entries behind it.
+    // The membership came from the snapshot and the entries after it.
     cluster.0[3].wait("the members", |status| status.members.len() == 4).await;
 }
 
@@ -203,11 +204,11 @@ async fn of_long_entries_no_more_bytes_are_kept_than_may_be() {
     }
     let published = cluster.0[0].kept.publish().unwrap();
     let compacted = cluster.0[0].consensus().compact(u64::MAX).await.unwrap();
-    // With its header the third is too long.
+    // With its header, the third entry exceeds the byte limit.
     assert_eq!(compacted.purging, Some(published.index - 2));
     cluster.0[0].wait("a purged log", |status| status.purged == compacted.purging).await;
 
-    // Short entries are still bounded by their number, and what is on disk only is counted like the rest.
+    // Short entries are still limited by their number. Entries that are only on disk count like cached ones.
     cluster.0[0].stop().await;
     let entries = Config { log_entries_kept: 1, cache_bytes: 0, log_bytes_kept: 3 * PAYLOAD as u64, ..bounded };
     cluster.0[0].start_with(entries).await;

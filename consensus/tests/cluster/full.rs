@@ -1,4 +1,5 @@
-//! Disks that fill up: refused cleanly, still readable, over by itself when there is room again.
+//! Tests of full disks: writes are refused cleanly, reads still work, and the cluster recovers by itself once there is
+//! space.
 
 use std::sync::Arc;
 
@@ -10,14 +11,14 @@ use crate::harness::{Cluster, Node, PATIENCE, config, seams};
 
 const RESERVE: u64 = 1 << 20;
 
-/// How `node` runs on `disk`.
+/// Returns the configuration and dependencies that run `node` on `disk`.
 fn on(disk: &TightDisk, node: &Node) -> (Config, Seams) {
     let config = config(node.member.id, node.folder());
     let config = Config { disk_reserve_bytes: RESERVE, propose_timeout_ms: 3_000, ..config };
     (config, Seams { disk: Arc::new(disk.clone()), ..seams() })
 }
 
-/// Three replicas with a disk each.
+/// Starts three replicas, each with its own disk.
 async fn cluster() -> (Cluster, Vec<TightDisk>) {
     let (mut nodes, mut disks) = (Vec::new(), Vec::new());
     for id in 1..=3 {
@@ -44,7 +45,7 @@ async fn a_leader_whose_disk_fills_up_hands_on_and_follows_without_entries_until
     cluster.propose("before").await;
     disks[full].has(RESERVE / 8);
     cluster.0[full].wait("another leader", |status| status.disk_full && status.role == Role::Follower).await;
-    // The others go on without it; it hears the new leader, votes and reads, and gets no entries.
+    // The others continue without it. It follows the new leader, votes and serves reads, but receives no entries.
     let held = cluster.0[full].kept.payloads().len();
     for i in 0..20 {
         cluster.propose(&format!("without it {i}")).await;
@@ -63,7 +64,7 @@ async fn a_leader_whose_disk_fills_up_hands_on_and_follows_without_entries_until
 async fn a_cluster_without_room_anywhere_refuses_cleanly_stays_readable_and_recovers() {
     let (cluster, disks) = cluster().await;
     let accepted = cluster.propose("before").await;
-    // Low everywhere, but not full: nobody is better placed to lead, so that the leader stays.
+    // All disks are low but not full. No replica would be a better leader, so the leader stays.
     disks.iter().for_each(|disk| disk.has(RESERVE / 2));
     for node in &cluster.0 {
         node.wait("a low disk", |status| status.disk_low && !status.disk_full).await;
@@ -75,7 +76,7 @@ async fn a_cluster_without_room_anywhere_refuses_cleanly_stays_readable_and_reco
         assert!(node.read().await >= accepted.position);
         assert_eq!(node.kept.payloads(), ["before"]);
     }
-    // The caller's own store counts like the log's disk.
+    // A full application store has the same effect as a full log disk.
     disks.iter().for_each(|disk| disk.has(u64::MAX));
     cluster.0[leader].wait("room", |status| !status.disk_low).await;
     cluster.0[leader].consensus().hold_entries(true);
@@ -97,7 +98,7 @@ async fn votes_are_still_given_on_a_full_disk() {
     cluster.0[voter].wait("a full disk", |status| status.disk_full).await;
     let term = cluster.0[voter].consensus().status().term;
     cluster.0[leader].kill().await;
-    // Only the one with the full disk can have elected it, and it did not stand itself.
+    // The new leader needed the vote of the replica with the full disk, which did not stand for election itself.
     cluster.0[next].wait("leadership", |status| status.role == Role::Leader).await;
     assert!(cluster.0[voter].consensus().status().term > term);
     disks[voter].has(u64::MAX);
@@ -118,7 +119,7 @@ async fn a_full_replica_that_alone_has_the_latest_entry_leads_so_that_all_can_re
     cluster.0[leader].kill().await;
     let (config, seams) = on(&disks[away], &cluster.0[away]);
     cluster.0[away].start_on(config, seams).await;
-    // The one that returns lacks the entry, and cannot be elected.
+    // The returning replica lacks the entry, so it cannot be elected.
     cluster.0[full].wait("leadership", |status| status.role == Role::Leader).await;
     for node in [&cluster.0[full], &cluster.0[away]] {
         assert!(node.read().await >= accepted.position);

@@ -1,4 +1,5 @@
-//! Replicas over real loopback TCP, each on a runtime of its own, so that killing one kills everything it had running.
+//! Replicas that communicate over real loopback TCP. Each has its own runtime, so killing a replica kills all its
+//! tasks.
 
 use std::io;
 use std::net::SocketAddr;
@@ -21,21 +22,21 @@ use tokio::runtime::Runtime;
 use tokio::sync::watch;
 use tonic::transport::server::TcpIncoming;
 
-/// Longer than anything here takes on a busy machine.
+/// A timeout longer than anything here takes, even on a busy machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What a replica's application keeps across restarts.
+/// The application state that a replica keeps across restarts.
 #[derive(Debug, Clone)]
 pub(crate) struct Kept(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
     state: Mutex<State>,
-    /// Whose state an installation copies: the first who has enough.
+    /// The replicas whose state an installation may copy. It uses the first one that is far enough ahead.
     sources: Mutex<Vec<Kept>>,
-    /// What an installation meets.
+    /// The obstacle that installations currently meet.
     meets: watch::Sender<Meets>,
-    /// How often an installation began.
+    /// The number of installations that have begun.
     installations: watch::Sender<usize>,
 }
 
@@ -43,20 +44,20 @@ struct Inner {
 struct State {
     applied: Option<LogPosition>,
     payloads: Vec<Bytes>,
-    /// Position and number of payloads of the latest state that may be offered as a snapshot.
+    /// The position and payload count of the latest state that may be offered as a snapshot.
     offered: Option<(LogPosition, usize)>,
 }
 
-/// What an installation meets.
+/// An obstacle to a snapshot installation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Meets {
-    /// Nothing in its way.
+    /// The installation succeeds.
     Nothing,
-    /// It takes until this changes.
+    /// The installation waits until the obstacle changes.
     Delay,
-    /// Nobody can be reached.
+    /// No source can be reached.
     Interruption,
-    /// It arrives, and the process hangs before it can say so.
+    /// The state arrives, but the process hangs before it can report that.
     Silence,
 }
 
@@ -81,7 +82,7 @@ impl Kept {
         *self.0.state.lock().unwrap() = State::default();
     }
 
-    /// From now on the present state is offered as a snapshot.
+    /// Offers the current state as a snapshot from now on.
     pub(crate) fn publish(&self) -> Option<LogPosition> {
         let mut state = self.0.state.lock().unwrap();
         state.offered = state.applied.map(|applied| (applied, state.payloads.len()));
@@ -155,13 +156,13 @@ impl Application for Recorder {
     }
 }
 
-/// One replica: its folder, address and application outlive its process, here a runtime.
+/// One replica. Its folder, address and application outlive its process, which is a runtime here.
 pub(crate) struct Node {
     pub(crate) member: Member,
     pub(crate) kept: Kept,
     folder: tempfile::TempDir,
-    /// Bound and not listening while the replica does not run: callers are refused, and no outgoing connection of whoever
-    /// else runs on this machine can be given the port.
+    /// Holds the port, without listening, while the replica is not running. Callers are refused, and the system cannot
+    /// assign the port to another process's outgoing connection.
     reserved: Option<TcpSocket>,
     running: Option<(Runtime, Consensus)>,
 }
@@ -191,7 +192,7 @@ pub(crate) fn seams() -> Seams {
 }
 
 impl Node {
-    /// A replica that has an address and does not run yet.
+    /// Creates a replica with an address, without starting it.
     pub(crate) async fn new(id: u64) -> Self {
         let socket = reserve("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = socket.local_addr().unwrap().to_string();
@@ -212,13 +213,13 @@ impl Node {
         self.folder.path()
     }
 
-    /// Starts it with `seams`.
+    /// Starts the replica with the given configuration and dependencies.
     pub(crate) async fn start_on(&mut self, config: Config, seams: Seams) {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let application = self.kept.application();
         let reserved = self.reserved.take().expect("the replica does not run");
         let started = runtime.spawn(async move {
-            // Registered with the runtime that serves it.
+            // Create the listener on the runtime that will serve it.
             let listener = reserved.listen(1_024).unwrap();
             let consensus = Consensus::start(config, seams, application).await.unwrap();
             let server = tonic::transport::Server::builder().add_service(consensus.raft_service());
@@ -236,11 +237,11 @@ impl Node {
         self.running.is_some()
     }
 
-    /// Ends everything the replica has running, in the middle of whatever it does.
+    /// Aborts all of the replica's tasks, whatever they are doing.
     pub(crate) async fn kill(&mut self) {
         let (runtime, consensus) = self.running.take().expect("the replica runs");
         drop(consensus);
-        // Blocking writes under way are waited for, as a kernel finishes a system call of a killed process.
+        // Wait for blocking writes in progress, just as a kernel completes a killed process's system call.
         tokio::task::spawn_blocking(move || runtime.shutdown_timeout(PATIENCE)).await.unwrap();
         self.reserved = Some(reserve_again(self.member.address.parse().unwrap()).await);
     }
@@ -250,7 +251,7 @@ impl Node {
         self.kill().await;
     }
 
-    /// Offers the present state as a snapshot, and purges the log below it.
+    /// Offers the current state as a snapshot, and purges the log below it.
     pub(crate) async fn compact(&self) -> LogPosition {
         let position = self.kept.publish().expect("something was applied");
         let compacted = async {
@@ -276,7 +277,7 @@ impl Node {
         found.unwrap_or_else(|_| panic!("{}: waited for {what}: {:?}", self.member, now())).unwrap().clone()
     }
 
-    /// Reads linearizably, as often as it takes: while leadership changes nobody can.
+    /// Performs a linearizable read. It retries, because reads fail while the leadership changes.
     pub(crate) async fn read(&self) -> LogPosition {
         let read = async {
             loop {
@@ -298,7 +299,7 @@ fn reserve(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// The port of a replica that has just ended; the last of its connections may still be closing.
+/// Reserves the port of a replica that has just ended. It retries, because the last connections may still be closing.
 async fn reserve_again(address: SocketAddr) -> TcpSocket {
     let reserved = async {
         loop {
@@ -313,7 +314,7 @@ async fn reserve_again(address: SocketAddr) -> TcpSocket {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // A runtime must not be waited for inside another one.
+        // A runtime must not block on the shutdown of another runtime.
         if let Some((runtime, _)) = self.running.take() {
             runtime.shutdown_background();
         }
@@ -323,7 +324,7 @@ impl Drop for Node {
 pub(crate) struct Cluster(pub(crate) Vec<Node>);
 
 impl Cluster {
-    /// `count` replicas that run and have a leader; each was told the members, as nodes are at every start.
+    /// Starts `count` replicas and waits for a leader. Each is given the member list, as real nodes are at every start.
     pub(crate) async fn start(count: u64) -> Self {
         let mut nodes = Vec::new();
         for id in 1..=count {
@@ -347,7 +348,7 @@ impl Cluster {
         self.0.iter().map(|node| node.member.clone()).collect()
     }
 
-    /// Place of the replica that leads, once all running ones agree on it.
+    /// Waits until all running replicas agree on a leader, and returns its index.
     pub(crate) async fn leader(&self) -> usize {
         let agreed = async {
             loop {
@@ -365,7 +366,7 @@ impl Cluster {
         tokio::time::timeout(PATIENCE, agreed).await.expect("a leader that all agree on")
     }
 
-    /// Proposes at whoever leads, until it is accepted.
+    /// Proposes a payload to the current leader, retrying until it is accepted.
     pub(crate) async fn propose(&self, payload: &str) -> Accepted {
         let accepted = async {
             loop {
@@ -381,7 +382,7 @@ impl Cluster {
         tokio::time::timeout(PATIENCE, accepted).await.expect("an accepted proposal")
     }
 
-    /// Waits until all running replicas applied `position`, and checks that they applied the same.
+    /// Waits until all running replicas have applied `position`, and checks that they applied the same payloads.
     pub(crate) async fn converge(&self, position: LogPosition) -> Vec<Bytes> {
         let mut views = Vec::new();
         for node in self.0.iter().filter(|node| node.runs()) {

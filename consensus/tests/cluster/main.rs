@@ -1,5 +1,5 @@
-//! Clusters in one process over real loopback TCP and real disks. Nothing here depends on how fast things happen: tests
-//! wait for conditions, with generous bounds.
+//! Tests of clusters in one process, with real loopback TCP and real disks. No test depends on timing: each waits for
+//! conditions, with generous timeouts.
 
 #![allow(
     clippy::unwrap_used,
@@ -39,7 +39,7 @@ async fn nothing_acknowledged_is_lost_when_the_leader_is_killed_and_it_catches_u
     assert_eq!(cluster.converge(last.unwrap()).await, acknowledged);
 }
 
-/// Followers would wait for minutes here until the leader's lease has ended: longer than the test.
+/// The lease here lasts for minutes, so the test would time out if the followers waited for it to expire.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_process_has_ended_is_replaced_before_its_lease_has() {
     let mut cluster = Cluster(vec![Node::new(1).await, Node::new(2).await, Node::new(3).await]);
@@ -47,7 +47,7 @@ async fn a_leader_whose_process_has_ended_is_replaced_before_its_lease_has() {
         let config = config(node.member.id, node.folder());
         node.start_with(Config { election_ms_min: 200_000, election_ms_max: 300_000, ..config }).await;
     }
-    // One replica stands; the others hear of the members from it.
+    // Only one replica stands for election. The others learn the membership from it.
     cluster.0[0].consensus().initialize(cluster.members()).await.unwrap();
     cluster.propose("before").await;
     let killed = cluster.leader().await;
@@ -67,7 +67,7 @@ async fn a_cluster_that_is_killed_whole_comes_back_with_everything() {
     for node in &mut cluster.0 {
         node.kill().await;
     }
-    // One application lost its state: it gets every entry again.
+    // One application has lost its state, so it receives every entry again.
     cluster.0[1].kept.forget();
     for node in &mut cluster.0 {
         node.start().await;
@@ -180,7 +180,7 @@ async fn power_loss_keeps_what_was_acknowledged() {
         consensus.propose(Bytes::from(i.to_string())).await.unwrap();
     }
     disk.power_loss();
-    // The old process is dead from here on; the application lost its state with the power.
+    // From here on the old process counts as dead. The power loss also wiped the application's state.
     consensus.shutdown().await;
     disk.power_loss();
     kept.forget();
@@ -189,7 +189,7 @@ async fn power_loss_keeps_what_was_acknowledged() {
     assert_eq!(kept.payloads(), (0..50).map(|i| Bytes::from(i.to_string())).collect::<Vec<_>>());
 }
 
-/// A leader that is deposed and elected again at once may still have a payload from the term before.
+/// A leader that is deposed and immediately re-elected may still hold a payload from its previous term.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_made_for_one_term_is_committed_in_no_other() {
     let (disk, kept) = (MemDisk::default(), Kept::default());
@@ -202,7 +202,7 @@ async fn what_was_made_for_one_term_is_committed_in_no_other() {
     assert_eq!(kept.payloads(), ["of this term"]);
 }
 
-/// A cluster of one on a disk in memory, leading.
+/// Starts a single-replica cluster on an in-memory disk, and waits until it leads.
 async fn alone(disk: &MemDisk, kept: &Kept) -> Consensus {
     let seams = Seams { disk: Arc::new(disk.clone()), ..seams() };
     let config = config(NodeId(1), "/node".as_ref());

@@ -1,4 +1,4 @@
-//! Members: the first list, learners, voters, removal.
+//! Tests of membership: the initial list, learners, voters and removal.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -78,14 +78,14 @@ async fn a_learner_reads_linearizably_becomes_a_voter_and_replaces_another() {
     assert_eq!(cluster.converge(last.position).await.len(), 4);
 }
 
-/// Whoever leads in the highest term.
+/// Returns the leader with the highest term.
 fn leading(replicas: &[Consensus]) -> Option<Consensus> {
     let leaders = replicas.iter().map(|replica| (replica.status(), replica));
     let leaders = leaders.filter(|(status, _)| status.role == Role::Leader);
     leaders.max_by_key(|(status, _)| status.term).map(|(_, replica)| replica.clone())
 }
 
-/// Proposes without pause until told to stop; returns what was acknowledged, in order.
+/// Proposes continuously until it is stopped, and returns the acknowledged payloads in order.
 async fn load(replicas: Vec<Consensus>, stop: Arc<AtomicBool>) -> Vec<Bytes> {
     let mut acknowledged = Vec::new();
     let mut count = 0;
@@ -105,8 +105,8 @@ async fn load(replicas: Vec<Consensus>, stop: Arc<AtomicBool>) -> Vec<Bytes> {
     acknowledged
 }
 
-/// What a reconciler does: one step towards `target` after another, by whoever leads, whatever became of the last one.
-/// Steps are broken off at moments drawn from `entropy`.
+/// Acts like a reconciler: asks the current leader for one step towards `target` at a time, regardless of how the
+/// previous step ended. Steps are aborted at random moments drawn from `entropy`.
 async fn reconcile(replicas: &[Consensus], members: &[Member], target: &BTreeSet<NodeId>, entropy: &SeededEntropy) {
     let reconciled = async {
         loop {
@@ -156,11 +156,11 @@ async fn members_are_added_promoted_removed_and_replaced_under_load_until_none_o
     let stop = Arc::new(AtomicBool::new(false));
     let load = tokio::spawn(load(replicas.clone(), Arc::clone(&stop)));
     let entropy = SeededEntropy::new(11);
-    // Removed members stay up: they must not disturb the others. The first node is only removed in the end.
+    // Removed members keep running, and must not disturb the others. The first node is removed last.
     for target in [vec![1, 2, 3, 4], vec![1, 3, 4], vec![1, 4, 5], vec![1, 4, 5, 6], vec![4, 5, 6]] {
         let target: BTreeSet<NodeId> = target.into_iter().map(NodeId).collect();
         reconcile(&replicas, &members, &target, &entropy).await;
-        // New members find a log that begins behind them.
+        // Purge the logs, so that new members cannot catch up from entries alone.
         for node in cluster.0.iter().filter(|node| target.contains(&node.member.id)) {
             node.compact().await;
         }
@@ -181,7 +181,7 @@ async fn members_are_added_promoted_removed_and_replaced_under_load_until_none_o
     assert_eq!(distinct.len(), applied.len(), "nothing was applied twice");
 }
 
-/// Asks whoever leads, as often as it takes.
+/// Calls `ask` on the current leader, retrying until it succeeds.
 async fn led<T>(replicas: &[Consensus], ask: impl AsyncFn(Consensus) -> Result<T, MembershipError>) -> T {
     let answered = async {
         loop {
@@ -216,14 +216,14 @@ async fn changes_that_are_so_already_change_nothing_and_impossible_ones_are_refu
     });
     assert!(refused.await.contains("n77 is no member"));
 
-    // A voter that becomes a learner, and one again.
+    // Demote a voter to a learner, and promote it again.
     led(&replicas, async |leader| leader.demote(id).await).await;
     follower.wait("losing its vote", |status| status.role == Role::Learner).await;
     follower.read().await;
     led(&replicas, async |leader| leader.promote(id).await).await;
     follower.wait("its vote", |status| status.members.iter().all(|known| known.voter)).await;
 
-    // The leader does not take its own vote: it hands on, and the next one can.
+    // The leader does not remove itself. It hands over, and its successor can remove it.
     let gone = led(&replicas, async |leader| {
         let own = leader.status().id;
         match leader.remove(own).await {
@@ -237,8 +237,8 @@ async fn changes_that_are_so_already_change_nothing_and_impossible_ones_are_refu
     former.wait("another leader", |status| status.role != Role::Leader).await;
 }
 
-/// Its operator has yet to start it, or its machine is down. With a vote it would make every quorum larger, also the one that
-/// takes the vote away again.
+/// The learner may not have been started yet, or its machine may be down. As a voter it would enlarge every quorum,
+/// including the one needed to demote it again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_learner_that_does_not_answer_gets_no_vote_however_short_the_log_is() {
     let cluster = Cluster::start(3).await;
@@ -287,7 +287,7 @@ async fn leadership_passes_to_the_named_or_the_best_placed_voter_and_only_to_one
     let second = cluster.leader().await;
     assert_eq!(cluster.0[second].member, named);
     assert_eq!(cluster.0[first].consensus().hand_over(None).await, Ok(None), "it does not lead");
-    // The third is down: the first is the only one left.
+    // The third replica is down, so the first is the only possible successor.
     let third = (0..3).find(|place| *place != first && *place != second).unwrap();
     cluster.0[third].kill().await;
     let next = cluster.0[second].consensus().hand_over(None).await;

@@ -1,4 +1,4 @@
-//! Key files: what is written is read, by us and by OpenSSL; whatever else is refused.
+//! Tests of key files: both Tamga and OpenSSL can read what we write, and invalid files are refused.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -77,7 +77,7 @@ fn a_file_whose_secret_is_not_that_of_its_public_key_is_refused() {
 
 #[test]
 fn a_file_that_would_cost_too_much_to_open_is_refused_at_once() {
-    // N = 2^30, r = 8: a tebibyte.
+    // N = 2^30 with r = 8 would need a tebibyte of memory.
     let (passphrase, entropy) = (Passphrase::new(PHRASE), SeededEntropy::new(1));
     let disk = MemDisk::default();
     sealed(&disk);
@@ -85,7 +85,7 @@ fn a_file_that_would_cost_too_much_to_open_is_refused_at_once() {
     let pem = text.split_once('\n').unwrap().1;
     let (_, document) = pkcs8::Document::from_pem(pem).unwrap();
     let mut der = document.as_bytes().to_vec();
-    // INTEGER 16384 (02 02 40 00) becomes 0, and 32767.
+    // Replace INTEGER 16384 (02 02 40 00) with 0, 32767 and 1.
     let at = der.windows(4).position(|four| four == [2, 2, 0x40, 0]).unwrap();
     for bytes in [[0, 0], [0x7f, 0xff], [0, 1]] {
         der[at + 2..at + 4].copy_from_slice(&bytes);
@@ -130,11 +130,11 @@ fn openssl_reads_our_files_and_we_read_its() {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         output.stdout
     };
-    // A public key in DER (RFC 8410): twelve bytes, then the key.
+    // A DER public key (RFC 8410) is a 12-byte prefix followed by the key.
     let pass = format!("pass:{PHRASE}");
     let public = openssl(&["pkey", "-in", path.to_str().unwrap(), "-passin", &pass, "-pubout", "-outform", "DER"]);
     assert_eq!(public[12..], public_key(&key()).0);
-    // The other way, with the scrypt of OpenSSL, and with its default derivation.
+    // Now read OpenSSL's files, encrypted with its scrypt and with its default key derivation.
     let theirs = folder.path().join("theirs.pem");
     let clear = folder.path().join("clear.pem");
     openssl(&["genpkey", "-algorithm", "ed25519", "-out", clear.to_str().unwrap()]);
@@ -172,7 +172,7 @@ fn wide_modes_are_refused_for_keys_and_passphrases() {
     assert!(source().get().is_err());
 }
 
-/// The public half of a new key is handed out at once; the secret half must outlive a power cut from then on.
+/// A new public key is handed out immediately, so the secret key must already be durable by then.
 #[test]
 fn a_new_key_survives_a_power_cut() {
     let disk = SimDisk::new(1);
@@ -183,7 +183,8 @@ fn a_new_key_survives_a_power_cut() {
     assert_eq!(read.signer().public_key(), public_key(&key()));
 }
 
-/// What systemd does for `LoadCredential=` with `User=`: mode 0400 of root, and an access control list for that user.
+/// For `LoadCredential=` with `User=`, systemd creates a root-owned file with mode 0400 and an access control list for
+/// that user.
 #[test]
 fn a_credential_that_systemd_lends_to_this_user_is_taken() {
     let folder = tempfile::tempdir().unwrap();
@@ -229,7 +230,7 @@ proptest! {
 }
 
 proptest! {
-    // Each opens a file, which costs a fifth of a second on purpose.
+    // Each case decrypts a file, which deliberately takes a fifth of a second.
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]

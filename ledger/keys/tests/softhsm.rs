@@ -1,4 +1,5 @@
-//! A key in a device, tried with SoftHSM, which nobody here wrote. One test, since SoftHSM reads its configuration once a process.
+//! Tests a key held in a device against SoftHSM, a third-party implementation. There is only one test, because SoftHSM
+//! reads its configuration once per process.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -19,7 +20,7 @@ const MODULES: [&str; 4] = [
     "/usr/lib/aarch64-linux-gnu/softhsm/libsofthsm2.so",
     "/usr/local/lib/softhsm/libsofthsm2.so",
 ];
-/// Set in the process that this test starts, where SoftHSM finds its configuration.
+/// Set in the child process that this test starts with SoftHSM's configuration.
 const INNER: &str = "TAMGA_TEST_SOFTHSM";
 
 fn softhsm() -> Option<PathBuf> {
@@ -37,7 +38,7 @@ fn a_key_that_never_leaves_its_device_signs() {
     if std::env::var_os(INNER).is_some() {
         return in_the_device(&module);
     }
-    // An environment of its own: the variable must be there before the process begins.
+    // Use a child process, because the environment variable must be set before the process starts.
     let folder = tempfile::tempdir().unwrap();
     let (tokens, conf) = (folder.path().join("tokens"), folder.path().join("softhsm2.conf"));
     std::fs::create_dir(&tokens).unwrap();
@@ -76,13 +77,13 @@ fn in_the_device(module: &Path) {
     assert!(!key.signer().is_instant(), "whoever must not block has to know");
     let signature = sign_with(key.signer(), Domain::Record, b"a record").unwrap();
     assert!(verify(&public, Domain::Record, b"a record", &signature));
-    // A cosignature as any verifier takes it.
+    // The device produces a cosignature that an ordinary verifier accepts.
     let cosigner = CosignerKey::new(KeyName::new("hsm.example").unwrap(), key.into_signer()).unwrap();
     let note =
         SignedNote::unsigned("example.org/log\n1\nAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=\n".into()).unwrap();
     let line = cosigner.cosign(&note, 1_764_489_600).unwrap();
     assert_eq!(cosigner.verifier_key().verify(note.text(), &line), Ok(Some(1_764_489_600)));
-    // What the file says must be what the device has.
+    // The key file must match the key in the device.
     let wrong =
         write(Purpose::Log, &public.to_string(), "log").unlock(&Passphrases::fixed(PIN)).unwrap_err().to_string();
     assert!(wrong.contains("another key") && public != other, "{wrong}");

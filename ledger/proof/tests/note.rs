@@ -40,7 +40,8 @@ fn checkpoint() -> Checkpoint {
     Checkpoint { origin: name(ORIGIN), size: TreeSize::new(20_852_163).unwrap(), roots }
 }
 
-/// Three organisations of two nodes each (keys 1 and 2, 3 and 4, 5 and 6), two log keys (11, 12); k of them.
+/// Returns a policy that needs `k` of three organisations. Each has two nodes (keys 1 and 2, 3 and 4, 5 and 6), and the
+/// log keys are 11 and 12.
 fn policy(k: usize) -> Policy {
     let mut text = format!("log {}\nlog {}\n", log_key(11).verifier_key(), log_key(12).verifier_key());
     for number in 1..=6 {
@@ -65,7 +66,7 @@ fn note_by(cosigners: &[u8], logs: &[u8]) -> UnverifiedCheckpoint {
 
 // ---- published examples ----
 
-/// The example of Go's golang.org/x/mod/sumdb/note, where the format comes from.
+/// The example from Go's golang.org/x/mod/sumdb/note, where the format originates.
 #[test]
 fn the_go_example_verifies() {
     let key: VerifierKey = "PeterNeumann+c74f20a3+ARpc2QcUPDhMQegwxbzhKqiBfsVkmqq/LDE4izWy10TW".parse().unwrap();
@@ -76,7 +77,7 @@ fn the_go_example_verifies() {
     assert_eq!(note.to_string(), text);
 }
 
-/// The examples printed in C2SP signed-note and tlog-cosignature (their keys are not published): read and written back.
+/// Parses and re-encodes the examples in C2SP signed-note and tlog-cosignature. Their keys are not published.
 #[test]
 fn the_examples_of_the_specifications_are_read() {
     let quasimodo = "Ognuno sta solo sul cuor della terra\ntrafitto da un raggio di sole:\n\ned è subito sera.\n\n\
@@ -91,7 +92,7 @@ fn the_examples_of_the_specifications_are_read() {
     let note: SignedNote = sofa.parse().unwrap();
     let (time, signature) = note.signatures()[1].signature().split_first_chunk::<8>().unwrap();
     assert_eq!((u64::from_be_bytes(*time), signature.len()), (1_679_315_147, 64));
-    // A checkpoint, but not one of this ledger: it has no BLAKE3 root.
+    // This is a checkpoint, but not a Tamga one: it has no BLAKE3 root.
     let refused = UnverifiedCheckpoint::from_note(note);
     assert_eq!(refused, Err(CheckpointVerifyError::Text(CheckpointError::WrongLines(3))));
 }
@@ -141,7 +142,7 @@ fn tlog_tiles_reads_our_checkpoints() {
     assert_eq!(String::from_utf8(theirs.to_bytes()).unwrap().parse(), Ok(ours));
 }
 
-/// The payload assembled by hand from the words of tlog-cosignature.
+/// Assembles the signed payload by hand, following the text of tlog-cosignature.
 #[test]
 fn a_cosignature_is_time_and_signature_over_the_prefixed_text() {
     let note = SignedNote::unsigned(checkpoint().to_string()).unwrap();
@@ -191,7 +192,7 @@ fn everything_else_fails_closed() {
     let other = note_by(&[1, 3], &[11]).verify(&policy(2), &name("other.example/log")).unwrap_err();
     assert!(matches!(other, CheckpointVerifyError::OtherOrigin { .. }));
 
-    // Every byte of the text counts.
+    // The signatures cover every byte of the text.
     let good = note_by(&[1, 3], &[11]).note().to_string();
     assert!(UnverifiedCheckpoint::from_bytes(good.as_bytes()).unwrap().verify(&policy(2), &origin).is_ok());
     let text = checkpoint().to_string();
@@ -204,7 +205,7 @@ fn everything_else_fails_closed() {
         assert!(matches!(refuse(unverified), CheckpointVerifyError::BadSignature { .. }));
     }
 
-    // A cosignature whose time was moved, one good signature beside a bad one of the same key, and its removal.
+    // A cosignature with an altered time is refused, even beside valid signatures, until it is dropped.
     let mut unverified = note_by(&[1, 3], &[11]);
     let line = cosigner(5).cosign(unverified.note(), 1_700_000_005).unwrap().to_string();
     let moved = moved_by_a_second(&line);
@@ -214,7 +215,7 @@ fn everything_else_fails_closed() {
     assert!(unverified.verify(&policy(2), &origin).is_ok());
 }
 
-/// Two log keys with one key hash. It has 32 bits: among some 80,000 keys two share it.
+/// Finds two log keys with the same key hash. The hash has 32 bits, so about 80,000 keys give a collision.
 fn twins() -> [LogKey; 2] {
     let secret = |number: u32| {
         let mut seed = [0; 32];
@@ -230,8 +231,8 @@ fn twins() -> [LogKey; 2] {
     pair.unwrap().map(|number| LogKey::new(name(ORIGIN), secret(number)).unwrap())
 }
 
-/// One organisation can register a key that is made to share its hash with another's. It must not be able to make bad what
-/// the other one has signed.
+/// An organisation can register a key crafted to have the same hash as another organisation's key. That must not
+/// invalidate the other organisation's signatures.
 #[test]
 fn a_key_that_shares_its_hash_with_another_spoils_no_signature() {
     let [one, other] = twins();
@@ -249,7 +250,7 @@ fn a_key_that_shares_its_hash_with_another_spoils_no_signature() {
         assert_eq!(unverified, before);
         assert!(unverified.verify(&policy, &name(ORIGIN)).is_ok());
     }
-    // A line that is by neither is as bad as ever.
+    // A signature line that neither key verifies is still invalid.
     let mut unverified = note_by(&[1, 3], &[11]);
     let foreign = one.sign(&SignedNote::unsigned("another text\n".to_owned()).unwrap());
     unverified.add(foreign).unwrap();
@@ -269,7 +270,7 @@ fn moved_by_a_second(line: &str) -> NoteSignature {
 #[test]
 fn roles_are_not_interchangeable() {
     let note = SignedNote::unsigned(checkpoint().to_string()).unwrap();
-    // The same secret and name in both roles: key hashes differ, and neither verifies as the other.
+    // With the same secret and name in both roles, the key hashes differ and neither verifies as the other.
     let log = LogKey::new(name(ORIGIN), secret(1)).unwrap();
     let cosigner = CosignerKey::new(name(ORIGIN), secret(1)).unwrap();
     assert_ne!(log.verifier_key().hash(), cosigner.verifier_key().hash());
@@ -327,7 +328,7 @@ fn notes_have_one_shape() {
     ];
     for bad in bad_lines {
         let refused = read(format!("text\n\n{line}{bad}\n"));
-        let last_blank = bad.is_empty(); // then the last empty line moves, and nothing is left below it
+        let last_blank = bad.is_empty(); // the separator becomes this line, with no signature after it
         let expected = if last_blank { NoteError::NoSignatures } else { NoteError::BadSignatureLine { line: 2 } };
         assert_eq!(refused, Err(expected), "{bad:?}");
     }
@@ -379,7 +380,7 @@ fn verifier_keys_have_one_shape() {
     assert!(matches!(refuse(format!("{name}+{hash}+{mldsa}")), VerifierKeyError::UnknownType { found: 6, .. }));
 }
 
-/// Keys under which a signature says nothing: small order, and second encodings of a point.
+/// Signatures prove nothing under small-order keys or under non-canonical encodings of a point.
 #[test]
 fn weak_and_ambiguous_keys_are_refused() {
     let mut identity = [0; 32];
@@ -419,7 +420,7 @@ proptest! {
         }
     }
 
-    /// No flipped bit of a signature verifies (strict verification: no second encoding of a good signature either).
+    /// Flipping any bit invalidates a signature. Verification is strict, so a valid signature has no second encoding.
     #[test]
     fn no_flipped_bit_verifies(bit in 0..72 * 8_usize) {
         let note = SignedNote::unsigned(checkpoint().to_string()).unwrap();

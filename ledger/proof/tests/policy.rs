@@ -1,4 +1,5 @@
-//! Trust policies: the C2SP text, what satisfies it, and whether it can be split.
+//! Tests of trust policies: the C2SP text format, which signatures satisfy a policy, and whether its quorums overlap
+//! enough to prevent a fork.
 
 #![allow(clippy::unwrap_used, reason = "helpers of the tests fail the test")]
 
@@ -36,7 +37,7 @@ fn refused(text: &str) -> (usize, PolicyProblem) {
     (error.line, error.problem)
 }
 
-/// n organisations "o0" … with two nodes each (keys 2i and 2i + 1), k of them.
+/// Returns a policy that needs `k` of `n` organisations, named "o0" and so on. Organisation i has keys 2i and 2i + 1.
 fn k_of_n(k: usize, n: u16) -> Policy {
     let organisation = |place: u16| {
         let witness =
@@ -47,7 +48,7 @@ fn k_of_n(k: usize, n: u16) -> Policy {
     Policy::of_organisations(&logs, &(0..n).map(organisation).collect::<Vec<_>>(), k).unwrap()
 }
 
-/// The example of tlog-policy, with keys.
+/// Returns the example from tlog-policy, with keys filled in.
 fn example() -> String {
     let mut text = format!("log {}\n\n", log(1));
     for (place, name) in (2..).zip(["X1", "X2", "X3"]) {
@@ -94,11 +95,11 @@ fn keywords_are_names_too() {
     let text =
         format!("witness all {}\nwitness any {}\ngroup group 2 all any\nquorum group\n", cosigner(1), cosigner(2));
     let policy: Policy = text.parse().unwrap();
-    // The quorum's own group is no organisation: each of its witnesses is one.
+    // The quorum's own group is not an organisation. Each of its witnesses is one.
     assert_eq!(policy.organisations().len(), 2);
     let kelvin = format!("witness K {}\nwitness \u{212a} {}\nquorum \u{212a}\n", cosigner(1), cosigner(2));
     assert_eq!(kelvin.parse::<Policy>().unwrap().organisations()[0].witnesses, [1]);
-    // Read, but never written: other people's readers refuse them.
+    // We parse keywords as names but never write them, because third-party parsers refuse them.
     for word in ["log", "witness", "group", "quorum", "any", "all"] {
         let made = Policy::of_organisations(&[], &[(Name::new(word).unwrap(), vec![])], 1);
         let refused = made.unwrap_err();
@@ -172,7 +173,7 @@ fn the_smallest_quorum_by_number_of_organisations() {
     for n in 1..=16_u16 {
         let (k, f) = (smallest_intersecting_k(usize::from(n)), tolerated_liars(usize::from(n)));
         assert_eq!(k_of_n(k, n).check_quorum(), Ok(()), "{k} of {n}");
-        // 2k - n of any two sets are shared: the check and the arithmetic say the same for every k.
+        // Any two quorums share at least 2k - n members. The check must agree with this formula for every k.
         for k in 1..=if n <= 9 { usize::from(n) } else { 0 } {
             let shares = (2 * k).saturating_sub(usize::from(n)).max(usize::from(k == usize::from(n)) * k);
             assert_eq!(k_of_n(k, n).check_intersection(f).is_ok(), shares > f, "{k} of {n}, f = {f}");
@@ -198,7 +199,7 @@ fn policies_without_a_quorum_and_too_large_ones_are_refused() {
     assert_eq!(k_of_n(12, 17).check_quorum(), Err(IntersectionError::TooManyOrganisations(17)));
 }
 
-/// Weighted and nested policies: two committees that must both agree; one organisation that alone suffices.
+/// Covers weighted and nested policies: two committees that must both agree, and one organisation that suffices alone.
 #[test]
 fn nested_policies_are_checked_by_what_they_mean() {
     let mut text: String = (0..6)
@@ -250,7 +251,7 @@ proptest! {
     }
 }
 
-/// An ML-DSA-44 key as C2SP tlog-cosignature writes it; no key pair is needed to read it.
+/// Returns an ML-DSA-44 key in the format of C2SP tlog-cosignature. Parsing it does not need a real key pair.
 fn ml_dsa(name: &str, fill: u8) -> String {
     use base64::Engine as _;
     use sha2::Digest as _;
@@ -276,17 +277,17 @@ fn lines_with_ml_dsa_keys_load_and_never_count() {
     assert!(policy.evaluate([&cosigner(1), &cosigner(2)]).satisfied);
     assert_eq!(policy.organisations()[0].witnesses, [0], "the witnesses of any-of that are verified");
     assert_eq!(policy.to_string().parse(), Ok(policy));
-    // Where its cosignature is needed, nothing satisfies the policy.
+    // If the policy requires that key's cosignature, it cannot be satisfied.
     let needed: Policy = text.replace("any-of any", "any-of all").parse().unwrap();
     assert!(!needed.evaluate([&cosigner(1), &cosigner(2)]).satisfied);
     let alone: Policy = format!("log {one}\nwitness b {other}\nquorum b\n").parse().unwrap();
     assert!(alone.names_logs() && !alone.evaluate([]).satisfied);
-    // A key that was altered, and one that stands there twice.
+    // An altered key and a duplicate key are refused.
     assert!(matches!(
         refused(&format!("witness b {}\nquorum b\n", one.replace("later", "later2"))),
         (1, PolicyProblem::BadKey(_))
     ));
     assert_eq!(refused(&format!("witness a {one}\nwitness b {one}\nquorum b\n")), (2, PolicyProblem::DuplicateKey));
-    // In a record every key has to be one that nodes verify: old verdicts stay as they are.
+    // A policy in a record may contain only keys that nodes can verify, so that old verdicts do not change.
     assert_eq!(Policy::of_record(&text).unwrap_err().line, 2);
 }

@@ -1,6 +1,6 @@
-//! From the pinned election id to verified receipts with this crate alone, by the ledger's test vectors.
+//! Uses the ledger's test vectors to go from a pinned election id to verified receipts, with only this crate.
 //!
-//! `ledger/tests/vectors` makes and checks the files. What they say is also checked by a second implementation.
+//! `ledger/tests/vectors` generates and checks the files. A second implementation also checks their contents.
 
 #![allow(clippy::unwrap_used, reason = "helpers of the tests fail the test")]
 
@@ -18,7 +18,7 @@ fn bytes(value: &Value) -> Vec<u8> {
     hex::decode(value.as_str().unwrap()).unwrap()
 }
 
-/// The bytes of the first entries, and what is trusted from entry 0 and the election id.
+/// Returns the bytes of the first entries, and the trust derived from entry 0 and the election id.
 fn genesis() -> (Vec<Vec<u8>>, Trust) {
     let ledger = vectors("ledger");
     let entries: Vec<Vec<u8>> =
@@ -47,7 +47,7 @@ fn histories_and_receipts_hold_exactly_where_the_vectors_say_so() {
         assert_eq!(followed.is_ok(), case["accepted"].as_bool().unwrap(), "{}", case["what"]);
         today = today.or(followed.ok());
     }
-    // The first history is the whole one: it leads to the organisations' policy of today.
+    // The first history is complete, so it leads to the organisations' current policy.
     let today = today.unwrap();
     let receipts = checkpoints["receipts"].as_array().unwrap();
     for case in receipts {

@@ -1,4 +1,4 @@
-//! Tables in every form in which people save them: the records are the same.
+//! Tests that a table yields the same records in every format in which people save it.
 
 #![cfg(feature = "read")]
 #![allow(clippy::unwrap_used, reason = "a test")]
@@ -35,11 +35,11 @@ fn read(bytes: &[u8]) -> Vec<Vec<String>> {
     )
 }
 
-/// How a table was saved.
+/// The options with which a table was saved.
 #[derive(Debug, Clone)]
 struct Saved {
     separator: char,
-    /// Quotation marks around every cell.
+    /// Whether every cell is quoted.
     all_quoted: bool,
     encoding: u8,
     mark: bool,
@@ -79,12 +79,12 @@ fn saved() -> impl Strategy<Value = Saved> {
 }
 
 impl Saved {
-    /// All rows of the sheet: what people put around a table, too.
+    /// Returns all rows of the sheet, including the extra rows that people put around a table.
     fn sheet(&self, rows: &[Vec<String>]) -> Vec<Vec<String>> {
         let name = |column: &Column<'_>| {
             let name = column.names[self.language].to_owned();
             let (first, rest) = name.split_at(name.chars().next().map_or(0, char::len_utf8));
-            // Blanks around it, and a soft hyphen within.
+            // Add surrounding spaces and a soft hyphen.
             if self.capitals { format!(" {first}\u{ad}{}:\u{a0}", rest.to_uppercase()) } else { name }
         };
         let mut sheet = vec![COLUMNS.iter().map(name).collect::<Vec<_>>()];
@@ -143,7 +143,7 @@ impl Saved {
         for (row, cells) in (0..).zip(self.sheet(rows)) {
             for (column, cell) in (0..).zip(cells) {
                 match cell.parse::<u32>() {
-                    // As a spreadsheet keeps it: a number.
+                    // Store it as a number, as a spreadsheet would.
                     Ok(number) if number.to_string() == cell => sheet.write_number(row, column, number).unwrap(),
                     _ => sheet.write_string(row, column, cell).unwrap(),
                 };
@@ -204,7 +204,7 @@ fn rows() -> impl Strategy<Value = Vec<Vec<String>>> {
     prop::collection::vec(row, 1..8)
 }
 
-/// The gate tries the same tables each time; another seed tries others.
+/// Uses a fixed seed, so that CI tries the same tables each time. Change the seed to try others.
 fn seeded() -> ProptestConfig {
     ProptestConfig { cases: 60, rng_seed: RngSeed::Fixed(19), failure_persistence: None, ..ProptestConfig::default() }
 }
@@ -221,7 +221,7 @@ proptest! {
         prop_assert_eq!(&read(&saved.ods(&rows)), &due, "ods");
     }
 
-    /// Texts that a spreadsheet would compute or change are marked when they are written.
+    /// Text that a spreadsheet would evaluate or alter is escaped when it is written.
     #[test]
     fn what_the_programs_write_is_read_back(rows in rows(), text in "[=+@'0-9А-Яү.,;\" -]{1,12}[а-я0-9]") {
         let mut table = write::Table::new("A", tamga_words::Language::Ru, COLUMNS.map(|column| column.names[0]));
@@ -246,7 +246,7 @@ proptest! {
 
 #[test]
 fn a_heading_may_be_merged_absent_or_another_one() {
-    // Two rows, as a spreadsheet saves cells that were merged across and down.
+    // A two-row heading, as a spreadsheet saves cells that were merged horizontally and vertically.
     let merged = "УИК;Участок;;Голосов;\n;Название;Избирателей;А;Б\n1;Клуб;10;4;6\n";
     let mut table = Table::open(merged.as_bytes(), &Format::default()).unwrap();
     let heading = table.heading(&[]).unwrap();
@@ -267,7 +267,7 @@ fn a_heading_may_be_merged_absent_or_another_one() {
     assert!(twice.is_ok() || twice.unwrap_err().to_string().contains("both called"));
 }
 
-/// The mark before `Школа` is closed by the one before `Дом`: everything between would be one cell.
+/// The quote before `Дом` closes the one before `Школа`, so everything between them would become one cell.
 #[test]
 fn a_quotation_mark_that_is_never_closed_is_named_and_loses_no_rows() {
     let unclosed = "УИК;Название;Избирателей\n1;\"Школа;5\n2;Клуб;6\n3;\"Дом;7\n";
@@ -286,7 +286,7 @@ fn a_formula_without_a_value_is_no_name() {
     assert_eq!(read("УИК;Название\n1;#5\n".as_bytes()), [["1", "#5", ""]]);
 }
 
-/// What Excel calls "CSV (MS-DOS)".
+/// This is the format that Excel calls "CSV (MS-DOS)".
 #[test]
 fn the_letters_of_dos_are_known_from_those_of_windows() {
     let rows = "УИК;Название;Избирателей\n1;Средняя школа;5\n";
@@ -309,7 +309,7 @@ fn a_workbook_tells_numbers_dates_and_sheets() {
         ("2025-04-01", Kind::Date, "20101199000123", Kind::Number)
     );
     assert_eq!(records.rows[0].figure(0), Err(NotWhole::Date));
-    // A sheet that is a chart, and one that is empty, are no tables.
+    // Chart sheets and empty sheets are not tables.
     book.add_worksheet().write_string(0, 0, "x").unwrap();
     book.add_worksheet().set_name("Пустой").unwrap();
     let mut chart = rust_xlsxwriter::Chart::new(rust_xlsxwriter::ChartType::Column);
@@ -329,7 +329,7 @@ fn a_workbook_tells_numbers_dates_and_sheets() {
     assert!(matches!(text, Err(TableError::NoSheets { .. })));
 }
 
-/// Stations of a rehearsal open at midnight.
+/// A rehearsal's stations open at midnight.
 #[test]
 fn a_time_in_a_workbook_is_one_at_midnight_too() {
     let mut book = rust_xlsxwriter::Workbook::new();
@@ -362,7 +362,7 @@ fn what_is_no_table_is_said_so() {
 #[test]
 fn a_small_file_that_unpacks_to_a_large_one_is_refused_quickly() {
     let started = Instant::now();
-    // What the archive says of its parts is enough: the size stands in the list at its end.
+    // The declared size is enough to refuse the file. It is in the central directory at the end of the archive.
     let mut bomb = archive(&[("xl/workbook.xml", b""), ("xl/worksheets/sheet1.xml", b"<worksheet/>")]);
     let list = bomb.windows(4).rposition(|four| four == b"PK\x01\x02").unwrap();
     bomb[list + 24..list + 28].copy_from_slice(&(600_u32 << 20).to_le_bytes());
@@ -373,7 +373,7 @@ fn a_small_file_that_unpacks_to_a_large_one_is_refused_quickly() {
     refused(&bomb, "512 MiB when it is unpacked");
     let wide = ["x"; 5_000].join(";") + "\n";
     assert!(matches!(read_records(wide.as_bytes(), &COLUMNS), Err(TableError::TooLong { line: 1 })));
-    // One cell, a billion times.
+    // One cell that is repeated a billion times.
     let cell = "<table:table-cell office:value-type=\"string\" table:number-columns-repeated=\"1000\"><text:p>x</text:p></table:table-cell>";
     refused(
         &ods(&format!("<table:table-row table:number-rows-repeated=\"1000000\">{cell}</table:table-row>")),

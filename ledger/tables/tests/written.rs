@@ -1,4 +1,4 @@
-//! What is written is read back as it was, and no text can become a formula. The readers are other people's.
+//! Tests with third-party readers that written tables read back unchanged, and that no text can become a formula.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -14,7 +14,7 @@ fn table(cells: &[Cell]) -> Table {
     table
 }
 
-/// The only row below the heading.
+/// Returns the only row below the heading.
 fn sheet_row(table: &Table) -> Vec<Data> {
     let mut book: Xlsx<_> = Xlsx::new(Cursor::new(table.write(Form::Workbook).unwrap())).unwrap();
     let sheet = book.worksheet_range_at(0).unwrap().unwrap();
@@ -51,7 +51,7 @@ proptest! {
         for form in [Form::Csv, Form::Plain] {
             for (text, read) in texts.iter().zip(csv_row(&table, form)) {
                 prop_assert_eq!(without_apostrophe(&read), text);
-                // Programs get numbers with their signs.
+                // In the format for programs, numbers keep their signs.
                 let figure = read.trim_start().len() == 1 || form == Form::Plain && read.trim_start_matches(['+', '-']).parse::<f64>().is_ok();
                 prop_assert!(figure || !read.trim_start().starts_with(['=', '+', '-', '@']), "{read:?}");
             }

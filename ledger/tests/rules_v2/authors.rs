@@ -1,4 +1,4 @@
-//! What one author may say, so that there is room for what others say.
+//! Tests the per-author limits, which keep one author from using up the capacity that others need.
 
 use super::kit::*;
 use super::{check_story, clean, refused};
@@ -32,7 +32,7 @@ fn case(world: &mut World, author: &SigningKey, state: CaseState, opened_by: Opt
     world.record(Scope::Station(1), &[author], &body)
 }
 
-/// "than there is room left for": before version 3 one key could use up the room before the observers came.
+/// Before version 3, one key could use up all remarks before the observers had made theirs.
 #[test]
 fn an_organisation_leaves_room_for_remarks_of_others() {
     let (one, other) = (record_key(2), record_key(3));
@@ -47,7 +47,7 @@ fn an_organisation_leaves_room_for_remarks_of_others() {
     }
 }
 
-/// A world with a key that observes station 1 alone.
+/// Returns a world with an observer's key whose scope is only station 1.
 fn observed(rules: u32) -> (World, SigningKey) {
     let mut world = World::open_under(rules, &[1]);
     let observer = key(70);
@@ -57,7 +57,7 @@ fn observed(rules: u32) -> (World, SigningKey) {
     (world, observer)
 }
 
-/// "not a key for the whole election": there are thousands of these, and a few could use up what one may not.
+/// There are thousands of keys for single stations, so with the larger limit a few of them could use up everything.
 #[test]
 fn a_member_or_an_observer_of_one_station_has_less_room() {
     let (mut world, observer) = observed(3);
@@ -75,7 +75,7 @@ fn a_member_or_an_observer_of_one_station_has_less_room() {
     check_story(&world);
 }
 
-/// An organisation that observes all stations of the country files several thousand complaints on a bad day.
+/// On a bad day, an organisation that observes every station in the country files several thousand complaints.
 #[test]
 fn an_organisation_opens_half_of_all_cases() {
     let mut world = World::open_under(3, &[1]);

@@ -1,4 +1,5 @@
-//! The audit lists every step back in time, and refutes those that the cosignatures contradict.
+//! Tests that the audit lists every step back in time, and reports a finding for those that the cosignatures
+//! contradict.
 
 use super::clean;
 use super::kit::version_2::{CLOSES_MS, election_under};
@@ -104,7 +105,7 @@ fn a_corrected_clock_is_listed_and_accuses_nobody() {
     }
 }
 
-/// A batch that was proposed before an outage is committed after it, behind a checkpoint that was cosigned meanwhile.
+/// A batch proposed before an outage is committed after it, and so follows a checkpoint that was cosigned in between.
 #[test]
 fn an_entry_that_was_committed_late_is_not_backdated() {
     let mut story = Story::new();

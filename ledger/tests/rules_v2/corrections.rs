@@ -1,4 +1,4 @@
-//! Hand protocols that are corrected after the nationwide total of their constituency was opened.
+//! Tests hand protocols that are corrected after their constituency's nationwide total was opened.
 
 use super::kit::counted::{hand_protocol, opening};
 use super::kit::*;
@@ -12,7 +12,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 pub(super) const NO_BATCHES: (FlagCode, u64) = (FlagCode::PapersDiffer, 0);
 
-/// So many papers for the first candidate of constituency 1: shown as own counts, or committed to.
+/// Builds a protocol with `papers` ballots for the first candidate of constituency 1, either shown or in a hidden cell.
 pub(super) fn paper(station: u32, papers: u64, shown: bool) -> Protocol {
     let counts = [papers, 0, 0, 0, 0];
     if shown {
@@ -22,7 +22,7 @@ pub(super) fn paper(station: u32, papers: u64, shown: bool) -> Protocol {
     }
 }
 
-/// The first hand protocol of a station, or a correction of the one in force.
+/// Submits a station's first hand protocol, or a correction of the one in force.
 pub(super) fn count(world: &mut World, station: u32, body: &Protocol) -> Verdict {
     let keys = [member_key(station, 1), member_key(station, 2)];
     let keys = [&keys[0], &keys[1]];
@@ -41,8 +41,8 @@ fn votes(world: &World) -> u64 {
     tally(&world.state).constituencies[0].hand.counts[0]
 }
 
-/// "they would count twice": a few members could double their station's votes with two right protocols, the first of
-/// which hides the votes.
+/// Otherwise a few members could count their station's votes twice, with two valid protocols: the first hides the
+/// votes, and the second shows them.
 #[test]
 fn papers_that_the_total_has_are_not_counted_a_second_time() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
@@ -60,7 +60,7 @@ fn papers_that_the_total_has_are_not_counted_a_second_time() {
     check_story(&world);
 }
 
-/// "they would not count at all": shown first, and hidden afterwards.
+/// Ballots that were shown when the total was opened would not count at all if a correction hid them.
 #[test]
 fn papers_that_the_total_lacks_stay_shown() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
@@ -76,8 +76,8 @@ fn papers_that_the_total_lacks_stay_shown() {
     check_story(&world);
 }
 
-/// A recount that finds a tenth paper is a fact. The station's program shows all that may be shown, so that no other
-/// protocol would come.
+/// A recount that finds a tenth ballot is a fact and must be recorded. The station's program shows every count that may
+/// be shown, so it would never send a different protocol.
 #[test]
 fn a_recount_of_few_papers_is_recorded() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
@@ -95,7 +95,7 @@ fn a_recount_of_few_papers_is_recorded() {
     check_story(&world);
 }
 
-/// A ledger is judged by its own version for ever, also where a later one knows better.
+/// A ledger is always judged by its own rules version, even where a later version fixes a flaw.
 #[test]
 fn version_2_records_both_corrections() {
     let mut world = World::evening_2(&[1, 2, 3]);

@@ -1,4 +1,5 @@
-//! Forms of version 2 in ledgers of version 1, where programs that never heard of them judge as well.
+//! Tests version 2 record formats in version 1 ledgers, which older programs must be able to judge without knowing
+//! them.
 
 use super::kit::*;
 use super::refused;
@@ -23,7 +24,7 @@ fn rejection<B: Body>(world: &mut World, scope: Scope, body: &B) -> Option<Rejec
     }
 }
 
-/// "In a ledger of version 1 such bytes are no record: they never become a leaf."
+/// In a version 1 ledger, such bytes are not a record at all.
 #[test]
 fn forms_of_version_2_never_become_a_leaf_of_version_1() {
     for (mut world, known) in [(World::open(), false), (World::open_2(&[1]), true)] {
@@ -48,8 +49,8 @@ fn forms_of_version_2_never_become_a_leaf_of_version_1() {
     }
 }
 
-/// A source that forgets to say it refuses too much; one that believed in version 2 would have another history than the
-/// rest.
+/// A key source that forgets to state its version merely refuses too much. One that wrongly assumed version 2 would
+/// diverge from the other nodes.
 #[test]
 fn keys_are_of_version_1_unless_they_say_otherwise() {
     assert_eq!((NoKeys.rules(), KeyRing::default().rules()), (1, 1));
@@ -57,7 +58,7 @@ fn keys_are_of_version_1_unless_they_say_otherwise() {
     assert_eq!((World::new().state.rules(), World::new_2().state.rules()), (1, 2));
 }
 
-/// A key that may sign kind 24 would be a key of other kinds to an older program.
+/// An older program would read a grant that includes kind 24 as a grant of different kinds.
 #[test]
 fn grants_of_version_1_have_no_kinds_of_version_2() {
     for (mut world, due) in [(World::new(), refused(Refusal::ContentInvalid)), (World::new_2(), super::clean())] {
@@ -74,7 +75,7 @@ fn grants_of_version_1_have_no_kinds_of_version_2() {
     }
 }
 
-/// The table for people in docs/RULES.md §15 says what the code says.
+/// The table in docs/RULES.md §15 must match the code.
 #[test]
 fn every_code_stands_in_the_rules_with_its_name_and_sentence() {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/RULES.md");

@@ -1,4 +1,5 @@
-//! Hours: a unit that opens or closes early leaves a trace, and an act that extends voting says a possible hour.
+//! Tests polling hours: a unit that opens or closes early is flagged, and an act that extends voting must name a
+//! plausible hour.
 
 use super::kit::version_2::{CLOSES_MS, election_2};
 use super::kit::*;
@@ -16,7 +17,7 @@ const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
 #[test]
 fn a_unit_that_opens_and_closes_hours_early_is_flagged() {
     let mut world = World::enrolled_2();
-    // Ten hours before: time is set back, as after a wrong clock.
+    // Set the time back by ten hours, as happens after a wrong clock.
     world.time_ms = NOON_MS - 36_000_000;
     assert_eq!(world.roll(1), refused(Refusal::RollOrder), "any record");
     assert_eq!(world.seal(Stage::Roll), clean());
@@ -27,12 +28,12 @@ fn a_unit_that_opens_and_closes_hours_early_is_flagged() {
     check_story(&world);
 }
 
-/// "from the station's opening time on, before that hour"
+/// The opening time is inside the hours, and the closing time is outside.
 #[test]
 fn hours_begin_with_the_opening_time_and_end_before_the_closing_hour() {
     for (time_ms, within) in [(NOON_MS - 2, false), (NOON_MS - 1, true), (CLOSES_MS - 1, true), (CLOSES_MS, false)] {
         let mut world = World::open_2(&[1, 2]);
-        // Far enough back for any of these times to be taken over.
+        // Step far enough back that the ledger adopts each of these times.
         world.time_ms = NOON_MS - 3_600_000;
         assert!(world.phase(2, Phase::Balance, Counters::default()).is_accepted());
         world.time_ms = time_ms;
@@ -43,7 +44,7 @@ fn hours_begin_with_the_opening_time_and_end_before_the_closing_hour() {
     }
 }
 
-/// Who votes in the hour that an act adds is not outside the hours; who closes before it ends is.
+/// Voting during an extension is within the hours. Closing before the extension ends is not.
 #[test]
 fn an_act_moves_the_closing_hour() {
     let mut world = World::open_2(&[1, 2]);
@@ -58,8 +59,8 @@ fn an_act_moves_the_closing_hour() {
     check_story(&world);
 }
 
-/// "`until` is later than the closing time of the station, by at most 604,800,000 ms": a number of milliseconds in
-/// place of an hour extended voting until 1970.
+/// `until` must be after the station's closing time, by at most 604,800,000 ms. Without this rule, a duration given in
+/// place of a timestamp "extended" voting until 1970.
 #[test]
 fn an_hour_that_extends_nothing_is_refused() {
     let mut world = World::open_2(&[1]);
@@ -71,7 +72,7 @@ fn an_hour_that_extends_nothing_is_refused() {
     }
 }
 
-/// "people vote at home from the day before": each of these boxes would have been flagged all day.
+/// People vote at home from the day before. Without this rule, every mobile box would be flagged for that whole day.
 #[test]
 fn a_mobile_box_votes_the_day_before() {
     let mut parts = parts();

@@ -1,4 +1,4 @@
-//! A seat for which more than half of the votes of all who took part are needed (part kind 5 of a definition).
+//! Tests a seat that needs more than half of the votes of all who took part (part kind 5 of a definition).
 
 use super::kit::audited::audited;
 use super::kit::version_2::{CLOSES_MS, election_2};
@@ -15,7 +15,8 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::{ConstituencyResult, tally};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-/// The definition of the other stories with so many seats a constituency, and the majority rule as often.
+/// Returns the usual test definition with `seats` seats per constituency, and one majority part for each item in
+/// `rules`.
 fn definition(seats: u32, rules: &[u8]) -> Vec<DefinitionPart> {
     let mut parts = parts();
     let mut constituencies: Vec<Constituency> = codec::decode(&parts[0].content, 100_000).unwrap();
@@ -28,7 +29,7 @@ fn definition(seats: u32, rules: &[u8]) -> Vec<DefinitionPart> {
     parts
 }
 
-/// An election of these parts, and the verdict on the last of them.
+/// Defines an election from these parts, and returns it with the verdict on the last part.
 fn defined(rules_version: u32, parts: &[DefinitionPart]) -> (Election, World, Verdict) {
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let election = Election { rules_version, parts: digests, ..election_2() };
@@ -55,7 +56,7 @@ fn a_majority_is_for_one_seat_once_and_under_version_2_only() {
     }
 }
 
-/// A hand protocol with these own counts, and its id; nobody of the other constituency voted there.
+/// Submits a hand protocol with these shown counts, and returns its id. It has no ballots of the other constituency.
 fn protocol(world: &mut World, station: u32, counts: [u64; 5], replaces: Option<RecordId>) -> RecordId {
     let other = 3 - STATIONS[station as usize - 1].2;
     let (invalid, all) = (counts[4], counts.iter().sum::<u64>());
@@ -116,20 +117,20 @@ fn two_go_on_and_nobody_is_elected_until_somebody_has_more_than_half() {
     protocol(&mut world, 3, [12, 0, 0, 0, 0], None);
     assert_eq!((row(&world).elected(), going_on(&world)), (None, None), "counts are missing");
     let first = protocol(&mut world, 2, [7, 3, 4, 2, 0], None);
-    // 16 of 33, then 7 and 7: a lot decides who goes on beside the first.
+    // The leader has 16 of 33 votes, and the next two have 7 each. A lot decides which of them also advances.
     let due = row(&world).standing.second_round.unwrap();
     assert_eq!((due.going_on[0].position, &due.tied[..], due.took_part), (1, &[2, 3][..], 33));
     assert_eq!(act(&mut world, "1", ActEffect::Lot { order: vec![3, 2] }), clean());
     assert_eq!((row(&world).elected(), going_on(&world)), (None, Some(vec![1, 3])));
     let not_due = flagged(&[(FlagCode::LotNotDue, 0)]);
     assert_eq!(act(&mut world, "2", ActEffect::Lot { order: vec![2, 3] }), not_due, "the tie is decided");
-    // Nobody has the seat: neither the first nor "nobody" is what the ledger computes.
+    // The seat is still open, so declaring either the leader or nobody differs from the computed result.
     for (number, positions) in [("3", vec![1]), ("4", vec![])] {
         let declared = act(&mut world, number, ActEffect::Elect { positions });
         assert_eq!(declared, flagged(&[(FlagCode::SeatsDiffer, 0)]));
         assert!(!row(&world).standing.declared.unwrap().as_computed);
     }
-    // A correction brings the first one vote more: 17 of 33.
+    // A correction gives the leader one more vote: 17 of 33.
     protocol(&mut world, 2, [8, 2, 4, 2, 0], Some(first));
     assert_eq!((row(&world).elected(), row(&world).standing.second_round), (Some(vec![1]), None));
     assert_eq!(act(&mut world, "5", ActEffect::Elect { positions: vec![1] }), clean());

@@ -1,4 +1,4 @@
-//! The roll: sealed before voting, with late additions, and with voters on several stations' rolls.
+//! Tests the roll: sealing it before voting, late additions, and voters who are on several stations' rolls.
 
 use super::kit::*;
 use super::{check_story, clean, flagged, refused};
@@ -26,7 +26,7 @@ pub(crate) fn amend(world: &mut World, basis: AmendmentBasis, removed: &[u32], a
     world.record(Scope::Station(1), &[&registry_key()], &body)
 }
 
-/// SECURITY.md: "The roll is sealed before voting". docs/WHY-RULES.md: "Until the seal nobody votes".
+/// SECURITY.md and docs/WHY-RULES.md both promise that nobody votes until the roll is sealed.
 #[test]
 fn nobody_votes_before_the_roll_is_sealed() {
     let mut world = World::enrolled_2();
@@ -41,7 +41,7 @@ fn nobody_votes_before_the_roll_is_sealed() {
     check_story(&world);
 }
 
-/// Voters who were left out by mistake vote on the day, and everybody sees how many there are.
+/// Voters who were left out by mistake can vote on the day, and their number is public.
 #[test]
 fn who_was_left_out_comes_onto_the_sealed_roll_and_nobody_goes() {
     let mut world = World::open_2(&[]);
@@ -54,14 +54,14 @@ fn who_was_left_out_comes_onto_the_sealed_roll_and_nobody_goes() {
     assert_eq!(amend(&mut world, AmendmentBasis::Court, &[], &[503]), late(1));
     assert_eq!(world.state.roll(1).unwrap().additional(), 3);
 
-    // The station's printed list does not have them: no station is flagged for that.
+    // The station's printed list lacks the additions, which must not cause a flag.
     assert_eq!(world.phase(1, Phase::Open, Counters::default()), clean());
     assert_eq!(world.identify(1, 1, 503), clean());
     assert_eq!(world.identify(1, 1, 503), refused(Refusal::AlreadyAdmitted));
     check_story(&world);
 }
 
-/// A list with the late additions in it is right too, any other is not.
+/// A printed list may have either all of the late additions or none. Any other total is flagged.
 #[test]
 fn a_printed_list_is_held_against_the_roll_with_and_without_late_additions() {
     for (list_total, due) in [(30, clean()), (31, clean()), (32, flagged(&[(FlagCode::ListTotalDiffers, 0)]))] {
@@ -81,7 +81,7 @@ fn a_printed_list_is_held_against_the_roll_with_and_without_late_additions() {
     }
 }
 
-/// One double entry in a register of millions must not keep the country from voting, nor give anybody two votes.
+/// One duplicate in a register of millions must neither stop the election nor give anyone two votes.
 #[test]
 fn who_stands_on_several_rolls_votes_once() {
     for first in [1, 4] {
@@ -107,7 +107,7 @@ fn who_stands_on_several_rolls_votes_once() {
     }
 }
 
-/// "if at most 65,536 leaves stand on the rolls of two stations or more"
+/// At most 65,536 leaves may be on the rolls of two or more stations.
 #[test]
 fn a_whole_roll_loaded_twice_is_refused() {
     const MOST: usize = 65_536;

@@ -1,4 +1,4 @@
-//! The Voting seal with the units that never opened, and what stays possible after the Archive seal.
+//! Tests the Voting seal with units that never opened, and what remains possible after the Archive seal.
 
 use super::kit::version_2::CLOSES_MS;
 use super::kit::*;
@@ -10,7 +10,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 const ONE_NEVER_OPENED: (FlagCode, u64) = (FlagCode::UnitsNeverOpened, 1);
 
-/// docs/WHY-RULES.md about a unit that never opens: "the Voting seal itself does not wait for it".
+/// As docs/WHY-RULES.md explains, the Voting seal does not wait for a unit that never opens.
 #[test]
 fn a_remark_about_a_unit_that_never_opened_does_not_keep_voting_from_being_sealed() {
     for remarked in [false, true] {
@@ -28,8 +28,8 @@ fn a_remark_about_a_unit_that_never_opened_does_not_keep_voting_from_being_seale
     }
 }
 
-/// "the time is not before the latest closing hour in force of any unit": sealed at noon, voting would be over for
-/// everybody, stations abroad that open later among them.
+/// The seal must wait for the latest closing hour in force of any unit. A seal at noon would end voting for everyone,
+/// including stations abroad that open later.
 #[test]
 fn voting_is_not_sealed_before_the_last_unit_may_close() {
     let mut world = World::open_2(&[1, 2, 3]);
@@ -37,7 +37,7 @@ fn voting_is_not_sealed_before_the_last_unit_may_close() {
     assert_eq!(world.seal_voting(&[4]), refused(Refusal::SealPremature));
     let until_ms = CLOSES_MS + 60_000;
     assert_eq!(world.act(4, "1", ActEffect::Extend { until_ms }), clean());
-    // Making a seal takes two seconds in these worlds.
+    // In these test worlds, creating a seal advances the time by two seconds.
     world.time_ms = until_ms - 2_001;
     assert_eq!(world.seal_voting(&[4]), refused(Refusal::SealPremature), "a unit that may still open");
     world.time_ms = until_ms - 2_000;
@@ -45,7 +45,7 @@ fn voting_is_not_sealed_before_the_last_unit_may_close() {
     check_story(&world);
 }
 
-/// "the units named are exactly those that have not opened"
+/// The seal must name exactly the units that have not opened.
 #[test]
 fn the_seal_names_every_unit_that_never_opened() {
     let mut world = World::open_2(&[1, 2]);
@@ -69,7 +69,7 @@ fn the_seal_names_every_unit_that_never_opened() {
     check_story(&world);
 }
 
-/// Where every unit has opened there is nothing to name, and either version of the record will do.
+/// If every unit has opened, there are none to name, and either version of the record is accepted.
 #[test]
 fn a_seal_without_units_is_enough_where_all_have_opened() {
     let mut world = World::open_2(&[1, 2, 3, 4]);
@@ -81,8 +81,7 @@ fn a_seal_without_units_is_enough_where_all_have_opened() {
     check_story(&world);
 }
 
-/// "nodes and keys can be replaced as long as the ledger is kept": its disks have to last a year after the Archive
-/// seal.
+/// Nodes and keys must stay replaceable for as long as the ledger is kept, which is a year after the Archive seal.
 #[test]
 fn nodes_and_keys_change_after_the_archive_seal() {
     let mut world = World::evening_2(&[1, 2, 3]);

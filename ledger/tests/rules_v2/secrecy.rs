@@ -20,7 +20,7 @@ fn review(world: &World, record: &Record, keys: &[&SigningKey]) -> (Verdict, boo
     (verdict, exposure.is_some())
 }
 
-/// Whether a record that one member signed, and that is rejected for this reason, is turned away.
+/// Returns whether admission turns away a record that one member signed and that the rules reject for `reason`.
 fn is_turned_away<B: Body>(world: &mut World, scope: Scope, body: &B, reason: Refusal) -> bool {
     let key = member_key(1, 1);
     let record = world.draft(scope, &[&key], body);
@@ -33,7 +33,7 @@ fn is_turned_away<B: Body>(world: &mut World, scope: Scope, body: &B, reason: Re
 fn a_protocol_without_its_quorum_is_turned_away_only_if_its_counts_are_secret() {
     let mut mistyped = hand_protocol(1, [30, 2, 0, 2], &[], &[]);
     mistyped.lines[3].code = "1O".to_owned();
-    // Whether it is turned away before the embargo ends, and after.
+    // Each case says whether the record is turned away before the embargo ends, and after.
     let cases = [
         ("two ballots", paper(1, 2, true), [true, true]),
         ("twelve ballots", paper(1, 12, true), [true, false]),
@@ -59,8 +59,8 @@ fn a_used_number_does_not_publish_an_embargoed_protocol() {
     assert_eq!(review(&world, &record, &keys), (Verdict::Refused(Refusal::SequenceUsed), true));
 }
 
-/// A station corrects its protocol by one ballot while the total is being signed. The stale total next to the new one
-/// would show that ballot.
+/// A station corrects its protocol by one ballot while the total is being signed. Comparing the stale total with the
+/// new one would reveal that ballot.
 #[test]
 fn a_stale_total_is_turned_away() {
     let mut world = World::evening_under(3, &[3, 4]);

@@ -1,4 +1,4 @@
-//! Releases that the organisations decide, and statements of those who hold keys.
+//! Tests the software releases that the organisations approve, and the statements that key holders sign.
 
 use super::kit::*;
 use super::{check_story, clean, refused};
@@ -16,7 +16,8 @@ fn release(version: &str, digests: &[u8]) -> Governance {
     }
 }
 
-/// "`[version, digests]`: 1 to 64 ASCII letters …, 1 to 16 SHA-256 digests of executables, strictly ascending."
+/// A release is `[version, digests]`. The version has 1 to 64 ASCII characters, and there are 1 to 16 SHA-256 digests
+/// of executables, in strictly ascending order.
 #[test]
 fn a_release_is_decided_by_the_quorum() {
     let mut world = World::new_2();
@@ -42,7 +43,7 @@ fn a_release_is_decided_by_the_quorum() {
     check_story(&world);
 }
 
-/// "Fewer than 256 so far": each is kept in the state of every node.
+/// The number is limited because every node keeps each release in its state.
 #[test]
 fn there_are_at_most_256_releases() {
     let mut world = World::new_2();
@@ -57,8 +58,8 @@ fn statement(topic: u8, subject: Option<u8>, text: &str) -> Statement {
     Statement { topic, subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
 }
 
-/// "Topic 1, *this is the program that I run*: the signer is a node, the subject is the SHA-256 of its executable, the
-/// scope is the election."
+/// Topic 1 means "this is the program that I run". The signer must be a node, the subject is the SHA-256 of its
+/// executable, and the scope is the election.
 #[test]
 fn a_node_states_which_program_it_runs() {
     let mut world = World::new_2();
@@ -81,7 +82,8 @@ fn a_node_states_which_program_it_runs() {
     check_story(&world);
 }
 
-/// "topic 1 to 8; the subject is a digest or nothing; at most 256 bytes of text without control characters"
+/// A statement has a topic from 1 to 8, an optional digest as its subject, and at most 256 bytes of text without
+/// control characters.
 #[test]
 fn a_statement_is_short_text_of_one_signer() {
     let mut world = World::new_2();

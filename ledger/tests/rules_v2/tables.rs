@@ -1,4 +1,4 @@
-//! Summary tables: what a table may say of units that it leaves out.
+//! Tests what a summary table may reveal about the units that it leaves out.
 
 use super::corrections::{NO_BATCHES, count, paper};
 use super::kit::*;
@@ -10,7 +10,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 const INCOMPLETE: (FlagCode, u64) = (FlagCode::SummaryIncomplete, 1);
 
-/// The commission's table of constituency 1, which names the protocol of station 1 alone.
+/// Submits the commission's table for constituency 1, whose only source is the protocol of station 1.
 fn table(world: &mut World, lines: [u64; 4], counts: &[u64]) -> Verdict {
     let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
     let body = SummaryTable {
@@ -25,7 +25,8 @@ fn table(world: &mut World, lines: [u64; 4], counts: &[u64]) -> Verdict {
     world.record(Scope::Constituency(1), &[&record_key(1)], &body)
 }
 
-/// "its papers could be read from a difference": a table that names twelve papers and sums fifteen shows how three were filled in.
+/// If a table's sources have twelve ballots but its sum has fifteen, the difference reveals how three ballots were
+/// marked.
 #[test]
 fn a_table_shows_nothing_of_a_unit_that_it_leaves_out() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
@@ -41,7 +42,7 @@ fn a_table_shows_nothing_of_a_unit_that_it_leaves_out() {
     check_story(&world);
 }
 
-/// A wrong table is a fact, and recorded, where every unit shows its counts anyway.
+/// If every unit shows its counts anyway, a wrong table reveals nothing and is recorded as a fact.
 #[test]
 fn a_wrong_table_is_recorded_where_nothing_is_hidden() {
     let mut world = World::evening_under(3, &[1, 2, 3]);

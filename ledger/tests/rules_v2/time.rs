@@ -1,4 +1,4 @@
-//! Time after a clock that was wrong.
+//! Tests the ledger's time after a wrong clock.
 
 use super::kit::*;
 use super::{check_story, clean, refused};
@@ -8,7 +8,7 @@ use tamga_ledger::verdict::Refusal;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// A wrong time in the ledger lasts until a leader with the right time follows.
+/// The ledger's time stays wrong only until a leader with a correct clock takes over.
 #[test]
 fn one_batch_from_a_clock_a_day_ahead_turns_no_voter_away() {
     let late = refused(Refusal::AttestationExpired);
@@ -25,7 +25,8 @@ fn one_batch_from_a_clock_a_day_ahead_turns_no_voter_away() {
     }
 }
 
-/// "The time of an entry is its batch's time, unless the time before is later by at most 600,000 ms: then it is that."
+/// An entry gets its batch's time, unless the previous entry's time is later by at most 600,000 ms. In that case it
+/// keeps the previous time.
 #[test]
 fn time_stands_still_for_ten_minutes_and_is_set_back_beyond() {
     let mut world = World::open_2(&[1]);
@@ -41,7 +42,8 @@ fn time_stands_still_for_ten_minutes_and_is_set_back_beyond() {
     check_story(&world);
 }
 
-/// The commission can seal on: heads are remembered where time crosses an interval, also a second time.
+/// The commission can still seal, because a head is remembered whenever time crosses an interval, even for a second
+/// time.
 #[test]
 fn seals_are_made_after_time_was_set_back() {
     let mut world = World::enrolled_2();

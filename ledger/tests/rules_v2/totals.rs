@@ -1,4 +1,4 @@
-//! What is due after the Voting seal: nothing waits for a unit that never opened.
+//! Tests which counts are due after the Voting seal. Nothing waits for a unit that never opened.
 
 use super::kit::version_2::CLOSES_MS;
 use super::kit::*;
@@ -10,7 +10,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Coverage, tally};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-/// A hand protocol that shows nothing: so many papers for the first candidate of either constituency.
+/// Submits a hand protocol with only hidden cells, with the given ballots for each constituency's first candidate.
 fn protocol(world: &mut World, station: u32, papers: [u32; 2]) -> Verdict {
     let line = |code: &str, value| LineValue { code: code.to_owned(), value };
     let all = u64::from(papers.iter().sum::<u32>());
@@ -36,7 +36,7 @@ fn protocol(world: &mut World, station: u32, papers: [u32; 2]) -> Verdict {
     world.by_members(station, &body)
 }
 
-/// The commission opens the total by hand of a constituency, whose cells are those of these stations' protocols.
+/// Opens, as the commission, a constituency's hand total over the cells in these stations' protocols.
 fn open_total(world: &mut World, constituency: u32, stations: &[u32], papers: u64) -> Verdict {
     let blindings = stations.iter().map(|station| blinding(*station, 99, constituency));
     let sum = blindings.reduce(|sum, next| sum.add(&next)).unwrap();
@@ -45,8 +45,8 @@ fn open_total(world: &mut World, constituency: u32, stations: &[u32], papers: u6
     world.record(Scope::Constituency(constituency), &[&record_key(1)], &opening)
 }
 
-/// "What is not due is in no coverage, and covered by no total": one mobile box that never went out would leave the
-/// nation without a result.
+/// A unit that is not due counts towards no coverage figure and no total. Otherwise one unused mobile box would leave
+/// the country without a result.
 #[test]
 fn results_do_not_wait_for_a_unit_that_never_opened() {
     let mut world = World::open_2(&[1, 2, 3]);
@@ -67,7 +67,7 @@ fn results_do_not_wait_for_a_unit_that_never_opened() {
     check_story(&world);
 }
 
-/// "By hand it is due only if it has a hand protocol": papers that turn up later count.
+/// Such a unit is due for the hand count only if it has a hand protocol, so ballots that turn up later still count.
 #[test]
 fn a_protocol_of_a_unit_that_never_opened_is_waited_for_once_it_is_there() {
     let mut world = World::evening_2(&[1, 2, 3]);
@@ -82,8 +82,7 @@ fn a_protocol_of_a_unit_that_never_opened_is_waited_for_once_it_is_there() {
     check_story(&world);
 }
 
-/// "The first hand protocol of such a unit is refused (174)": opening the total again would show how this one unit
-/// voted.
+/// The unit's first hand protocol is refused (174), because reopening the total would reveal how this one unit voted.
 #[test]
 fn papers_that_turn_up_after_the_total_are_refused() {
     let mut world = World::evening_2(&[1, 2, 3]);
@@ -96,7 +95,7 @@ fn papers_that_turn_up_after_the_total_are_refused() {
     check_story(&world);
 }
 
-/// "every unit's last batch counts as in": a unit that the commission closed sends none any more.
+/// After the seal, every unit's last batch counts as received, because a unit that the commission closed sends no more.
 #[test]
 fn batches_of_a_unit_closed_by_the_commission_count_after_the_seal() {
     let mut world = World::open_2(&[1, 2, 3, 4]);
@@ -113,7 +112,7 @@ fn batches_of_a_unit_closed_by_the_commission_count_after_the_seal() {
     check_story(&world);
 }
 
-/// A summary table covers what is due, and no station is missed that never opened.
+/// A summary table must cover only the units that are due, so a station that never opened is not reported as missing.
 #[test]
 fn a_table_is_whole_without_units_that_never_opened() {
     let mut world = World::evening_2(&[1, 2, 3]);

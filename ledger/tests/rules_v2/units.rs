@@ -1,4 +1,4 @@
-//! Units that go on after their close, units that the commission closes, and units that never opened.
+//! Tests units that resume after closing, units that the commission closes, and units that never opened.
 
 use super::kit::version_2::CLOSES_MS;
 use super::kit::*;
@@ -12,8 +12,8 @@ use tamga_ledger::verdict::{FlagCode, Refusal};
 const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
 const REOPENED: (FlagCode, u64) = (FlagCode::Reopened, 0);
 
-/// "Resume also from closed, with flag 49, while the time is before the closing hour in force": closed at noon by
-/// mistake, a unit would turn its voters away for the rest of the day.
+/// A closed unit may resume, with flag 49, until the closing hour in force. Otherwise a unit that closed at noon by
+/// mistake would turn voters away for the rest of the day.
 #[test]
 fn a_unit_closed_by_mistake_goes_on() {
     let mut world = World::open_2(&[1]);
@@ -34,7 +34,7 @@ fn a_unit_closed_by_mistake_goes_on() {
     check_story(&world);
 }
 
-/// "nothing is open of what was counted": who votes later would know how others voted.
+/// A unit cannot resume once counts have been opened, because later voters would know how others had voted.
 #[test]
 fn no_unit_goes_on_once_counts_are_known() {
     for counted in [false, true] {
@@ -58,7 +58,7 @@ fn no_unit_goes_on_once_counts_are_known() {
     }
 }
 
-/// A unit without connection must not keep voting from being sealed in the whole country.
+/// One offline unit must not block the Voting seal for the whole country.
 #[test]
 fn the_commission_closes_a_unit_that_does_not_close_itself() {
     let mut world = World::open_2(&[1, 2, 3]);
@@ -81,7 +81,7 @@ fn the_commission_closes_a_unit_that_does_not_close_itself() {
     let without_box = flagged(&[(FlagCode::BoxNotBack, 0), (FlagCode::ClosedByCommission, 2)]);
     assert_eq!(world.close_by_commission(2, 2), without_box);
 
-    // Their last batches never come. The third unit's is still waited for.
+    // Their last batches never arrive. The seal still waits for the third unit's.
     assert!(world.phase(3, Phase::Close, Counters::default()).is_accepted());
     assert_eq!(world.seal_voting(&[4]), refused(Refusal::SealPremature));
     assert!(world.batch(3, 1, [[0; 5]; 2], true).is_accepted());
@@ -89,7 +89,7 @@ fn the_commission_closes_a_unit_that_does_not_close_itself() {
     check_story(&world);
 }
 
-/// "The unit has opened at some time": under version 1 a remark about it was enough to take papers from it.
+/// A unit must actually have opened. Under version 1, a remark about a unit was enough for its ballots to be accepted.
 #[test]
 fn a_remark_does_not_open_a_unit() {
     let mut world = World::open_2(&[1]);

@@ -1,4 +1,4 @@
-//! The audit refutes false entries even where it cannot see their content.
+//! Tests that the audit detects false entries even when it cannot see their content.
 
 use super::corrections::paper;
 use super::kit::audited::audited;

@@ -1,4 +1,4 @@
-//! Crashes: power lost, process killed, writes refused, at every point where the store touches the disk.
+//! Tests power loss, a killed process and failed writes, at every point where the store touches the disk.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -13,23 +13,23 @@ use super::support::{
 };
 
 const BATCHES: u64 = 60;
-/// The disk is synced and a checkpoint archived after every so many batches.
+/// The number of batches between syncs. Each sync also archives a checkpoint.
 const SYNC_EVERY: u64 = 7;
-/// Class 2 is erased after this batch in the stories that erase.
+/// The batch after which class 2 is erased, in scenarios that erase.
 const ERASE_AFTER: u64 = 40;
 
-/// What the story had reached when it ended.
+/// The progress that the scenario had made when it ended.
 #[derive(Debug, Default)]
 struct Reached {
-    /// Batches appended.
+    /// The number of batches appended.
     appended: u64,
-    /// Batches known durable.
+    /// The number of batches known to be durable.
     durable: u64,
-    /// Sizes of checkpoints known durable.
+    /// The sizes of the checkpoints known to be durable.
     checkpoints: Vec<u64>,
 }
 
-/// Appends, syncs, archives, rolls segments, until done or the disk fails.
+/// Appends, syncs, archives and rolls over segments, until it finishes or the disk fails.
 fn story(store: &Store, all: &[Batch], erase: bool, reached: &mut Reached) -> Result<(), StoreError> {
     let mut archived = Vec::new();
     for batch in all {
@@ -54,12 +54,13 @@ fn index_of(position: Option<LogPosition>) -> u64 {
     position.map_or(0, |position| position.index)
 }
 
-/// Opens what a crash left, checks that nothing promised is lost and nothing unfinished shows, and goes on to the end.
+/// Opens the store after a crash, and checks that nothing durable is lost and no partial write is visible. Then it
+/// finishes the scenario.
 fn recover_and_finish(disk: &MemDisk, all: &[Batch], reached: &Reached, what: &str) {
     let (store, recovery) = open(disk, SMALL_SEGMENTS).unwrap_or_else(|error| panic!("{what}: {error}"));
     let at = index_of(recovery.position);
     assert!(at >= reached.durable, "{what}: position {at} is before the durable {}", reached.durable);
-    // The append that failed may have reached the disk whole.
+    // The failed append may still have reached the disk completely.
     assert!(at <= reached.appended + 1, "{what}: position {at} was never written");
     let expected = all.iter().take(at as usize).map(|batch| batch.count).sum::<u64>();
     assert_eq!(recovery.size(), size(expected), "{what}");
@@ -104,12 +105,12 @@ fn a_failure_at_any_change_of_the_disk_loses_nothing_durable() {
         recover_and_finish(&copy(&disk.inner), &all, &reached, &format!("process killed after {changes} changes"));
         let mixed = power_loss_keeping_some(&disk.inner, changes as u64);
         recover_and_finish(&mixed, &all, &reached, &format!("power lost after {changes} changes, some blocks kept"));
-        // `power_loss_keeping_some` has left only what was durable.
+        // `power_loss_keeping_some` has left only the durable data on this disk.
         recover_and_finish(&copy(&disk.inner), &all, &reached, &format!("power lost after {changes} changes"));
         if ended.is_ok() {
             break;
         }
-        // Every change at the start and the rolls, then in steps that visit all residues.
+        // Try every change during startup and segment rollover, then use a step that visits all residues.
         changes += if changes < 40 { 1 } else { 3 };
     }
     assert!(changes > 100, "the story has only {changes} changes");
@@ -135,7 +136,7 @@ fn unsynced_blocks_may_reach_the_disk_in_any_combination() {
         let disk = MemDisk::default();
         let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
         let mut reached = Reached::default();
-        // Several whole frames after the last sync: a later one may survive an earlier one.
+        // Write several whole frames after the last sync. A later frame may survive while an earlier one is lost.
         story(&store, &all, false, &mut reached).unwrap();
         assert!(reached.durable < reached.appended);
         drop(store);
@@ -165,12 +166,12 @@ fn a_crash_while_a_class_is_erased_leaves_it_whole_or_erased() {
     }
 }
 
-/// The ledger of a few batches, synced, with the last entries segment's path and bytes.
+/// Returns the paths and contents of the files of a ledger with `count` batches, and those batches.
 fn small_ledger(count: u64) -> (Vec<(PathBuf, Vec<u8>)>, Vec<Batch>) {
     let disk = MemDisk::default();
     let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
     let all = batches(count);
-    // Never synced: everything after the header may be torn.
+    // Nothing is synced, so everything after the header may be torn.
     all.iter().for_each(|batch| append_batch(&store, batch).unwrap());
     (files(&disk, folder()), all)
 }

@@ -1,4 +1,4 @@
-//! Rot: bytes that were durable and are others now. Found, located, never cut, never served.
+//! Tests corruption of durable data. It must be detected and located, and never truncated away or served.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use super::support::{SMALL_SEGMENTS, append, disk_with, entry, files, folder, le
 
 const VERIFY_ALL: Options = Options { verify_all: true, ..SMALL_SEGMENTS };
 
-/// 1,200 entries in 20 synced frames over several segments, with two archived checkpoints.
+/// Builds a ledger of 1,200 entries in 20 synced frames across several segments, with archived checkpoints.
 fn ledger() -> Vec<(PathBuf, Vec<u8>)> {
     let disk = MemDisk::default();
     let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
@@ -27,7 +27,7 @@ fn find(all: &[(PathBuf, Vec<u8>)], end: &str) -> usize {
     all.iter().position(|(path, _)| path.ends_with(end)).unwrap_or_else(|| panic!("no file {end}"))
 }
 
-/// Where an entry's bytes stand: segment and offset.
+/// Returns the segment and offset at which an entry is stored.
 fn place_of(all: &[(PathBuf, Vec<u8>)], at: u64) -> (usize, usize) {
     let wanted = entry(at);
     all.iter()
@@ -72,7 +72,7 @@ fn a_flipped_bit_in_an_entry_is_found_and_located() {
         assert_eq!(fault.leaf, Some(leaf(at / 60 * 60)), "the first leaf of the frame");
         let report = check(&all);
         assert_eq!(report.faults[0].path, all[file].0);
-        // The last leaf's hash is in no full tile, so only its frame is known.
+        // The last case's leaf hash is not in a full tile, so its damage can only be located to the frame.
         let named = if at == 1100 { 1080 } else { at };
         assert_eq!(report.faults[0].leaf, Some(leaf(named)), "fsck names the very leaf: {:#?}", report.faults);
     }
@@ -105,7 +105,7 @@ fn a_flipped_bit_below_a_sync_mark_is_never_cut() {
     for offset in (0..sound[last].1.len()).step_by(41) {
         let mut all = sound.clone();
         all[last].1[offset] ^= 0x10;
-        // The last frame has nothing after it, but a checkpoint on disk says that it was durable.
+        // Nothing follows the last frame, but a checkpoint on disk shows that it was durable.
         let disk = disk_with(&all);
         let fault = damaged(open(&disk, SMALL_SEGMENTS));
         assert_eq!(fault.path, all[last].0, "offset {offset}");
@@ -115,7 +115,7 @@ fn a_flipped_bit_below_a_sync_mark_is_never_cut() {
     }
 }
 
-/// As after a sync whose mark has reached the disk, before any further append and without a checkpoint.
+/// Models the state after a sync whose mark has reached the disk, with no later append and no checkpoint.
 #[test]
 fn rot_in_synced_frames_that_no_later_frame_vouches_for_is_never_cut() {
     let disk = MemDisk::default();
@@ -140,7 +140,7 @@ fn rot_in_synced_frames_that_no_later_frame_vouches_for_is_never_cut() {
 #[test]
 fn a_ledger_cut_below_a_checkpoint_is_damaged() {
     let mut all = ledger();
-    // Without the mark: only the checkpoint tells.
+    // Remove the sync mark, so that only the checkpoint reveals the truncation.
     all.retain(|(path, _)| !path.ends_with("entries/synced"));
     let last = all
         .iter()
@@ -154,7 +154,7 @@ fn a_ledger_cut_below_a_checkpoint_is_damaged() {
     assert_eq!(report.faults[0].path, all[last].0, "the entries are damaged, not the checkpoint");
 }
 
-/// As after a power cut: the frame reached the disk before its sync, and its bodies did not.
+/// Models a power cut after which the frame reached the disk before its sync, but its bodies did not.
 #[test]
 fn an_unfinished_append_without_its_bodies_is_no_fault() {
     let disk = MemDisk::default();
@@ -172,7 +172,7 @@ fn an_unfinished_append_without_its_bodies_is_no_fault() {
     assert_eq!(store.size(), size(10));
 }
 
-/// Opening refuses it, so `fsck` must not take it for a segment whose creation was interrupted.
+/// The store refuses to open, so `fsck` must not mistake this for a segment whose creation was interrupted.
 #[test]
 fn a_last_segment_that_was_emptied_is_damaged() {
     let disk = MemDisk::default();
@@ -189,7 +189,7 @@ fn a_last_segment_that_was_emptied_is_damaged() {
     }
 }
 
-/// The error names the command that repairs it, as for changed bytes.
+/// As with corrupt bytes, the error names the command that repairs the damage.
 #[test]
 fn entries_that_the_disk_does_not_give_back_are_damaged() {
     let all = ledger();
@@ -298,7 +298,7 @@ fn opening_with_verify_all_finds_damaged_tiles_and_bodies_of_closed_segments() {
     }
 }
 
-/// Any bytes in any file: an answer or an error, never a panic, never endless.
+/// With arbitrary bytes in any file, the store returns a result or an error, and never panics or hangs.
 #[test]
 fn no_content_of_any_file_makes_the_store_panic() {
     let sound = ledger();

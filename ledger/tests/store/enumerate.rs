@@ -1,4 +1,5 @@
-//! Every crash of a small life of the store: at each operation, each byte of each write, each outcome of what was unsynced.
+//! Crashes the store at every point of a short scenario: at each operation, at each byte of each write, and with each
+//! possible outcome for unsynced data.
 
 use std::sync::{Arc, Mutex};
 
@@ -9,13 +10,13 @@ use super::support::{
     Batch, FailingDisk, Work, append_batch, assert_clean, batches, check_everything, folder, leaf, open, roots, size,
 };
 
-/// Several rolls.
+/// Small enough for several segment rollovers.
 const SEGMENTS: Options = Options { segment_bytes: 4_096, verify_all: false };
 const BATCHES: u64 = 24;
 const SYNC_EVERY: u64 = 3;
 const ERASE_AFTER: u64 = 10;
 
-/// A step: begun when the journal had `begun` operations; durable from `durable` on.
+/// A step of the scenario, with the disk journal's length when it began and when it became durable.
 #[derive(Debug, Clone, Copy)]
 struct Told {
     begun: usize,
@@ -51,7 +52,7 @@ fn story(erase: bool) -> (SimDisk, Vec<Batch>, Vec<Told>) {
     (disk, all, told)
 }
 
-/// In one segment. Each time that a sync comes to a file, the next batch is appended before it goes on.
+/// Runs the scenario in one segment. Each time a file is about to be synced, the next batch is appended first.
 fn busy_story() -> (SimDisk, Vec<Batch>, Vec<Told>) {
     let (disk, all) = (SimDisk::new(1), batches(BATCHES));
     disk.record();
@@ -103,7 +104,7 @@ fn recover(crash: &Crash<'_>, disk: &SimDisk, all: &[Batch], told: &[Told], thor
             check_everything(&store, &[]);
         }
     }
-    // It goes on where it stopped, and what it then has is durable.
+    // The store continues where it stopped, and everything that it then holds is durable.
     for batch in all.iter().skip(at as usize) {
         append_batch(&store, batch).unwrap_or_else(|error| panic!("{crash}: {error}"));
     }

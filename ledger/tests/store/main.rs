@@ -1,4 +1,4 @@
-//! The ledger store: what survives which crash, what damage is found, what readers get.
+//! Tests of the ledger store: crash recovery, damage detection and reads.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 

@@ -1,4 +1,4 @@
-//! What readers get: entries, bundles, tiles, proofs, bodies, checkpoints, from a store that grows meanwhile.
+//! Tests reading entries, bundles, tiles, proofs, bodies and checkpoints from a store while it grows.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +17,7 @@ fn at(index: u64) -> LogPosition {
     LogPosition { term: 1, leader: 2, index }
 }
 
-/// A store with that many entries, 50 an append.
+/// Returns a store with `entries` entries, appended 50 at a time.
 fn filled(disk: &MemDisk, options: Options, entries: u64) -> Store {
     let (store, _) = open(disk, options).unwrap();
     for first in (0..entries).step_by(50) {
@@ -256,7 +256,7 @@ fn the_disk_budget_of_the_design_holds() {
     assert!(used <= allowed, "{used} bytes used, {allowed} allowed: {usage:?}");
 }
 
-/// Of many closed segments only some indexes are in memory.
+/// With many closed segments, only some of their indexes are in memory.
 #[test]
 fn an_index_file_that_goes_bad_while_the_ledger_is_open_costs_no_entry() {
     let disk = MemDisk::default();

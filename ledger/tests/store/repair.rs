@@ -1,4 +1,4 @@
-//! Damage made good from peers: the repaired files are, byte for byte, those of a twin that was never damaged.
+//! Tests repair from peers. The repaired files must match those of an undamaged twin, byte for byte.
 
 mod ends;
 mod interrupted;
@@ -26,16 +26,17 @@ type Files = Vec<(PathBuf, Vec<u8>)>;
 
 const QUARANTINE: &str = "/quarantine/1";
 const VERIFY_ALL: Options = Options { verify_all: true, ..SMALL_SEGMENTS };
-/// Leaves of the ledger, and those that a checkpoint covers.
+/// The number of leaves in the ledger. A checkpoint covers the first `PUBLISHED` of them.
 const LEAVES: u64 = 1500;
 const PUBLISHED: u64 = 1380;
 
-/// A note of these tests: padded, so that records of the archive differ in length.
+/// Returns a test note. It is padded so that the archive's records differ in length.
 fn note(at: u64) -> String {
     format!("note of size {at} {}", "x".repeat((at % 97) as usize))
 }
 
-/// Frames of 1 to 60 entries over several segments; checkpoints up to leaf 1,380, then synced frames that none covers.
+/// Builds a ledger with frames of 1 to 60 entries across several segments. Checkpoints cover it up to leaf 1,380, and
+/// synced frames follow.
 fn ledger() -> Files {
     ledger_of(LEAVES)
 }
@@ -60,7 +61,7 @@ fn ledger_of(leaves: u64) -> Files {
     files(&disk, folder())
 }
 
-/// What a real ledger's trust policy and records say, for the entries and notes of these tests.
+/// Stands in for a real ledger's trust policy and records, for the entries and notes in these tests.
 struct Model;
 
 impl Proofs for Model {
@@ -89,7 +90,7 @@ fn digest(body: &[u8]) -> Digest {
     Digest(*blake3::hash(body).as_bytes())
 }
 
-/// How a peer answers.
+/// The way in which a peer answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Manner {
     Honest,
@@ -99,17 +100,17 @@ enum Manner {
     FalseTiles,
     FalseBodies,
     FalseCheckpoints,
-    /// Its checkpoints are cosigned as decisions say that the damaged node does not know.
+    /// Its checkpoints are cosigned under decisions that the damaged node does not know.
     NewerDecisions,
-    /// Whole other entries, and tiles that fit them.
+    /// It serves entirely different entries, with matching tiles.
     AnotherLedger,
 }
 
-/// Peers that serve a sound ledger, each in its manner.
+/// Peers that hold an intact ledger, each of which answers in its own way.
 struct Others {
     store: Store,
     manners: Vec<Manner>,
-    /// Questions to silent ones.
+    /// The number of requests sent to silent peers.
     unanswered: Cell<u64>,
 }
 
@@ -216,7 +217,7 @@ fn repaired(sound: &Files, damaged: &Files) -> (MemDisk, Repaired) {
     (disk, done.unwrap_or_else(|error| panic!("{error}")))
 }
 
-/// After a repair the files are the twin's. (The sync marks may differ: they are hints that lag.)
+/// Asserts that the repaired files equal the twin's. Sync marks may differ, because they are only hints and may lag.
 fn assert_twins(sound: &Files, disk: &MemDisk, what: &str) {
     let now = files(disk, folder());
     let names = |files: &Files| files.iter().map(|(path, _)| path.clone()).collect::<Vec<_>>();
@@ -241,7 +242,7 @@ fn segments(all: &Files) -> Vec<usize> {
     all.iter().enumerate().filter(|(_, (path, _))| is_segment(path)).map(|(at, _)| at).collect()
 }
 
-/// Frames of a segment: offset, bytes, first leaf.
+/// Returns the offset, length and first leaf of each frame in a segment.
 fn frames(segment: &[u8]) -> Vec<(usize, usize, u64)> {
     let word = |at: usize| u32::from_le_bytes(segment[at..at + 4].try_into().unwrap()) as usize;
     let (mut found, mut at) = (Vec::new(), 128);
@@ -253,7 +254,7 @@ fn frames(segment: &[u8]) -> Vec<(usize, usize, u64)> {
     found
 }
 
-/// Each file of every kind, with a flipped bit at many places: what is repaired is what was there.
+/// Flips bits at many offsets in each kind of file. Repair must restore the original bytes.
 #[test]
 fn a_flipped_bit_anywhere_below_the_checkpoint_is_repaired_byte_for_byte() {
     let sound = ledger();
@@ -273,7 +274,7 @@ fn a_flipped_bit_anywhere_below_the_checkpoint_is_repaired_byte_for_byte() {
     ];
     for (number, file) in all.iter().enumerate().take(all.len() - 1) {
         let bytes = &sound[*file].1;
-        // What lies behind the newest checkpoint has a test of its own.
+        // Damage after the newest checkpoint has its own test.
         let end = frames(bytes).iter().find(|(.., first)| *first >= PUBLISHED).map_or(bytes.len(), |(at, ..)| *at);
         let places = (0..128).step_by(29).chain((128..end).step_by(977));
         cases.extend(places.map(|at| (format!("entries/{number:08}.seg"), at)));
@@ -288,7 +289,7 @@ fn a_flipped_bit_anywhere_below_the_checkpoint_is_repaired_byte_for_byte() {
     }
 }
 
-/// A failing disk gives an error in place of other bytes.
+/// A failing disk may return an error instead of wrong bytes.
 #[test]
 fn what_the_disk_does_not_give_back_is_repaired() {
     let sound = ledger();
@@ -308,7 +309,7 @@ fn what_the_disk_does_not_give_back_is_repaired() {
         let disk = disk_with(&sound);
         assert!(disk.spoil(&folder().join(end), at), "{end}");
         let report = fsck(&as_disk(&disk), folder()).unwrap();
-        // Tiles without checksums are as good as missing.
+        // Tiles without their checksums count as missing.
         let path = folder().join(end.trim_end_matches(".sum"));
         assert!(report.faults.iter().any(|fault| fault.path == path), "{end}: {:#?}", report.faults);
         let done = repair_with(&as_disk(&disk), &others, Err("the log is not asked".to_owned()));
@@ -339,7 +340,7 @@ fn whole_files_that_are_gone_come_back() {
     }
 }
 
-/// Damage that leaves no header: frames are made again for the same leaves, at other places perhaps.
+/// If the damage destroys the headers, repair rebuilds frames for the same leaves, possibly at different offsets.
 #[test]
 fn what_cannot_be_byte_for_byte_is_the_same_ledger() {
     let sound = ledger();
@@ -386,7 +387,7 @@ fn what_cannot_be_byte_for_byte_is_the_same_ledger() {
     }
 }
 
-/// The damaged originals are kept, and nothing else is.
+/// The damaged originals are quarantined, and no other files are.
 #[test]
 fn damaged_originals_are_kept_aside() {
     let sound = ledger();
@@ -398,11 +399,12 @@ fn damaged_originals_are_kept_aside() {
     assert_eq!(kept, [(Path::new(QUARANTINE).join("ledger/entries/00000001.seg"), damaged[file].1.clone())]);
 }
 
-/// Entries exchanged together with every checksum, tile and root that this node keeps: only the published roots tell.
+/// Entries are forged together with every checksum, tile and root that this node stores. Only the published roots
+/// reveal the forgery.
 #[test]
 fn entries_forged_with_all_their_checksums_are_found_and_replaced() {
     let sound = ledger();
-    // A ledger in which leaf 700 says something else, made by the store itself.
+    // Let the store itself write a ledger in which leaf 700 is different.
     let forged = {
         let disk = MemDisk::default();
         let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
@@ -445,7 +447,7 @@ fn entries_forged_with_all_their_checksums_are_found_and_replaced() {
     check_everything(&open(&disk, VERIFY_ALL).unwrap().0, &[]);
 }
 
-/// The sync mark may lag. The checkpoint says that the last frame was durable, so its bodies were too.
+/// The sync mark may lag. The checkpoint shows that the last frame was durable, so its bodies were too.
 #[test]
 fn a_body_that_only_a_checkpoint_vouches_for_is_repaired() {
     let sound = ledger_of(PUBLISHED);
@@ -472,7 +474,7 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
         find(&damaged, "checkpoints/archive.log"),
     );
     damaged[bodies].1[70] ^= 1;
-    // Nothing on this disk proves the leaves any more.
+    // Now nothing on this disk can prove the leaves.
     for tile in damaged[tiles].1.chunks_mut(8192) {
         tile[77] ^= 2;
     }
@@ -500,7 +502,7 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
         let disk = disk_with(&damaged);
         let refused = repair_with(&as_disk(&disk), &alone, Err(String::new()));
         match refused {
-            // Its false checkpoints leave a hole in the archive, which every node that was away has.
+            // False checkpoints only leave a gap in the archive, such as any node has after being offline.
             Ok(_) => assert_eq!(manner, Manner::FalseCheckpoints),
             Err(error) => {
                 assert!(error.to_string().contains("node 1 answered falsely"), "{manner:?}: {error}");
@@ -511,7 +513,7 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
     }
 }
 
-/// Who must cosign was decided anew, and this node could not learn it: the others are honest, and give what they have.
+/// The trust policy changed, and this node could not learn of it. Its peers are honest and serve what they have.
 #[test]
 fn a_checkpoint_that_cannot_be_judged_is_no_lie_and_condemns_no_node() {
     let sound = ledger();
@@ -530,7 +532,8 @@ fn a_checkpoint_that_cannot_be_judged_is_no_lie_and_condemns_no_node() {
     assert!(done.refusals.iter().all(is_unjudged), "{:#?}", done.refusals);
     assert_clean(&disk);
 
-    // Nothing else proves the entries; or this node's own checkpoints do not reach so far, and the log begins behind them.
+    // Two cases: nothing else proves the entries; or this node's own checkpoints do not reach that far, and the log
+    // starts after them.
     damaged.retain(|(path, _)| !path.ends_with("checkpoints/archive.log"));
     let mut beyond = sound;
     let last = *segments(&beyond).last().unwrap();
@@ -543,7 +546,7 @@ fn a_checkpoint_that_cannot_be_judged_is_no_lie_and_condemns_no_node() {
     }
 }
 
-/// Each question to a silent peer costs its time limit, and a lost segment takes many questions.
+/// Each request to a silent peer costs a timeout, and restoring a lost segment takes many requests.
 #[test]
 fn a_silent_peer_is_not_asked_first_for_ever() {
     let sound = ledger();
@@ -569,7 +572,7 @@ fn without_peers_and_without_published_checkpoints_nothing_is_made_up() {
     let refused = repair_with(&as_disk(&disk_with(&damaged)), &nobody, Ok(()));
     assert!(matches!(refused, Err(RepairError::NothingPublished)), "{refused:?}");
 
-    // What is derived needs nobody.
+    // Derived files can be rebuilt without any peer.
     let mut damaged = sound.clone();
     for (end, at) in [("tiles/sha256/0", 4000), ("tiles/blake3/0", 8192 + 3), ("entries/00000000.idx", 80)] {
         let file = find(&damaged, end);
@@ -589,7 +592,7 @@ fn a_sound_ledger_is_left_as_it_is() {
     assert!(files(&disk, folder()) == files(&disk_with(&sound), folder()));
 }
 
-/// Each look at every byte of a large ledger takes minutes.
+/// Each full scan of a large ledger takes minutes.
 #[test]
 fn a_sound_ledger_is_checked_once() {
     let (sound, steps) = (ledger(), RefCell::new(Vec::new()));
@@ -623,7 +626,7 @@ fn an_erased_class_needs_no_bodies() {
     check_everything(&open(&disk, VERIFY_ALL).unwrap().0, &[2]);
 }
 
-/// Nobody else knows what this node has erased, but the files that are left do.
+/// No peer knows what this node has erased, but the remaining files show it.
 #[test]
 fn a_damaged_mark_of_an_erased_class_is_made_again() {
     let disk = disk_with(&ledger());
@@ -645,7 +648,8 @@ fn a_damaged_mark_of_an_erased_class_is_made_again() {
     assert_eq!((done.leaves_fetched, done.bodies_fetched), (0, 0));
 }
 
-/// Any bytes in any files: repaired or refused with a reason, never a panic, never a wrong ledger.
+/// With arbitrary bytes in any files, repair succeeds or refuses with a reason. It never panics or produces a wrong
+/// ledger.
 #[test]
 fn no_damage_makes_a_repair_panic_or_believe() {
     let sound = ledger();

@@ -1,4 +1,4 @@
-//! A deterministic ledger to store, an independent model of it, and disks that fail.
+//! A deterministic ledger to store, an independent model of it, and failing disks.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -12,7 +12,7 @@ use tamga_ledger::tree::{
 };
 use tamga_platform::disk::{Disk, DiskFile, MemDisk, Open};
 
-/// Where the ledger lives on every test disk.
+/// Returns the ledger's folder on every test disk.
 pub(crate) fn folder() -> &'static Path {
     Path::new("/ledger")
 }
@@ -27,7 +27,7 @@ pub(crate) fn leaf(number: u64) -> LeafIndex {
     LeafIndex::new(number).unwrap()
 }
 
-/// A small generator, so that a failure replays from its seed.
+/// A small random number generator, so that a failure can be replayed from its seed.
 pub(crate) struct Dice(u64);
 
 impl Dice {
@@ -43,13 +43,13 @@ impl Dice {
     }
 }
 
-/// The entry at a leaf: content and length depend on the leaf alone.
+/// Returns the entry at a leaf. Its content and length depend only on the leaf index.
 pub(crate) fn entry(leaf: u64) -> Vec<u8> {
     let length = 20 + (leaf * 37 % 150) as usize;
     leaf.to_be_bytes().iter().copied().cycle().take(length).collect()
 }
 
-/// Its confidential body: every third leaf has one, of class 1 or 2.
+/// Returns a leaf's confidential class and body. Every third leaf has a body, of class 1 or 2.
 pub(crate) fn body(leaf: u64) -> (u8, Vec<u8>) {
     match leaf % 6 {
         0 => (1, vec![leaf as u8; 30 + (leaf % 50) as usize]),
@@ -58,7 +58,7 @@ pub(crate) fn body(leaf: u64) -> (u8, Vec<u8>) {
     }
 }
 
-/// The batch a position of the replicated log brings: from 0 to 12 entries, the first few without any.
+/// The batch at one position of the replicated log. It has 0 to 12 entries.
 #[derive(Debug, Clone)]
 pub(crate) struct Batch {
     pub(crate) position: LogPosition,
@@ -66,7 +66,7 @@ pub(crate) struct Batch {
     pub(crate) count: u64,
 }
 
-/// Batches 1 to `count` with the leaves they bring.
+/// Returns batches 1 to `count`, with their ranges of leaves.
 pub(crate) fn batches(count: u64) -> Vec<Batch> {
     let mut first = 0;
     let batch = |index| {
@@ -77,7 +77,7 @@ pub(crate) fn batches(count: u64) -> Vec<Batch> {
     (1..=count).map(batch).collect()
 }
 
-/// Appends a batch of any leaves.
+/// Appends `count` leaves, starting at `first`, as one batch.
 pub(crate) fn append(store: &Store, position: LogPosition, first: u64, count: u64) -> Result<(), StoreError> {
     let entries: Vec<_> = (first..first + count).map(|leaf| (entry(leaf), body(leaf))).collect();
     let entries: Vec<_> =
@@ -89,10 +89,10 @@ pub(crate) fn append_batch(store: &Store, batch: &Batch) -> Result<(), StoreErro
     append(store, batch.position, batch.first, batch.count)
 }
 
-/// The largest size any test but the measurement reaches.
+/// The largest size that any test reaches, apart from the measurement.
 const MODEL_SIZE: u64 = 3000;
 
-/// Roots at every size, from the entries alone.
+/// The roots at every size, computed from the entries alone.
 static ROOTS: LazyLock<Vec<Roots>> = LazyLock::new(|| {
     let mut frontier = TwinFrontier::new();
     let grown = (0..MODEL_SIZE).map(|leaf| {
@@ -102,7 +102,7 @@ static ROOTS: LazyLock<Vec<Roots>> = LazyLock::new(|| {
     std::iter::once(Roots::empty()).chain(grown).collect()
 });
 
-/// What the roots are, from the entries alone.
+/// Returns the expected roots at `size`.
 pub(crate) fn roots(size: u64) -> Roots {
     ROOTS[usize::try_from(size).unwrap()]
 }
@@ -111,7 +111,7 @@ pub(crate) fn open(disk: &MemDisk, options: Options) -> Result<(Store, Recovery)
     Store::open(Arc::new(disk.clone()), folder(), options)
 }
 
-/// The whole-state checker: everything the store serves is what the model says. `erased` classes are expected to be.
+/// Asserts that everything the store serves matches the model. The classes in `erased` must have been erased.
 pub(crate) fn check_everything(store: &Store, erased: &[u8]) {
     let total = store.size().get();
     assert_eq!(store.head().roots, roots(total), "roots at size {total}");
@@ -193,7 +193,7 @@ pub(crate) fn assert_clean(disk: &MemDisk) {
     assert_eq!(report.head.roots, roots(report.head.size.get()));
 }
 
-/// All files below a folder with their bytes as a reader sees them now.
+/// Returns all files under a folder, with the contents that a reader would see now.
 pub(crate) fn files(disk: &MemDisk, below: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     let mut found = Vec::new();
     for name in disk.list(below).unwrap() {
@@ -206,7 +206,7 @@ pub(crate) fn files(disk: &MemDisk, below: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     found
 }
 
-/// A disk on which exactly these files are, all durable.
+/// Returns a disk that holds exactly these files, all durable.
 pub(crate) fn disk_with(files: &[(PathBuf, Vec<u8>)]) -> MemDisk {
     let disk = MemDisk::default();
     for (path, bytes) in files {
@@ -222,8 +222,8 @@ pub(crate) fn copy(disk: &MemDisk) -> MemDisk {
     disk_with(&files(disk, folder()))
 }
 
-/// What may be on the platter after power is lost: of each block that was written but not synced, the old or the new.
-/// Destroys the unsynced part of `disk`.
+/// Returns a disk as it might be after a power loss: each unsynced block has either its old or its new contents. This
+/// also discards the unsynced data on `disk`.
 pub(crate) fn power_loss_keeping_some(disk: &MemDisk, seed: u64) -> MemDisk {
     const BLOCK: usize = 64;
     let mut dice = Dice::new(seed);
@@ -248,7 +248,7 @@ pub(crate) fn power_loss_keeping_some(disk: &MemDisk, seed: u64) -> MemDisk {
     disk_with(&mixed)
 }
 
-/// Lets so many changes through to a disk and fails all later ones.
+/// A disk that allows a fixed number of changes and fails all later ones.
 #[derive(Debug, Clone)]
 pub(crate) struct FailingDisk {
     pub(crate) inner: MemDisk,
@@ -261,7 +261,7 @@ struct FailingFile(Box<dyn DiskFile>, Arc<AtomicI64>, Meanwhile);
 
 pub(crate) type Work = Arc<dyn Fn() + Send + Sync>;
 
-/// What another thread does, from beginning to end, each time a file is about to be synced.
+/// Work that another thread runs to completion each time a file is about to be synced.
 #[derive(Clone, Default)]
 pub(crate) struct Meanwhile(Arc<Mutex<Option<Work>>>);
 
@@ -277,7 +277,7 @@ impl Meanwhile {
     }
 
     fn run(&self) {
-        // Taken, so that what the work itself syncs does not begin it again.
+        // Take the work out, so that its own syncs do not start it again.
         let taken = self.0.lock().unwrap().take();
         let Some(work) = taken else { return };
         let ((done, is_done), worker) = (mpsc::channel(), Arc::clone(&work));
@@ -299,7 +299,7 @@ impl FailingDisk {
         Self { inner, meanwhile: Meanwhile::default(), left: Arc::new(AtomicI64::new(changes)) }
     }
 
-    /// Changes that were still allowed; negative: so many were refused.
+    /// Returns the number of changes still allowed. A negative value counts refused changes.
     pub(crate) fn left(&self) -> i64 {
         self.left.load(Ordering::SeqCst)
     }
@@ -344,7 +344,7 @@ impl DiskFile for FailingFile {
     }
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         if let Err(error) = spend(&self.1) {
-            // The write that fails leaves a part behind.
+            // The failing write is partly applied.
             self.0.write_all_at(&bytes[..bytes.len() / 2], offset)?;
             return Err(error);
         }

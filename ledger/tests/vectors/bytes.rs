@@ -1,4 +1,4 @@
-//! Canonical CBOR: what is, and each way not to be.
+//! Vectors of canonical CBOR, and of each way in which an encoding can be non-canonical.
 
 use serde_json::{Value, json};
 use tamga_ledger::codec::{self, CodecError};

@@ -1,4 +1,5 @@
-//! The independent checker (`tests/checker/`, Python) over the vectors and over copies of the ledger, honest and tampered with.
+//! Runs the independent Python checker (`tests/checker/`) on the vectors, and on honest and tampered copies of the
+//! ledger.
 
 use crate::day::Day;
 use crate::kit::audited::publish;
@@ -9,7 +10,7 @@ use std::process::Command;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
 
-/// A Python that has what the checker needs, or none.
+/// Returns a Python interpreter that has the checker's dependencies, if there is one.
 fn python() -> Option<String> {
     let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
     let has = Command::new(&python).args(["-c", "import blake3, cryptography, zcbor"]).output();
@@ -26,7 +27,7 @@ fn python() -> Option<String> {
     None
 }
 
-/// Whether it found nothing, and what it said.
+/// Runs the checker, and returns whether it passed and what it printed.
 fn check(python: &str, arguments: &[&str]) -> (bool, String) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/checker");
     let mut command = Command::new(python);
@@ -48,13 +49,13 @@ fn an_independent_checker_agrees_with_every_vector_and_shape() {
     assert!(good, "{said}");
 }
 
-/// Limits of version 2 of the rules, in a ledger that is too large to commit.
+/// Covers the limits of rules version 2, in a ledger that is too large to commit.
 #[test]
 fn an_independent_checker_agrees_about_large_limits() {
     agrees_about(&Day::at_the_limits());
 }
 
-/// What one author may say: version 3 of the rules refuses what version 2 accepts.
+/// Covers the per-author limits: rules version 3 refuses records that version 2 accepts.
 #[test]
 fn an_independent_checker_agrees_about_room_for_all() {
     for rules in [2, 3] {
@@ -72,13 +73,13 @@ fn agrees_about(day: &Day) {
     assert!(good, "{said}");
 }
 
-/// A copy of this ledger, published by everybody who had to.
+/// Returns a copy of this ledger, with all required signatures.
 pub fn copy_of(day: &Day) -> Copy {
     let (note, history) = notes::published(day);
     Copy { note, history, archive: notes::archive(day), ..Copy::of(&day.world.leaves) }
 }
 
-/// Published once, at the end, by the nodes of the genesis record.
+/// Returns a copy that was published once, at the end, by the nodes in the genesis record.
 fn copied_from_genesis_nodes(day: &Day) -> Copy {
     let note = publish(&day.trust(), &day.world, 3);
     Copy {
@@ -157,7 +158,7 @@ fn an_independent_checker_audits_a_ledger_and_finds_what_was_done_to_it() {
     }
 }
 
-/// Time may be set back in a ledger of version 2 of the rules, but not by less than a clock may differ.
+/// Under rules version 2, time may step back, but only by more than the allowed difference between clocks.
 #[test]
 fn an_independent_checker_audits_a_ledger_of_version_2() {
     let Some(python) = python() else { return };
@@ -174,7 +175,7 @@ fn an_independent_checker_audits_a_ledger_of_version_2() {
     let withheld = Copy { bodies: vec![Vec::new(); copy.entries.len()], ..copied_from_genesis_nodes(&day) };
     let (good, said) = audit(&withheld);
     assert!(good && !said.contains("; 0 verdicts taken over"), "{said}");
-    // The same verdicts, a millisecond earlier than the leaf before.
+    // Keep the verdicts, but date the last entry one millisecond before its predecessor.
     let mut back = copy;
     let last = back.entries.len() - 1;
     let mut entry = Entry::from_bytes(&back.entries[last]).unwrap();
@@ -184,7 +185,7 @@ fn an_independent_checker_audits_a_ledger_of_version_2() {
     assert!(!good && said.contains("sequenced time goes back"), "{said}");
 }
 
-/// Evidence that refers to a copy of the ledger holds with an honest one and with no other.
+/// Evidence that refers to a copy of the ledger verifies only with an honest copy.
 #[test]
 fn an_independent_checker_verifies_evidence_against_a_copy() {
     let Some(python) = python() else { return };

@@ -1,4 +1,5 @@
-//! The acceptance rule at its edges: what other libraries, batch verification or a cofactor would decide otherwise.
+//! Edge cases of the signature acceptance rule, on which other libraries, batch verification or cofactored verification
+//! would disagree.
 
 use curve25519_dalek::constants::{ED25519_BASEPOINT_POINT as B, EIGHT_TORSION};
 use curve25519_dalek::edwards::EdwardsPoint;
@@ -19,7 +20,7 @@ fn challenge(r: &[u8; 32], a: &[u8; 32], message: &[u8]) -> Scalar {
     Scalar::from_bytes_mod_order_wide(&digest)
 }
 
-/// All that is signed: the domain line and the message.
+/// Returns the signed bytes: the domain line followed by the message.
 fn full(message: &[u8]) -> Vec<u8> {
     [Domain::Record.line(), message].concat()
 }
@@ -48,7 +49,7 @@ impl Case {
     }
 }
 
-/// A signature by the equation, for keys and nonces that may have a part of small order.
+/// Computes a signature directly from the equation, for keys and nonces that may have a small-order component.
 fn by_equation(
     a: Scalar,
     a_torsion: EdwardsPoint,
@@ -102,7 +103,7 @@ pub fn vectors() -> Value {
     add("a bit of S flipped".into(), key, b"a record", r, other, false);
     add("zeros as signature".into(), key, b"a record", [0; 32], [0; 32], false);
 
-    // Keys of small order: for each there are signatures that satisfy the equation for some messages.
+    // For each small-order key, there are signatures that satisfy the equation for some messages.
     for (order, torsion) in EIGHT_TORSION.iter().enumerate() {
         let found = (10..200).map(|seed| by_equation(Scalar::ZERO, *torsion, scalar(seed), none, b"a record"));
         let (key, r, s, _) = found.into_iter().find(|(.., holds)| *holds).unwrap();
@@ -126,7 +127,8 @@ pub fn vectors() -> Value {
             false,
         );
     }
-    // A key with a part of small order is acceptable; its signatures count where the equation holds without the cofactor.
+    // A key with a small-order component is acceptable. Its signatures are valid if the equation holds without the
+    // cofactor.
     for (order, torsion) in EIGHT_TORSION.iter().enumerate().skip(1) {
         for wanted in [true, false] {
             let found = (10..400).map(|seed| by_equation(scalar(5), *torsion, scalar(seed), none, b"a record"));

@@ -1,4 +1,4 @@
-//! `evidence.json`: each kind of evidence, what it proves of whom, and files that prove nothing.
+//! Generates `evidence.json`: each kind of evidence, what it proves about whom, and files that prove nothing.
 
 use crate::day::Day;
 use crate::kit::*;
@@ -16,12 +16,12 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::verdict::{Refusal, Verdict};
 
-/// A size below every decision of the organisations: the genesis record's policy and keys are all there is.
+/// A size before any decision of the organisations, where only the genesis record's policy and keys apply.
 const EARLY: u64 = 8;
 
 struct Maker<'a> {
     day: &'a Day,
-    /// The ledger, and one in which leaf 4 is another.
+    /// The honest ledger. In `lying`, leaf 4 is different.
     honest: Publisher,
     lying: Publisher,
     cases: Vec<Value>,
@@ -90,7 +90,7 @@ impl Maker<'_> {
         let stranger = Publisher::cosigned(&self.lying.text(EARLY), &[("s.example".to_owned(), key(9_999))], TIME_S);
         self.say("1: a stranger's note", notes(&first, &joined(&self.lying.text(EARLY), &stranger), None), false);
 
-        // Leaf 4 is in both.
+        // Both sizes include leaf 4.
         let (old, later) = (EARLY - 2, self.lying.note(EARLY, &all[..2]));
         let before = self.honest.note(old, &all);
         let (from, to) = (TreeSize::new(old).unwrap(), TreeSize::new(EARLY).unwrap());
@@ -289,12 +289,12 @@ impl Maker<'_> {
         self.say("7: no known purpose", bare(&log_key(1), "anything else\n"), false);
     }
 
-    /// What a file brings with it.
+    /// Covers the supporting data that an evidence file carries.
     fn files(&mut self) {
         let epoch = self.day.world.state.nodes().epochs()[0].leaf;
         let all: Vec<_> = (1..=3).map(cosigner).collect();
         let (before, size) = (self.honest.note(epoch, &all), self.day.world.state.size().get());
-        // Node 4 joined by a decision: unknown without its receipt.
+        // Node 4 joined by a decision, so it is unknown without that decision's receipt.
         let own = node_keys(4).batch_key;
         let (place, joined) = self.day.world.leaves[..epoch as usize]
             .iter()

@@ -1,6 +1,9 @@
-//! Go's own notes, trees, policies, proofs and tlog clients (`golang.org/x/mod/sumdb`, `transparency-dev/merkle` and `/formats`,
-//! `filippo.io/torchwood`) against the vectors and against a copy of a ledger, and ours against what they make. Skipped, loudly, where there is no Go or its module proxy cannot be reached, even where nothing else may
-//! be skipped: these modules need Go 1.26, Debian's package is older, so that the gate cannot install one.
+//! Tests interoperability with Go's notes, trees, policies, proofs and tlog clients (`golang.org/x/mod/sumdb`,
+//! `transparency-dev/merkle` and `/formats`, `filippo.io/torchwood`). They check our vectors and a copy of a ledger,
+//! and we check their output.
+//!
+//! If Go is missing or its module proxy is unreachable, these tests are skipped with a message, even where skipping is
+//! otherwise forbidden. The modules need Go 1.26, and CI cannot install that because Debian's package is older.
 
 use serde_json::Value;
 use std::path::Path;
@@ -11,7 +14,7 @@ use tamga_ledger::tree::{
     TreeSize,
 };
 
-/// The program, built; or none where that is not possible.
+/// Builds the Go program and returns its path, or `None` if it cannot be built.
 fn program(folder: &Path) -> Option<std::path::PathBuf> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/checker/go");
     let program = folder.join("interop");
@@ -74,12 +77,12 @@ fn go_agrees_with_our_trees_and_notes_and_we_with_its() {
             level => (TileKind::Hashes(level as u8), theirs.as_str().unwrap().to_owned()),
         };
         let ours = TilePath::new(kind, numbers[1] as u64, TileWidth::new(numbers[2] as u64).unwrap()).unwrap();
-        // Go's paths name the height; C2SP's, which is always 8, do not.
+        // Go's paths include the tile height. C2SP's do not, because the height is always 8.
         assert_eq!(ours.to_string(), theirs.replacen("tile/8/", "tile/", 1));
     }
 }
 
-/// `c2sp.org/tlog-proof@v1`, read as the specification says and checked with `ct-merkle` and `signed_note`.
+/// Parses `c2sp.org/tlog-proof@v1` by its specification, and checks it with `ct-merkle` and `signed_note`.
 #[test]
 fn a_receipt_as_tlog_proof_holds_for_those_who_know_nothing_of_us() {
     use base64::Engine as _;
@@ -104,8 +107,8 @@ fn a_receipt_as_tlog_proof_holds_for_those_who_know_nothing_of_us() {
     }
 }
 
-/// Somebody else's client (`filippo.io/torchwood`) reads a copy of the ledger as any C2SP tlog: tiles, entry bundles, checkpoint by
-/// tlog-policy; and every `.tlog-proof` of ours is what it would write itself.
+/// A third-party client (`filippo.io/torchwood`) reads a copy of the ledger as an ordinary C2SP tlog: tiles, entry
+/// bundles, and the checkpoint under a tlog-policy. Each of our `.tlog-proof` files must equal the one that it writes.
 #[test]
 fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
@@ -130,7 +133,7 @@ fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     };
     let (good, said) = read();
     assert!(good && said.contains(" comparisons, 0 wrong"), "{said}");
-    // The entry and not the checkpoint is what is false.
+    // Falsify an entry, but leave the checkpoint intact.
     let last = ledger.entries[90].len() - 1;
     ledger.entries[90][last] ^= 1;
     let (tiles, bundle) = (copy.join("tile/0/000"), copy.join("tile/entries/000"));
@@ -138,7 +141,7 @@ fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     ledger.write(&copy);
     std::fs::write(&tiles, sound).unwrap();
     assert!(bundle.exists() && !read().0);
-    // The genesis record's policy accepts no checkpoint behind the change.
+    // The genesis record's policy accepts no checkpoint from after the change.
     std::fs::write(&policy, format!("log {log}\n{}", crate::kit::election().trust_policy)).unwrap();
     ledger.entries[90][last] ^= 1;
     ledger.write(&copy);

@@ -1,4 +1,4 @@
-//! Each derive-key context once, computed by the public function that uses it where there is one.
+//! One vector for each derive-key context, computed with the public function that uses it, if there is one.
 
 use serde_json::{Value, json};
 use tamga_ledger::definition::part_digest;
@@ -15,7 +15,7 @@ pub fn vectors() -> Value {
     let input = b"Tamga".as_slice();
     let key = PublicKey([3; 32]);
     let tag = Tag([5; 32]);
-    // By the ledger's own functions: that these contexts are really the ones used.
+    // Call the ledger's own functions, to show that they really use these contexts.
     let used = [
         ("election id", ElectionId::of_genesis(input).to_string(), derive("tamga 2025 election id v1", input, 32)),
         ("record id", RecordId::of(input).to_string(), derive("tamga 2025 record id v1", input, 32)),

@@ -1,4 +1,4 @@
-//! What nodes and authors send each other, signed.
+//! Vectors for the signed messages that nodes and authors exchange.
 
 use crate::day::Day;
 use crate::kit::*;
@@ -21,7 +21,7 @@ fn message(what: &str, domain: Domain, signer: &ed25519_dalek::SigningKey, signe
     })
 }
 
-/// The message inside `[message bstr, signature bstr64]`.
+/// Extracts the message from `[message bstr, signature bstr64]`.
 fn inner(sealed: &[u8]) -> Vec<u8> {
     let mut decoder = minicbor::Decoder::new(sealed);
     decoder.array().unwrap();

@@ -1,4 +1,4 @@
-//! Keys, policies, signed notes, cosignatures, receipts, histories, bundles: over the ledger of `day`.
+//! Vectors for keys, policies, signed notes, cosignatures, receipts, histories and bundles, based on the `day` ledger.
 
 use crate::day::Day;
 use crate::kit::*;
@@ -20,7 +20,7 @@ use tamga_platform::disk::MemDisk;
 
 pub const TIME_S: u64 = 1_764_489_700;
 
-/// A cosigner by its name and its key.
+/// A cosigner's name and key.
 pub type Cosigner = (String, SigningKey);
 
 pub fn cosigner(organisation: u32) -> Cosigner {
@@ -34,7 +34,7 @@ pub fn standby(organisation: u32) -> Cosigner {
 pub struct Publisher {
     pub store: Store,
     genesis: Trust,
-    /// Who knows every decision of the ledger.
+    /// The trust of a reader who knows every decision in the ledger.
     all: Trust,
 }
 
@@ -43,7 +43,7 @@ impl Publisher {
         Self::over(day, &day.world.leaves.iter().map(|leaf| leaf.entry.clone()).collect::<Vec<_>>())
     }
 
-    /// Whoever publishes these entries instead.
+    /// Creates a publisher for these entries instead of the day's own.
     pub fn over(day: &Day, entries: &[Vec<u8>]) -> Self {
         let (store, _) = Store::open(Arc::new(MemDisk::default()), "/ledger".as_ref(), Options::default()).unwrap();
         let entries: Vec<NewEntry<'_>> = entries.iter().map(|entry| NewEntry::public(entry)).collect();
@@ -116,14 +116,14 @@ pub fn vectors(day: &Day) -> Value {
     })
 }
 
-/// Every decision of the organisations.
+/// Returns the history of all the organisations' decisions.
 pub fn history(day: &Day) -> History {
     let publisher = Publisher::of(day);
     let (epoch, size) = (day.world.state.nodes().epochs()[0].leaf, day.world.state.size().get());
     History { steps: Steps::of(day, &publisher, epoch, size).0 }
 }
 
-/// Published checkpoints by size: before the policy epoch, at it by both policies, after it.
+/// Returns the published checkpoints by size: before the policy change, at it (satisfying both policies), and after it.
 pub fn archive(day: &Day) -> Vec<(u64, String)> {
     let publisher = Publisher::of(day);
     let (epoch, size) = (day.world.state.nodes().epochs()[0].leaf, day.world.state.size().get());
@@ -133,13 +133,13 @@ pub fn archive(day: &Day) -> Vec<(u64, String)> {
     vec![note(10, &old), note(epoch, &old), note(epoch + 1, &both), note(size, &new_cosigners())]
 }
 
-/// The last published checkpoint and the history, as a copy of the ledger has them.
+/// Returns the last published checkpoint and the history, as stored in a copy of the ledger.
 pub fn published(day: &Day) -> (String, Vec<u8>) {
     let publisher = Publisher::of(day);
     (publisher.note(day.world.state.size().get(), &new_cosigners()), history(day).to_bytes())
 }
 
-/// The receipt of a leaf under the last published checkpoint.
+/// Returns a leaf's receipt under the last published checkpoint.
 pub fn receipt(day: &Day, leaf: u64) -> Receipt {
     let publisher = Publisher::of(day);
     publisher.receipt(leaf, &publisher.note(day.world.state.size().get(), &new_cosigners()))
@@ -324,7 +324,7 @@ fn checkpoints(publisher: &Publisher, epoch: u64, size: u64) -> Vec<Value> {
     cases.into_iter().map(case).collect()
 }
 
-/// A cosignature that states a time no cosignature may state; its equation holds.
+/// Returns a cosignature that is cryptographically valid, but whose time is out of range.
 fn late(text: &str) -> String {
     use base64::Engine as _;
     use ed25519_dalek::Signer as _;
@@ -386,7 +386,7 @@ fn receipts(publisher: &Publisher, size: u64) -> Vec<Value> {
     cases
 }
 
-/// The steps of the history of this ledger: every accepted decision.
+/// The steps of this ledger's history, one for each accepted decision.
 struct Steps(Vec<Receipt>);
 
 impl Steps {

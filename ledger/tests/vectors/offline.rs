@@ -1,5 +1,8 @@
-//! `courts.json`: courts' bundles over the ledger of `day`, and bundles that must be refused. `copies.json`: the index of a copy's
-//! archive, and the files by which whoever knows a tag finds out whether it was admitted.
+//! Generates two files:
+//!
+//! - `courts.json` has court bundles for the `day` ledger, and bundles that must be refused.
+//! - `copies.json` has the index of a copy's archive, and the files with which anyone who knows a tag can check whether
+//!   it was admitted.
 
 use crate::day::Day;
 use crate::notes::{Publisher, cosigner, history, new_cosigners};
@@ -66,7 +69,7 @@ impl Maker<'_> {
         MultiProof::prove(&mut reader, &leaves, TreeSize::new(size).unwrap()).unwrap()
     }
 
-    /// What the subject is about below the last size, and these leaves besides.
+    /// Builds a bundle of the entries that concern `subject` below the last size, plus the leaves in `besides`.
     fn bundle(&self, subject: Subject, order: &str, sizes: &[u64], besides: &[u64], history: History) -> CourtBundle {
         let size = *sizes.last().unwrap();
         let about = |leaf: u64| {
@@ -112,7 +115,7 @@ impl Maker<'_> {
     }
 }
 
-/// The accepted Key records and definition parts: what every other entry needs.
+/// Returns the accepted Key records, definition parts and decisions, on which all other entries depend.
 fn foundation(day: &Day) -> Vec<u64> {
     let kinds = [Kind::Key, Kind::DefinitionPart, Kind::Governance];
     let due = |leaf: &u64| {
@@ -147,7 +150,7 @@ pub fn courts(day: &Day) -> Value {
     json!({"courts": maker.cases})
 }
 
-/// One identification with what only a court sees.
+/// Adds a bundle for one identification, including the confidential body that only a court sees.
 fn handed_over(maker: &mut Maker<'_>, besides: &[u64], size: u64, way: History) {
     let day = maker.day;
     let place =
@@ -176,7 +179,7 @@ fn handed_over(maker: &mut Maker<'_>, besides: &[u64], size: u64, way: History) 
     maker.say("the key of its signer is missing", &unknown.to_bytes(), false);
 }
 
-/// Two records below the first decision: nothing but the genesis record is needed.
+/// Adds bundles for two records from before the first decision, which need only the genesis record.
 fn small(maker: &mut Maker<'_>, epoch: u64) {
     let none = || History { steps: vec![] };
     let mut ids: Vec<RecordId> = [4, 6].map(|leaf: usize| maker.day.world.leaves[leaf].id).into();
@@ -225,11 +228,11 @@ fn small(maker: &mut Maker<'_>, epoch: u64) {
     maker.say("another version", &later, false);
 }
 
-/// Files by path, as a node and a mirror serve them (FORMAT.md §9).
+/// Returns the files by path, as a node or a mirror serves them (FORMAT.md §9).
 pub fn copies(day: &Day) -> Value {
     let mut rows = day.world.state.admitted();
     let small = admitted(&rows);
-    // Enough for three buckets and a second level.
+    // Use enough rows for three buckets and a second level.
     let (count, step) = (600_u64, 0x0123_4567_89ab_cdef_u128);
     rows = (0..count)
         .map(|number| (tamga_ledger::ids::RollLeaf((u128::from(number) * step).to_be_bytes()), number))

@@ -1,4 +1,4 @@
-//! Both trees over made-up entries: leaves, nodes, roots at sizes 0 to 300, proofs, and proofs that must not verify.
+//! Vectors for both trees over made-up entries: leaves, nodes, roots at sizes 0 to 300, and valid and invalid proofs.
 
 use serde_json::{Value, json};
 use std::convert::Infallible;
@@ -26,7 +26,7 @@ fn texts(path: &[Hash]) -> Vec<String> {
     path.iter().map(Hash::to_string).collect()
 }
 
-/// Complete subtrees by the definition: nothing here is shared with the code that proves.
+/// Hashes a complete subtree by the definition, sharing no code with the prover.
 fn subtree<H: TreeHash>(level: u8, place: u64) -> Hash {
     if level == 0 {
         return H::leaf(&entry(place));

@@ -156,7 +156,7 @@ async fn a_valid_total_gets_its_verdict_instead_of_a_pending_promise() {
     alone.core.shutdown().await;
 }
 
-/// An earlier version promises such a total, and forwards it until it is in the ledger.
+/// A node of an earlier version may promise such a total, and then forwards it until it is in the ledger.
 #[tokio::test(start_paused = true)]
 async fn a_stale_total_that_another_node_has_promised_is_not_lost() {
     let Night { alone, correction, stale_total, .. } = Night::start().await;

@@ -1,4 +1,5 @@
-//! Stories of births: a cluster begins in any order, and a node whose disk was wiped never takes part under its old id.
+//! Tests of first starts ("births"): a cluster's nodes can start in any order, and a node whose disk was wiped never
+//! takes part under its old id.
 
 use std::sync::Arc;
 
@@ -13,14 +14,14 @@ use crate::cluster::{Cluster, eventually, now_ms};
 
 const STATIONS: u32 = 1;
 const VOTERS: u32 = 100;
-/// A number that no node has.
+/// A birth number that no node has.
 const OTHER: Birth = Birth::new([9; 16]);
 
 fn election(nodes: u32) -> TestElection {
     TestElection::new(nodes, STATIONS, VOTERS, now_ms())
 }
 
-/// It has not voted, acknowledged or heard of anything.
+/// Returns whether the node has not voted, acknowledged or received anything.
 fn is_untouched(core: &Core) -> bool {
     let consensus = core.consensus().unwrap();
     consensus.is_apart() && consensus.log_ballot().is_none() && consensus.log_range().is_empty()
@@ -85,7 +86,7 @@ async fn a_wiped_follower_and_a_wiped_leader_never_take_part_again_and_the_other
         cluster.wipe(wiped);
         cluster.start_node(wiped).await;
         stops_because_it_lived_before(cluster.core(wiped)).await;
-        // Again, by the same new number.
+        // A second start, with the same new birth number, is refused too.
         cluster.stop_node(wiped).await;
         cluster.start_node(wiped).await;
         stops_because_it_lived_before(cluster.core(wiped)).await;
@@ -96,8 +97,8 @@ async fn a_wiped_follower_and_a_wiped_leader_never_take_part_again_and_the_other
     cluster.stop().await;
 }
 
-/// Two of three have what was acknowledged. One of them is wiped, the other one is away, and the third has missed it all: the
-/// wiped one and the third must not agree on another history.
+/// Two of three nodes hold the acknowledged records. One of them is wiped and the other is offline, while the third
+/// missed those records. The wiped node and the third must not agree on a different history.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_wiped_node_is_not_born_by_the_word_of_one_that_was_away() {
     let folder = tempfile::tempdir().unwrap();
@@ -136,7 +137,7 @@ async fn a_born_node_without_its_log_does_not_start_and_one_of_an_older_version_
     std::fs::remove_dir_all(&raft).unwrap();
     std::fs::rename(&kept, &raft).unwrap();
 
-    // As a version before births left it.
+    // Leave the folder as a version without births would have.
     std::fs::remove_file(cluster.node_folder(2).join("birth")).unwrap();
     cluster.start_node(2).await;
     assert!(!cluster.core(2).consensus().unwrap().log_was_new());
@@ -159,7 +160,7 @@ async fn a_second_process_with_a_nodes_id_and_keys_is_refused() {
     cluster.stop().await;
 }
 
-/// The keys of a node that joins, of the organisation of node 1.
+/// Returns the keys of a new node in node 1's organisation.
 fn keys(node: u32) -> NodeKeys {
     let own = secrets(node);
     NodeKeys {
@@ -180,12 +181,12 @@ async fn decide(cluster: &Cluster, decision: &Governance) {
     assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
 }
 
-/// What node `told_by` says that node `id` is among Raft's members.
+/// Returns the Raft role of node `id`, according to node `told_by`.
 fn member(cluster: &Cluster, told_by: u32, id: u32) -> Option<&'static str> {
     cluster.core(told_by).status().nodes.iter().find(|node| node.id == id).map(|node| node.member)
 }
 
-/// The organisations put node `new` in the place of node `old`.
+/// Replaces node `old` with node `new` by decisions of the organisations.
 async fn replace(cluster: &mut Cluster, old: u32, new: u32) {
     cluster.make_room(new);
     let add = Governance::NodeAdd { organisation: "org1".to_owned(), role: NodeRole::Voter as u8, keys: keys(new) };
@@ -206,7 +207,7 @@ async fn births_outlive_those_who_witnessed_them() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(3)).await;
     cluster.open_polls(STATIONS).await;
-    // The first one is replaced because its disk was lost.
+    // The first node to be replaced has lost its disk.
     cluster.stop_node(2).await;
     cluster.wipe(2);
     eventually("somebody leads", || cluster.leader().is_some()).await;
@@ -223,7 +224,7 @@ async fn births_outlive_those_who_witnessed_them() {
         }
         assert_eq!(core.witness(1, OTHER).await.unwrap().known, first);
     }
-    // One of the new ones meets those who know it, although none of them was there when the cluster began but one.
+    // A wiped new node is still recognised, although only one of its peers is an original member.
     cluster.stop_node(5).await;
     cluster.wipe(5);
     cluster.start_node(5).await;

@@ -1,5 +1,6 @@
-//! Every crash of a node's first start: whatever the disk keeps, the next start ends with the node born, by the number that it
-//! has told others, if it has told any; and once it took part, it asks nobody.
+//! Crashes a node at every point of its first start. Whatever the disk keeps, the next start must complete the birth,
+//! with the same number if the node has already announced one. Once the node has taken part, it no longer asks its
+//! peers.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -29,10 +30,10 @@ use tonic::{Request, Response, Status};
 const START_MS: u64 = 1_760_000_000_000;
 const NODE: u32 = 1;
 
-/// What each of the others was told first, and how far the disk's journal was then.
+/// For each peer, the disk journal's length when the peer first received a birth number, and that number.
 type Told = BTreeMap<u64, (usize, Vec<u8>)>;
 
-/// The other nodes: they witness and do nothing else.
+/// The other nodes, which only act as witnesses.
 #[derive(Debug, Clone)]
 struct Others {
     disk: SimDisk,
@@ -53,7 +54,7 @@ impl Dialer for Others {
     }
 }
 
-/// One of them.
+/// One of the other nodes.
 struct Other {
     node: u64,
     others: Others,

@@ -1,4 +1,5 @@
-//! Stories of nodes that come late: the others' logs are purged, and the entries come from peers, proven or not at all.
+//! Tests of nodes that join late. The other nodes' logs are purged, so entries come from peers' ledgers and are
+//! accepted only with proofs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -28,7 +29,7 @@ const STATIONS: u32 = 2;
 const VOTERS: u32 = 200;
 const WAIT: Duration = Duration::from_secs(30);
 
-/// Three of four nodes run and compact their logs as often as they can; the fourth has never been there.
+/// Starts three of four nodes, which compact their logs as often as possible. The fourth has never run.
 async fn three_of_four(folder: &tempfile::TempDir) -> Cluster {
     let mut cluster = Cluster::new(folder.path(), TestElection::new(4, STATIONS, VOTERS, now_ms()));
     cluster.tuning.compact_entries = 1;
@@ -40,8 +41,8 @@ async fn three_of_four(folder: &tempfile::TempDir) -> Cluster {
     cluster
 }
 
-/// Identifies voters `from..to` of both stations, and waits until every node that runs has a published checkpoint over all
-/// that: whoever publishes later may skip one, and keeps none of its own then.
+/// Identifies `voters` at both stations, and waits until every running node has published a checkpoint that covers
+/// them. Without the wait, a slower node could skip a checkpoint and never archive it.
 async fn vote(cluster: &Cluster, voters: std::ops::Range<u32>) {
     let leader = cluster.leader().unwrap();
     let mut last = LeafIndex::ZERO;
@@ -58,7 +59,7 @@ async fn vote(cluster: &Cluster, voters: std::ops::Range<u32>) {
     }
 }
 
-/// Waits until no node that runs has the beginning of the log any more.
+/// Waits until every running node has purged the start of its log.
 async fn purged(cluster: &Cluster) {
     for running in cluster.running.values() {
         let core = &running.core;
@@ -66,7 +67,7 @@ async fn purged(cluster: &Cluster) {
     }
 }
 
-/// The whole ledger of `node` is that of `other`, up to what both have: entries, bodies, published checkpoints.
+/// Asserts that `node` and `other` have the same entries, bodies and published checkpoints, up to their common size.
 fn same_ledger(cluster: &Cluster, node: u32, other: u32) {
     let (one, two) = (cluster.core(node).store(), cluster.core(other).store());
     let size = one.size().min(two.size());
@@ -87,7 +88,7 @@ async fn a_fresh_node_joins_although_all_logs_are_purged() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = three_of_four(&folder).await;
     cluster.open_polls(STATIONS).await;
-    // Each waits for a checkpoint, so that there is one below the last.
+    // Each call waits for a checkpoint, so there is at least one before the last.
     vote(&cluster, 0..10).await;
     vote(&cluster, 10..20).await;
     purged(&cluster).await;
@@ -105,10 +106,10 @@ async fn a_fresh_node_joins_although_all_logs_are_purged() {
     };
     let common = cluster.core(1).store().checkpoints(TreeSize::ZERO..published, 10_000).unwrap();
     assert!(!common.is_empty());
-    // From whichever peer a part came, each of its published checkpoints came along.
+    // Each part came with the published checkpoints of the peer that sent it.
     assert!(!checkpoints(4).is_empty());
 
-    // It takes part: with one of the others gone, three of four must still cosign.
+    // The new node takes part: with one other node gone, it is needed for the quorum of three.
     let gone = (1..=3).find(|node| Some(*node) != cluster.leader()).unwrap();
     cluster.stop_node(gone).await;
     eventually("somebody leads", || cluster.leader().is_some()).await;
@@ -163,7 +164,7 @@ async fn a_peer_that_sends_something_else_is_put_aside_and_the_others_suffice() 
     vote(&cluster, 0..20).await;
     purged(&cluster).await;
 
-    // Two of three peers lie, each part in another way.
+    // Two of the three peers lie, in a different way for each part.
     for node in 1..=2 {
         let turn = AtomicUsize::new(node as usize);
         let lie: Shape = Arc::new(move |part| Ok(LIES[turn.fetch_add(1, Ordering::SeqCst) % LIES.len()](part)));
@@ -198,7 +199,7 @@ async fn a_transfer_that_is_poisoned_by_everybody_leaves_the_node_as_it_was() {
     assert!(core.published().borrow().is_none() && !core.status().is_ready());
     cluster.stop_node(4).await;
 
-    // The liars are found and replaced: the same folder goes on, and finishes what was begun before anything else.
+    // Replace the liars with honest nodes. The new node restarts on the same folder, and first finishes its catch-up.
     for node in 1..=3 {
         restart_shaped(&mut cluster, node, Arc::new(Ok)).await;
     }
@@ -258,7 +259,7 @@ async fn an_interrupted_transfer_goes_on_where_the_ledger_ends() {
     cluster.stop().await;
 }
 
-/// What becomes of a part on its way out of a node.
+/// A function that can alter or fail a part as a node sends it.
 pub(crate) type Shape = Arc<dyn Fn(EntriesPart) -> Result<EntriesPart, Status> + Send + Sync>;
 
 async fn restart_shaped(cluster: &mut Cluster, node: u32, shape: Shape) {
@@ -268,19 +269,19 @@ async fn restart_shaped(cluster: &mut Cluster, node: u32, shape: Shape) {
     cluster.start_node(node).await;
 }
 
-/// A node's services for peers, with small parts of entries.
+/// Returns a node's peer services, which send entries in small parts.
 pub(crate) fn shaped(core: &Arc<Core>, shape: Shape) -> Router {
     let peer = PeerServer::new(Shaped { core: Arc::clone(core), shape });
     Routes::new(core.raft_service()).add_service(peer).into_axum_router()
 }
 
-/// A node's service for peers, whose parts are small and pass through `shape`.
+/// A peer service that sends small parts and passes each through `shape`.
 struct Shaped {
     core: Arc<Core>,
     shape: Shape,
 }
 
-/// Leaves of a part.
+/// The number of leaves in a part.
 const PART: u64 = 7;
 
 fn caller<T>(request: &Request<T>) -> u32 {
@@ -366,7 +367,7 @@ impl Peer for Shaped {
     }
 }
 
-/// Ways to lie; each part is something else than what the published ledger has.
+/// The ways to lie. Each makes a part differ from the published ledger.
 const LIES: [fn(EntriesPart) -> EntriesPart; 8] = [
     altered_entry,
     reordered_entries,
@@ -428,7 +429,7 @@ fn invented_entry(part: EntriesPart) -> EntriesPart {
     })
 }
 
-/// Where no entry has a body, one is invented.
+/// Alters a body, or invents one if no entry has a body.
 fn altered_body(part: EntriesPart) -> EntriesPart {
     with_entries(part, |_, bodies| {
         let at = bodies.iter().position(|body| !body.is_empty()).unwrap_or(0);
@@ -436,7 +437,7 @@ fn altered_body(part: EntriesPart) -> EntriesPart {
     })
 }
 
-/// Where no entry has a body, an entry is missing.
+/// Removes all bodies, or an entry if there are no bodies.
 fn missing_bodies(part: EntriesPart) -> EntriesPart {
     with_entries(part, |entries, bodies| {
         if bodies.iter().all(Vec::is_empty) {
@@ -446,7 +447,7 @@ fn missing_bodies(part: EntriesPart) -> EntriesPart {
     })
 }
 
-/// At the target there is no proof: an entry is altered then.
+/// Forges the proof. The part that reaches the target has no proof, so an entry is altered instead.
 fn forged_proof(part: EntriesPart) -> EntriesPart {
     if part.sha256_proof.is_empty() {
         return altered_entry(part);

@@ -1,4 +1,4 @@
-//! Clocks that are wrong: the node that has one leads no more and says so, and the election goes on.
+//! Tests of wrong clocks: the affected node stops leading and reports the problem, and the election continues.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::cluster::{Cluster, eventually, id_of, now_ms};
 const DAY_MS: i64 = 86_400_000;
 const MINUTE_MS: u64 = 60_000;
 
-/// Three nodes with the polls open.
+/// Starts three nodes and opens the polls.
 async fn cluster(folder: &tempfile::TempDir) -> Cluster {
     let cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 60, now_ms())).await;
     cluster.open_polls(1).await;
@@ -30,7 +30,7 @@ fn status(cluster: &Cluster, node: u32) -> NodeStatus {
     cluster.core(node).status()
 }
 
-/// Admits a voter through `node`; waits as long as it takes, and says at what place and time it was.
+/// Admits a voter through `node`, waits for the verdict, and returns it with its leaf and time.
 async fn admitted(cluster: &Cluster, node: u32, voter: u32) -> Judged {
     let record = cluster.election.identification(1, 1, voter, now_ms());
     cluster.submit(node, record.clone()).await;
@@ -51,7 +51,7 @@ async fn a_leader_whose_clock_jumps_a_day_ahead_gives_leadership_away_and_all_go
         let wrong = cluster.leader().unwrap();
         let others: Vec<u32> = (1..=3).filter(|node| *node != wrong).collect();
         if !all_run {
-            // Of two clocks that differ the one nearer to the ledger's time counts.
+            // If there are only two clocks and they differ, the one closer to the ledger's time counts.
             cluster.stop_node(others[1]).await;
         }
         set(&cluster, wrong, DAY_MS);
@@ -75,7 +75,7 @@ async fn a_leader_whose_clock_jumps_a_day_ahead_gives_leadership_away_and_all_go
     }
 }
 
-/// It goes by the other clocks: it takes what they sequence, also where its own entry is needed for a majority.
+/// The follower goes by the other nodes' clocks, so it accepts their batches, even when it is needed for the majority.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_whose_clock_is_a_day_slow_keeps_up_and_says_so() {
     let folder = tempfile::tempdir().unwrap();
@@ -98,8 +98,8 @@ async fn a_follower_whose_clock_is_a_day_slow_keeps_up_and_says_so() {
     cluster.stop().await;
 }
 
-/// Otherwise counts would reach the logs of all nodes before the embargo ends, and a promise would have a deadline that
-/// has passed: a published checkpoint without the record would convict an honest node.
+/// Otherwise counts would reach every node's log before the embargo ends. A promise would also have a deadline in the
+/// past, so a published checkpoint without the record would convict an honest node.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_whose_clock_is_wrong_refuses_and_promises_by_the_others_time() {
     let folder = tempfile::tempdir().unwrap();
@@ -116,14 +116,14 @@ async fn a_node_whose_clock_is_wrong_refuses_and_promises_by_the_others_time() {
     set(&cluster, wrong, -DAY_MS);
     eventually("it knows that its clock is slow", || is_off(&status(&cluster, wrong), -DAY_MS)).await;
     let record = cluster.election.identification(1, 1, 10, now_ms());
-    // Too short for a verdict.
+    // The wait is too short for a verdict.
     let promise = cluster.submit_within(wrong, record, Some(Duration::ZERO)).await;
     assert_eq!(promise.judged, None);
     assert!(promise.deadline_ms > now_ms(), "{} ms ago", now_ms() - promise.deadline_ms);
     cluster.stop().await;
 }
 
-/// As an earlier version may have left it: the ledger's time lies a day ahead of every clock.
+/// An earlier version may have left the ledger's time a day ahead of every clock.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_that_holds_a_future_time_goes_on_and_is_published() {
     let folder = tempfile::tempdir().unwrap();
@@ -141,7 +141,7 @@ async fn a_ledger_that_holds_a_future_time_goes_on_and_is_published() {
     }
     cluster.wait_ready().await;
     for node in 1..=3 {
-        // In version 1 of the rules its attestation counts as too old; it is in the ledger all the same.
+        // Under rules version 1 the attestation counts as expired, but the record still enters the ledger.
         let judged = admitted(&cluster, node, 10 + node).await;
         cluster.core(node).receipt(judged.leaf, Duration::from_secs(30)).await.unwrap();
     }
@@ -151,7 +151,7 @@ async fn a_ledger_that_holds_a_future_time_goes_on_and_is_published() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_starts_a_day_ahead_cosigns_nothing_and_archives_by_the_clusters_time() {
     let folder = tempfile::tempdir().unwrap();
-    // Three of four organisations publish.
+    // Three of the four organisations are enough to publish.
     let mut cluster = Cluster::start(folder.path(), TestElection::new(4, 1, 60, now_ms())).await;
     cluster.open_polls(1).await;
     let wrong = cluster.follower();

@@ -1,11 +1,13 @@
-//! Every crash of a node that comes late and catches up, twice: its journal cut everywhere, each disk that this leaves
-//! started again beside the same others. A transfer is finished or the node is as it was; either way it ends with the
-//! ledger of the others and with everything it had told.
+//! Crashes a late-joining node at every point of two catch-ups.
+//!
+//! The node's disk journal is cut at every point, and each resulting disk is restarted next to the same peers. A
+//! transfer must either be complete or have no effect. In both cases the node must end up with its peers' ledger, and
+//! with everything that it had promised, cosigned or published.
 //!
 //! ```text
-//! node 1: alone with the vote, its log purged below each published checkpoint      node 2: a learner, on the disk that is cut
-//!      └────────────── snapshot, log ─────────────────────────────────────────────────►┘ │
-//!      ▲───────────────────────────────────────── entries, a few at a time ◄─────────────┘
+//! node 1: only voter, log purged below each published checkpoint        node 2: learner, on the crashing disk
+//!      ├────────────── snapshot, log ──────────────────────────────────────►│
+//!      │◄───────────── requests for entries, a few at a time ───────────────┘
 //! ```
 
 use std::collections::BTreeMap;
@@ -37,7 +39,7 @@ use tokio::task::JoinSet;
 use crate::catchup::shaped;
 
 const START_MS: u64 = 1_760_000_000_000;
-/// More than the interval of checkpoints.
+/// A time step longer than the checkpoint interval.
 const STEP_MS: u64 = 700;
 const NODES: u32 = 3;
 const VOTERS: u32 = 12;
@@ -58,7 +60,7 @@ fn member(node: u32) -> Member {
     Member { id: NodeId(u64::from(node)), address: format!("127.0.0.1:{node}") }
 }
 
-/// Who is there: what they serve, and to whom.
+/// The running nodes, each with its services and its open connections.
 #[derive(Debug, Default)]
 struct Hub(Mutex<BTreeMap<u32, (Router, JoinSet<()>)>>);
 
@@ -67,7 +69,7 @@ impl Hub {
         self.0.lock().unwrap().insert(node, (router, JoinSet::new()));
     }
 
-    /// Its connections end with it.
+    /// Removes a node, which also closes its connections.
     fn goes(&self, node: u32) {
         self.0.lock().unwrap().remove(&node);
     }
@@ -85,7 +87,7 @@ impl Hub {
     }
 }
 
-/// Connections in memory.
+/// A dialer for in-memory connections.
 #[derive(Debug)]
 struct Wire {
     hub: Arc<Hub>,
@@ -97,13 +99,13 @@ impl Dialer for Wire {
     async fn dial(&self, to: NodeId, _: &str) -> io::Result<Box<dyn Stream>> {
         match self.hub.connect(self.from, to.0 as u32) {
             Some(near) => Ok(Box::new(near)),
-            // Not refused: at the speed of a paused clock it would be asked without end.
+            // Hang instead of refusing. With a paused clock, a refused caller would retry in an endless loop.
             None => std::future::pending().await,
         }
     }
 }
 
-/// The two nodes, as far as they outlive their processes.
+/// The state of the two nodes that outlives their processes.
 struct Stage {
     election: TestElection,
     source: SimDisk,
@@ -179,7 +181,7 @@ impl Stage {
         }
     }
 
-    /// Publishes what there is, and waits until nothing below it is in the log.
+    /// Publishes the current ledger, and waits until the log below that checkpoint is purged.
     async fn publish(&self, alone: &Alone) -> u64 {
         let published = alone.publish(&other_cosigners(&self.election), START_MS / 1_000).await.unwrap();
         let purged = |alone: &Alone| {
@@ -191,7 +193,7 @@ impl Stage {
     }
 }
 
-/// Waits until `holds`; what the late node says of itself if it never does.
+/// Waits until `holds` is true. On a timeout, the error contains the late node's status.
 async fn eventually(what: &str, core: &Core, holds: impl Fn(&Core) -> bool) -> Result<(), String> {
     for _ in 0..24_000 {
         if core.status().fatal.is_some() {
@@ -205,7 +207,7 @@ async fn eventually(what: &str, core: &Core, holds: impl Fn(&Core) -> bool) -> R
     Err(format!("never: {what}: {:?}", core.status()))
 }
 
-/// What the late node told, each with the length of its journal when it did.
+/// The late node's promises, publications and cosignatures, each with the disk journal's length at that time.
 #[derive(Default)]
 struct Told {
     promises: Vec<(usize, Promise)>,
@@ -248,7 +250,7 @@ async fn reached(late: &Core, size: u64) {
     eventually("the late node has what was published", late, there).await.unwrap();
 }
 
-/// A first life in which it takes everything from the others, a while in which it is away, a second life.
+/// Runs the scenario: the late node catches up from nothing, goes offline for a while, and runs a second time.
 async fn story() -> Story {
     let (election, source, late) = (TestElection::new(NODES, 1, VOTERS, START_MS), SimDisk::new(1), SimDisk::new(2));
     let stage = Stage::new(election, source.clone(), START_MS);
@@ -287,7 +289,7 @@ async fn story() -> Story {
     let core = stage.start_late(&story.late).await.unwrap();
     reached(&core, size).await;
     story.shown(&core);
-    // Promised before it is judged.
+    // This record is promised before it is judged.
     let promised = story.submit(&stage, &core, 9, Duration::ZERO).await;
     eventually("it is judged", &core, |late| late.lookup(&promised).is_some()).await.unwrap();
     let size = stage.publish(&alone).await;
@@ -311,7 +313,7 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
         late.status().is_ready() && size > TreeSize::ZERO && size == alone.core.store().size()
     };
     eventually("it has the ledger of the others", &late, has_all).await.unwrap_or_else(|why| panic!("{crash}: {why}"));
-    // What it had promised and nobody else had yet makes both ledgers grow in here.
+    // Both ledgers may grow here, by records that the node had promised but no peer had received yet.
     for (_, promise) in promises.iter().filter(|(at, _)| *at <= crash.operations) {
         let kept = eventually("a promise is kept", &late, |late| late.lookup(&promise.record).is_some()).await;
         kept.unwrap_or_else(|why| panic!("{crash}: {promise:?}: {why}"));
@@ -342,7 +344,8 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
 const PARTS: usize = 2;
 const SOME: Plan = Plan { cuts_max: 2, combined_max: 2, outcomes: 2 };
 
-/// Every `PARTS`-th crash from the `part`-th on. Those within outbox and cosigning memory are tried beside their code.
+/// Tries every `PARTS`-th crash, starting at `part`. Crashes inside the outbox and the last-signed state are covered by
+/// those modules' own tests.
 fn every_crash(plan: &Plan, part: usize) -> usize {
     let story = block_on(story());
     let journal = story.late.journal();

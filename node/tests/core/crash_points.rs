@@ -1,8 +1,9 @@
-//! Every crash of a whole node: a lone core over the simulated disk, its journal cut everywhere, each disk that this leaves
-//! started again; whatever the node had told anybody before the cut still holds.
+//! Crashes a whole node at every point. A single core runs on the simulated disk, the disk's journal is cut at every
+//! point, and each resulting disk is restarted. Everything that the node had promised, cosigned or published before the
+//! cut must still hold.
 //!
-//! Byte for byte the same is done to each part beside its code: the log (`consensus`), the ledger's store (`ledger`), the
-//! outbox and the cosigning memory (this crate's unit tests).
+//! Each component has its own byte-by-byte crash tests: the log in `consensus`, the ledger's store in `ledger`, and the
+//! outbox and the last-signed state in this crate's unit tests.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
 const START_MS: u64 = 1_760_000_000_000;
-/// More than the interval of checkpoints.
+/// A time step longer than the checkpoint interval.
 const STEP_MS: u64 = 700;
 const NODES: u32 = 3;
 const VOTERS: u32 = 12;
@@ -38,14 +39,14 @@ fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> A
     AloneSetup::of(election, Path::new("/data/node"), seams)
 }
 
-/// What the node told, each with the length of the journal when it did.
+/// The node's promises, cosignatures and publications, each with the disk journal's length at that time.
 #[derive(Default)]
 struct Told {
     promises: Vec<(usize, Bytes, Promise)>,
     /// Notes with this node's cosignature.
     cosigned: Vec<(usize, UnverifiedCheckpoint)>,
     published: Vec<(usize, String)>,
-    /// From here on voters can be identified.
+    /// The journal's length from which voters can be identified.
     polls_open: usize,
 }
 
@@ -79,7 +80,7 @@ impl Story {
     }
 }
 
-/// Two lives of a node, the first one ended properly, the second one not.
+/// Runs the node twice. The first run shuts down cleanly, and the second does not.
 async fn story() -> Story {
     let (disk, clock) = (SimDisk::new(1), Arc::new(ManualClock::at(START_MS)));
     let election = TestElection::new(NODES, 1, VOTERS, START_MS);
@@ -98,7 +99,7 @@ async fn story() -> Story {
     story.publish(&alone).await;
     story.identify(&alone, 0..3, VERDICT).await;
     story.publish(&alone).await;
-    // Promised before it is judged.
+    // This record is promised before it is judged.
     story.identify(&alone, 3..4, Duration::ZERO).await;
     alone.core.shutdown().await;
     drop(alone);
@@ -144,7 +145,7 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
     }
 }
 
-/// Every `PARTS`-th crash from the `part`-th on: the parts run beside each other.
+/// Tries every `PARTS`-th crash, starting at `part`, so that the parts can run in parallel.
 fn every_crash(plan: &Plan, part: usize) -> usize {
     let story = block_on(story());
     let journal = story.disk.journal();

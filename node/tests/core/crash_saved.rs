@@ -1,5 +1,5 @@
-//! Every crash around the files of the saved judging state: a start loads it right or not at all. And what was saved is used:
-//! a start judges no more again than what came since.
+//! Crashes a node at every point around the files of its saved judging state. A restart must load the state correctly
+//! or not at all. It must also use what was saved, and judge only the later entries again.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
 const START_MS: u64 = 1_760_000_000_000;
-/// More than the interval of checkpoints.
+/// A time step longer than the checkpoint interval.
 const STEP_MS: u64 = 700;
 const NODES: u32 = 3;
 const VOTERS: u32 = 16;
@@ -41,13 +41,14 @@ fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> A
     AloneSetup { tuning, ..AloneSetup::of(election, Path::new("/data/node"), seams) }
 }
 
-/// Up to where the state is saved, as its head says.
+/// Returns the size of the saved state, according to its head.
 fn saved_size(election: &TestElection, disk: &SimDisk) -> u64 {
     let head = disk.read(&state_folder().join("head"), HEAD_BYTES_MAX).unwrap_or_default();
     saved::peek(&head, &election.id()).map_or(0, |peek| peek.head.size.get())
 }
 
-/// Everything that is saved. All of it is shelved first, so that states with different shelves can be compared.
+/// Returns the whole saved state. It moves everything to the on-disk index first, so that states with different indexes
+/// can be compared.
 fn dump(story: &Story, disk: &SimDisk) -> (Vec<u8>, String) {
     let folder = Folder::new(Arc::new(disk.clone()), state_folder());
     let mut state = saved::load_from(&folder, &story.election.id()).unwrap().state;
@@ -64,9 +65,9 @@ struct Story {
     disk: SimDisk,
     clock: Arc<ManualClock>,
     election: TestElection,
-    /// Length of the journal, and the size that was saved by then.
+    /// The disk journal's length after each save, and the size that was saved.
     saved: Vec<(usize, u64)>,
-    /// The identifications.
+    /// The ids of the identifications.
     records: Vec<RecordId>,
 }
 
@@ -82,7 +83,7 @@ impl Story {
         self.publish(alone).await;
     }
 
-    /// Publishes, and waits until that is saved.
+    /// Publishes a checkpoint, and waits until the state at that size is saved.
     async fn publish(&mut self, alone: &Alone) {
         self.clock.advance(STEP_MS);
         let cut = |alone: &Alone| alone.core.status().cut_size == alone.core.store().size().get();
@@ -95,7 +96,7 @@ impl Story {
     }
 }
 
-/// Two lives with several saves each; the first one ends properly, which saves once more.
+/// Runs the node twice, with several saves each time. The first run shuts down cleanly, which saves once more.
 async fn story() -> Story {
     let (disk, clock) = (SimDisk::new(1), Arc::new(ManualClock::at(START_MS)));
     let election = TestElection::new(NODES, 1, VOTERS, START_MS);
@@ -124,17 +125,17 @@ async fn story() -> Story {
     story
 }
 
-/// What a start made of what it found.
+/// The result of a restart.
 struct Restarted {
-    /// The state after it.
+    /// The state after the restart.
     state: (Vec<u8>, String),
-    /// Entries judged again.
+    /// The number of entries that were judged again.
     replayed: u64,
-    /// Size of what it knew as published from the beginning.
+    /// The size that the node knew to be published when it started.
     published: u64,
 }
 
-/// Starts, and stops in order.
+/// Starts the node and shuts it down cleanly.
 async fn restarted(story: &Story, disk: &SimDisk) -> Result<Restarted, String> {
     let clock = Arc::new(ManualClock::at(START_MS + 60_000));
     let alone = setup(&story.election, disk, &clock).start().await.map_err(|error| error.to_string())?;
@@ -147,10 +148,10 @@ async fn restarted(story: &Story, disk: &SimDisk) -> Result<Restarted, String> {
     Ok(Restarted { state, replayed: status.replayed_entries, published: status.published_size })
 }
 
-/// Whether the saved state was used.
+/// Checks the recovery from one crash, and returns whether the saved state was used.
 async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) -> bool {
     let without = disk.fork(7);
-    // It may not be there yet.
+    // The folder may not exist yet.
     for name in without.list(&state_folder()).unwrap_or_default() {
         without.remove(&state_folder().join(name)).unwrap();
     }
@@ -162,7 +163,7 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) -> bool {
     assert!(loaded.state == judged.state, "{crash}: the saved state is not what judging gives");
     let all = judged.replayed;
     assert!(saved <= all, "{crash}: {saved} entries are saved, and the ledger has {all}");
-    // A state that is beyond the published view is of no use to a node whose index is in memory, as it is here.
+    // A node with an in-memory index, like this one, cannot use a saved state that is ahead of the published view.
     let useful = if saved <= loaded.published { saved } else { 0 };
     assert_eq!(loaded.replayed, all - useful, "{crash}: of {all} entries {saved} were saved");
     useful > 0

@@ -1,4 +1,5 @@
-//! Keys in devices: a device blocks, and nothing that must not block waits for it; a device that fails stops nothing else.
+//! Tests keys held in hardware devices. Signing blocks, so it must never run on the async runtime, and a failed device
+//! must not stop anything else.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -16,7 +17,7 @@ use tamga_platform::entropy::OsEntropy;
 
 use super::cluster::now_ms;
 
-/// A key that says where it was used, and can be unplugged.
+/// A key that records the threads on which it was used, and can be unplugged.
 #[derive(Debug)]
 struct Device {
     key: SigningKey,
@@ -50,7 +51,7 @@ impl Signer for Device {
     }
 }
 
-// One thread runs the whole node: whatever blocks it blocks everything.
+// The whole node runs on one thread, so blocking that thread would block everything.
 #[tokio::test(flavor = "current_thread")]
 async fn a_device_signs_where_blocking_is_allowed_and_its_failure_is_survived() {
     let folder = tempfile::tempdir().unwrap();
@@ -76,7 +77,8 @@ async fn a_device_signs_where_blocking_is_allowed_and_its_failure_is_survived() 
         let here = std::thread::current().id();
         assert!(device.threads.lock().unwrap().iter().all(|thread| *thread != here), "it blocked the runtime");
     }
-    // The cosigner's device is unplugged: records are judged and promised, nothing is published, nothing stops.
+    // Unplug the cosigner's device. Records are still judged and promised, and the node keeps running, but nothing is
+    // published.
     devices[0].unplugged.store(true, Ordering::SeqCst);
     let (before, size) = (alone.core.status().published_size, alone.core.status().applied_size);
     assert!(matches!(submit(records[1].clone()).await, Answer::Promise(_)));
@@ -84,10 +86,10 @@ async fn a_device_signs_where_blocking_is_allowed_and_its_failure_is_survived() 
     assert!(alone.eventually(|alone| alone.core.status().applied_size > size).await);
     assert!(alone.eventually(|_| devices[0].threads.lock().unwrap().len() > tried).await, "it was asked to sign");
     assert!(alone.core.status().published_size <= before.max(size) && alone.core.status().fatal.is_none());
-    // The promise's: no answer that looks like one.
+    // Unplug the promise key's device. The node must not send anything that looks like a promise.
     devices[2].unplugged.store(true, Ordering::SeqCst);
     assert!(matches!(submit(records[1].clone()).await, Answer::Unavailable { code: "failed", .. }));
-    // Plugged in again, all goes on.
+    // Once the devices are plugged in again, everything resumes.
     devices.iter().for_each(|device| device.unplugged.store(false, Ordering::SeqCst));
     assert!(matches!(submit(records[2].clone()).await, Answer::Promise(_)));
     assert!(alone.eventually(published(size + 1)).await);

@@ -1,4 +1,4 @@
-//! Stories of parts that fail: a node is healthy or says that it is not.
+//! Tests of failing components: a node must either be healthy or report that it is not.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -24,22 +24,22 @@ use tower::ServiceExt as _;
 
 use crate::cluster::{Cluster, eventually, id_of, now_ms};
 
-/// What the disk does to files whose path ends so.
+/// A fault that affects files whose path has the given name as a component.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {
-    /// The code that writes there panics.
+    /// A write to the file panics.
     Panic(&'static str),
-    /// The code that writes to the first panics; what is written to the second waits for that.
+    /// A write to the first file panics, and writes to the second wait until that has happened.
     PanicBefore(&'static str, &'static str),
-    /// There is no room.
+    /// A write to the file fails because the disk is full.
     Full(&'static str),
-    /// What is written there takes as long as the fault lasts.
+    /// A write to the file blocks for as long as the fault lasts.
     Slow(&'static str),
-    /// The code that asks for free space panics.
+    /// The query for free space panics.
     PanicOnFreeSpace,
 }
 
-/// The system's disk, until a test says otherwise.
+/// The real disk, with a fault that a test can switch on.
 #[derive(Debug, Clone, Default)]
 struct FaultyDisk(Arc<Mutex<Option<Fault>>>);
 
@@ -61,7 +61,7 @@ impl FaultyDisk {
         while slow(*self.0.lock().unwrap()) {
             std::thread::sleep(Duration::from_millis(10));
         }
-        // The lock is let go first: a panic must not poison it.
+        // Release the lock first, so that a panic cannot poison it.
         let fault = *self.0.lock().unwrap();
         match fault {
             Some(Fault::PanicBefore(name, _)) if parts(name) => {
@@ -135,7 +135,7 @@ impl DiskFile for FaultyFile {
     }
 }
 
-/// A node that is a cluster of its own, on that disk.
+/// Sets up a single-node cluster on `disk`.
 async fn setup(election: &TestElection, folder: &Path, disk: &FaultyDisk) -> AloneSetup {
     let seams = alone_seams(Arc::new(disk.clone()), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
     let mut setup = AloneSetup::of(election, folder, seams);
@@ -151,7 +151,7 @@ fn failures(alone: &Alone, task: &str) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
-    // The outbox is written for promises without a verdict, so the log has to be slower.
+    // The outbox is written only for promises without a verdict, so the log must be slower.
     let outbox = Fault::PanicBefore("outbox", "wal");
     let parts = [
         (outbox, "outbox", "outbox"),
@@ -216,7 +216,7 @@ async fn an_index_that_cannot_be_written_stops_no_node_and_is_made_anew() {
     alone.core.shutdown().await;
     assert!(alone.core.status().fatal.is_none());
 
-    // sled, killed at the wrong moment, leaves a snapshot that it refuses for ever after.
+    // If sled is killed at the wrong moment, it leaves a snapshot that it then permanently refuses to open.
     let (index, size) = (folder.path().join("index"), alone.core.status().published_size);
     let unfinished = index.join("snap.7fffffffffffffff.generating");
     for left in [unfinished, index.join("conf")] {
@@ -254,7 +254,7 @@ async fn a_node_that_reads_a_damaged_byte_neither_leads_nor_cosigns_and_the_othe
     assert!(matches!(refused, Answer::Unavailable { code: "damaged", .. }), "{refused:?}");
     eventually("another node leads", || cluster.leader().is_some_and(|leader| leader != hurt)).await;
 
-    // The others go on; this node applies what they sequence, and signs nothing of it.
+    // The others continue. This node applies their batches, but cosigns none of them.
     let signed = core.cosigned_size();
     let other = cluster.leader().unwrap();
     let judged = cluster.submit(other, records[1].clone()).await.judged.unwrap();
@@ -263,7 +263,7 @@ async fn a_node_that_reads_a_damaged_byte_neither_leads_nor_cosigns_and_the_othe
     eventually("it is applied", || core.store().size() >= TreeSize::new(size).unwrap()).await;
     assert_eq!(core.cosigned_size(), signed);
 
-    // A restart does not forget it, wherever the start reads.
+    // The damage is remembered across a restart, whichever files the startup reads.
     drop(core);
     flip_a_byte_of_the_first_entry(&file);
     cluster.stop_node(hurt).await;
@@ -281,7 +281,7 @@ async fn admin_page(core: &Arc<Core>, path: &str) -> (StatusCode, String) {
     (status, String::from_utf8(to_bytes(response.into_body(), 1 << 20).await.unwrap().to_vec()).unwrap())
 }
 
-/// Lets the disk work again when a test fails. Otherwise its threads would keep the test from ending.
+/// Repairs the disk when a test fails. Otherwise its blocked threads would keep the test from ending.
 struct RepairOnDrop(FaultyDisk);
 
 impl Drop for RepairOnDrop {
@@ -296,7 +296,7 @@ async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_re
     let disk = FaultyDisk::default();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 10, now_ms()));
     cluster.shared_disk = Some(Arc::new(disk.clone()));
-    // The followers must not be the ones who depose it.
+    // The followers must not be the ones to depose the leader.
     cluster.tuning.starve_after = Duration::from_secs(600);
     for node in 1..=3 {
         cluster.start_node(node).await;
@@ -399,7 +399,7 @@ async fn a_peer_that_gives_up_gets_no_cosignature_before_the_memory_of_it_is_wri
     let text = alone.cosigned().await.unwrap().text().to_owned();
     alone.core.shutdown().await;
 
-    // What its key has signed this node does not know any more; it signs the end of its ledger if a peer shows it.
+    // The node loses its last-signed state. It then signs the end of its ledger if a peer presents that checkpoint.
     std::fs::remove_file(folder.path().join("cosigning")).unwrap();
     let alone = setup.start().await.unwrap();
     let mut shown = SignedNote::unsigned(text).unwrap();
@@ -417,25 +417,26 @@ async fn a_peer_that_gives_up_gets_no_cosignature_before_the_memory_of_it_is_wri
     alone.core.shutdown().await;
 }
 
-/// Behind the headers of segment and frame, and the entry's length.
+/// Flips a byte after the segment header, the frame header and the entry's length.
 fn flip_a_byte_of_the_first_entry(path: &Path) {
     flip_a_byte(path, 128 + 64 + 2 + 40);
 }
 
-/// The node may be writing elsewhere in the file.
+/// Writes only that one byte, because the node may be writing elsewhere in the file.
 fn flip_a_byte(path: &Path, at: u64) {
     let (file, mut byte) = (OsDisk.open(path, Open::ReadWrite).unwrap(), [0]);
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[byte[0] ^ 1], at).unwrap();
 }
 
-/// Monitoring asks for the status all the time. A reader that held the lock of what is published would stop publication.
+/// Monitoring polls the status constantly. A reader that held the lock on the published checkpoint would stop
+/// publication.
 #[tokio::test(flavor = "multi_thread")]
 async fn checkpoints_are_published_while_status_is_asked_without_a_pause() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 60, now_ms())).await;
     cluster.open_polls(1).await;
-    // A thread that waits for a lock for ever cannot be ended, nor can the test: the program ends in its place.
+    // A deadlocked thread cannot be stopped, and would hang the test, so a watchdog exits the process instead.
     let (finished, is_finished) = std::sync::mpsc::channel::<()>();
     std::thread::spawn(move || {
         if is_finished.recv_timeout(Duration::from_secs(300)) == Err(RecvTimeoutError::Timeout) {

@@ -1,5 +1,5 @@
-//! When a leader keeps its place and when it loses it. It keeps it through a lost quorum and a burst of records, and
-//! loses it when the other nodes cannot call it.
+//! Tests when a leader is replaced. It stays through a lost quorum and a burst of records, and is replaced when the
+//! other nodes cannot call it.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -20,13 +20,13 @@ use tower::ServiceExt as _;
 
 use crate::cluster::{Cluster, eventually, id_of, now_ms};
 
-/// The longest that a record may wait without reason here.
+/// The longest time that a record may wait without a reason in these tests.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// A node that was stopped counts as there for seven seconds.
+/// This exceeds the seven seconds for which a stopped node still counts as present.
 const WITHOUT_QUORUM: Duration = Duration::from_secs(12);
 const VOTERS: u32 = 400;
 
-/// Fails if one of these nodes ever shuns a leader. It does so for twelve seconds, so this look is not too late.
+/// Fails if one of these nodes ever shuns a leader. Shunning lasts for twelve seconds, so polling cannot miss it.
 fn watch(cores: Vec<Arc<Core>>) -> tokio::task::JoinHandle<()> {
     tokio::spawn(async move {
         loop {

@@ -1,4 +1,4 @@
-//! Stories of restarts: the saved state spares the work and changes nothing else; whatever is odd about it is ignored.
+//! Tests of restarts. The saved state only saves work, and is ignored if anything about it is wrong.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -24,7 +24,7 @@ async fn voted(folder: &Path, save_entries: u64) -> Cluster {
     cluster
 }
 
-/// Identifies voters of station 1; the last one is published everywhere afterwards.
+/// Identifies voters at station 1, and waits until every node has published each tenth one.
 async fn vote(cluster: &Cluster, voters: std::ops::Range<u32>) {
     for voter in voters {
         let record = cluster.election.identification(1, 1, voter, now_ms());
@@ -36,7 +36,7 @@ async fn vote(cluster: &Cluster, voters: std::ops::Range<u32>) {
     }
 }
 
-/// The node judges as if it had never been away: a voter of before is known, a new one is not.
+/// Asserts that the node judges as if it had never stopped: it refuses an earlier voter and admits a new one.
 async fn judges_as_before(cluster: &Cluster, node: u32, new_voter: u32) {
     let again = cluster.submit(node, cluster.election.identification(2, 1, 3, now_ms())).await;
     assert_eq!(again.judged.expect("a verdict").verdict, Verdict::Refused(Refusal::AlreadyAdmitted));
@@ -65,7 +65,7 @@ async fn a_node_that_was_stopped_judges_nothing_again_and_knows_everything() {
     assert!(after.checkpoint.size >= before.checkpoint.size);
     judges_as_before(&cluster, 1, 50).await;
 
-    // The same from the entries alone.
+    // Without a saved state, replaying the entries gives the same result.
     let size = cluster.core(1).status().applied_size;
     cluster.stop_node(1).await;
     std::fs::remove_dir_all(state_of(&cluster, 1)).unwrap();
@@ -84,7 +84,7 @@ async fn after_a_crash_only_what_came_since_the_last_save_is_judged_again() {
     let mut cluster = voted(folder.path(), 10).await;
     let (state, kept) = (state_of(&cluster, 1), folder.path().join("kept"));
     eventually("the state is saved while the node runs", || state.join("head").exists()).await;
-    // What a crash would leave: the head first, since the journal only grows.
+    // Copy what a crash would leave. Copy the head first, because the journal only grows.
     std::fs::create_dir(&kept).unwrap();
     for name in ["head", "journal"] {
         std::fs::copy(state.join(name), kept.join(name)).unwrap();
@@ -116,7 +116,7 @@ async fn a_saved_state_that_is_damaged_or_of_another_ledger_is_not_used() {
         std::fs::write(&path, &bytes).unwrap();
         restarted_from_entries(&mut cluster, &mut voter).await;
     }
-    // Cut short, and gone.
+    // Truncate each file, and then delete it.
     for name in ["journal", "head"] {
         cluster.stop_node(1).await;
         let path = state_of(&cluster, 1).join(name);
@@ -127,7 +127,7 @@ async fn a_saved_state_that_is_damaged_or_of_another_ledger_is_not_used() {
         std::fs::remove_file(path).unwrap();
         restarted_from_entries(&mut cluster, &mut voter).await;
     }
-    // Ahead of the ledger: of a node that went on.
+    // Use a state that is ahead of this node's ledger, from a node that kept running.
     cluster.stop_node(1).await;
     vote(&cluster, 10..19).await;
     let other = cluster.follower();
@@ -143,17 +143,17 @@ async fn a_saved_state_that_is_damaged_or_of_another_ledger_is_not_used() {
 async fn restarted_from_entries(cluster: &mut Cluster, voter: &mut u32) {
     cluster.start_node(1).await;
     cluster.wait_ready().await;
-    // The ten voters of the beginning are not even all that was there.
+    // The ledger has more entries than the ten initial voters, and all of them were replayed.
     assert!(cluster.core(1).status().replayed_entries > 15);
     judges_as_before(cluster, 1, *voter).await;
     *voter += 1;
 }
 
-/// Node 1 with the roll and its first voters on its shelf.
+/// Returns a cluster in which node 1 has the roll and its first voters in its on-disk index.
 async fn shelved(folder: &Path) -> Cluster {
     let mut cluster = voted(folder, 2).await;
     cluster.stop_node(1).await;
-    // A replay shelves all that it has judged.
+    // A replay moves everything that it has judged to the on-disk index.
     std::fs::remove_dir_all(state_of(&cluster, 1)).unwrap();
     cluster.start_node(1).await;
     cluster.wait_ready().await;
@@ -161,7 +161,7 @@ async fn shelved(folder: &Path) -> Cluster {
     cluster
 }
 
-/// Changes a bit in every page of these files of node 1's shelf.
+/// Flips a bit in every page of these files of node 1's on-disk index.
 fn spoil(cluster: &Cluster, kind: &str) {
     let paths = std::fs::read_dir(state_of(cluster, 1)).unwrap().map(|file| file.unwrap().path());
     let paths: Vec<PathBuf> = paths.filter(|path| path.to_str().unwrap().ends_with(kind)).collect();
@@ -181,7 +181,7 @@ async fn a_node_with_a_damaged_shelf_stores_no_false_verdict_and_its_next_start_
         spoil(&cluster, kind);
         cluster.start_node(1).await;
         cluster.wait_ready().await;
-        // Without the marks node 1 would admit this voter again; without the roll it would not know them.
+        // Without the marks, node 1 would admit this voter again. Without the roll, it would not know them.
         let again = cluster.submit(2, cluster.election.identification(2, 1, 3, now_ms())).await;
         let judged = again.judged.expect("a verdict");
         assert_eq!(judged.verdict, Verdict::Refused(Refusal::AlreadyAdmitted));
@@ -199,7 +199,7 @@ async fn a_node_with_a_damaged_shelf_stores_no_false_verdict_and_its_next_start_
 async fn damage_of_the_shelf_that_a_start_meets_costs_a_replay_and_nothing_else() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = shelved(folder.path()).await;
-    // Node 1 goes on, and gets back the saved state of before: its next start has entries to judge.
+    // Let node 1 continue, then restore its earlier saved state, so that its next start has entries to judge.
     let (state, kept) = (state_of(&cluster, 1), folder.path().join("kept"));
     std::fs::rename(&state, &kept).unwrap();
     cluster.start_node(1).await;
@@ -210,7 +210,7 @@ async fn damage_of_the_shelf_that_a_start_meets_costs_a_replay_and_nothing_else(
     std::fs::rename(&kept, &state).unwrap();
     spoil(&cluster, "-rolls");
     restarted_from_entries(&mut cluster, &mut 50).await;
-    // The filter is read whole when the state is loaded.
+    // The whole Bloom filter is read when the state is loaded.
     cluster.stop_node(1).await;
     spoil(&cluster, "-filter");
     restarted_from_entries(&mut cluster, &mut 51).await;

@@ -1,4 +1,4 @@
-//! Disks fill up: what could not be stored is not taken, reading goes on, and everything begins again by itself.
+//! Tests of full disks: a node refuses records that it could not store, keeps serving reads, and recovers by itself.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::cluster::{Cluster, eventually, id_of, now_ms};
 
 const MIB: u64 = 1 << 20;
 
-/// What a node says that takes nothing.
+/// Submits a record to a node that must be unavailable, and returns its code.
 async fn refused(cluster: &Cluster, node: u32, voter: u32) -> &'static str {
     let record = cluster.election.identification(1, 1, voter, now_ms());
     match cluster.core(node).submit(record, None).await {
@@ -38,7 +38,7 @@ async fn a_full_disk_is_refused_in_time_and_forgotten_when_there_is_room() {
     cluster.open_polls(1).await;
     let before = admitted(&cluster, 1, 0).await;
 
-    // A follower without room: it takes nothing, the others go on, it still reads.
+    // A follower with a full disk accepts nothing but still serves reads. The others continue.
     let follower = cluster.follower();
     let others: Vec<u32> = (1..=3).filter(|node| *node != follower).collect();
     cluster.disks[&follower].has(100 * MIB);
@@ -49,7 +49,7 @@ async fn a_full_disk_is_refused_in_time_and_forgotten_when_there_is_room() {
     assert!(cluster.core(follower).store().entry(before).is_ok());
     assert!(status(&cluster, follower).applied_size <= meanwhile.get(), "it has taken entries without room for them");
 
-    // Room again: it catches up and takes records, without a restart.
+    // Once it has space again, it catches up and accepts records without a restart.
     cluster.disks[&follower].has(u64::MAX);
     eventually("the follower takes part again", || {
         status(&cluster, follower).is_ready() && status(&cluster, follower).applied_size > meanwhile.get()
@@ -57,7 +57,7 @@ async fn a_full_disk_is_refused_in_time_and_forgotten_when_there_is_room() {
     .await;
     admitted(&cluster, follower, 1).await;
 
-    // A leader without room hands over, and records are sequenced by another.
+    // A leader with a full disk hands over, and another node sequences the records.
     let leader = cluster.leader().unwrap();
     cluster.disks[&leader].has(200 * MIB);
     eventually("another leads", || cluster.leader().is_some_and(|now| now != leader)).await;
@@ -65,7 +65,7 @@ async fn a_full_disk_is_refused_in_time_and_forgotten_when_there_is_room() {
     admitted(&cluster, other, 3).await;
     assert_eq!(refused(&cluster, leader, 4).await, "disk-full");
 
-    // Nobody has room: nothing is promised that could not be kept.
+    // When all disks are full, no node makes a promise that it could not keep.
     for node in 1..=3 {
         cluster.disks[&node].has(200 * MIB);
     }
@@ -79,7 +79,7 @@ async fn a_full_disk_is_refused_in_time_and_forgotten_when_there_is_room() {
     }
     cluster.wait_ready().await;
     let record = cluster.election.identification(1, 1, 4, now_ms());
-    // What a node knows of the others' disks is a moment old: who asks too early is told to ask again.
+    // A node's view of its peers' disks lags slightly, so an early request may have to be retried.
     let asking = async {
         loop {
             match cluster.core(2).submit(record.clone(), None).await {

@@ -1,4 +1,4 @@
-//! Stories of records: each test reads as what happens.
+//! Scenarios that follow records through a cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,12 +43,12 @@ async fn a_record_gets_its_verdict_and_a_receipt_that_verifies_everywhere() {
         assert_eq!(verified.checkpoint().organisations().len(), 3);
     }
 
-    // The same voter again, elsewhere, through another node: refused, and recorded.
+    // The same voter tries again at another station, through another node. The attempt is refused and recorded.
     let again = cluster.election.identification(2, 1, 5, now_ms());
     let second = cluster.submit(leader, again).await.judged.expect("a verdict");
     assert_eq!(second.verdict, Verdict::Refused(Refusal::AlreadyAdmitted));
 
-    // The same record again, through every node: the same leaf; through one node: the same bytes.
+    // Resubmitting the record gives the same leaf on every node, and identical bytes on any one node.
     for node in 1..=3 {
         let first = cluster.core(node).submit(submission.clone(), None).await;
         assert_eq!(first, cluster.core(node).submit(submission.clone(), None).await);
@@ -101,7 +101,7 @@ async fn what_may_not_be_recorded_is_answered_with_a_signed_reason() {
     cluster.stop().await;
 }
 
-/// Refusals leave no record of the author's; how many there were, by author and reason, is in the ledger, signed by the node.
+/// Records refused at admission do not enter the ledger. The node signs and records their counts by author and reason.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_a_node_refused_is_counted_in_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
@@ -144,7 +144,7 @@ async fn what_a_node_refused_is_counted_in_the_ledger() {
     let rows: Vec<_> = summaries(1).into_iter().flat_map(|one| one.rows).collect();
     let count = |code: &str| rows.iter().filter(|row| row.code == code).map(|row| row.count).sum::<u64>();
     assert_eq!((count("too-long"), count("not-canonical")), (1, 2), "{rows:?}");
-    // Nothing more is said while nothing is refused.
+    // The node writes no further summaries while it refuses nothing.
     let said = summaries(node).len();
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     assert_eq!(summaries(node).len(), said);
@@ -192,7 +192,7 @@ async fn a_promised_record_survives_in_the_outbox_until_there_is_a_leader() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
     cluster.open_polls(STATIONS).await;
-    // A majority goes: nothing can be sequenced, but the record can be promised.
+    // Stop a majority. Nothing can be sequenced, but the record can still be promised.
     let kept = cluster.follower();
     for node in (1..=3).filter(|node| *node != kept) {
         cluster.stop_node(node).await;
@@ -203,7 +203,7 @@ async fn a_promised_record_survives_in_the_outbox_until_there_is_a_leader() {
     assert_eq!(cluster.promise(kept, &bytes).judged, None);
     assert_eq!(cluster.core(kept).status().outbox_records, 1);
 
-    // Its node goes too, and everybody comes back: the record is sequenced without anybody asking again.
+    // Stop that node too, then restart all of them. The record is sequenced without being resubmitted.
     cluster.stop_node(kept).await;
     for node in 1..=3 {
         cluster.start_node(node).await;
@@ -211,7 +211,8 @@ async fn a_promised_record_survives_in_the_outbox_until_there_is_a_leader() {
     cluster.wait_ready().await;
     let id = id_of(&submission);
     for node in 1..=3 {
-        // Once, on a loaded machine, it did not come within a minute, and nobody could say where it was.
+        // Print every node's status on a timeout: on a loaded machine, the record once failed to arrive within a
+        // minute, and the cause was not found.
         let here = |cluster: &Cluster| cluster.core(node).lookup(&id).is_some();
         eventually_or("the record is in the ledger", || here(&cluster), || standing(&cluster)).await;
     }
@@ -219,7 +220,7 @@ async fn a_promised_record_survives_in_the_outbox_until_there_is_a_leader() {
     cluster.stop().await;
 }
 
-/// Every node in a few words.
+/// Summarises the status of every node.
 fn standing(cluster: &Cluster) -> String {
     (1..=3).map(|node| format!("n{node}: {:?}\n", cluster.core(node).status())).collect()
 }
@@ -229,7 +230,7 @@ async fn nothing_is_published_without_the_quorum_and_publishing_goes_on_when_it_
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
     cluster.open_polls(STATIONS).await;
-    // 3 of 3 must cosign, 2 of 3 sequence.
+    // Publishing needs all three nodes, but sequencing needs only two.
     let gone = cluster.follower();
     cluster.stop_node(gone).await;
     let node = *cluster.running.keys().next().unwrap();
@@ -241,8 +242,8 @@ async fn nothing_is_published_without_the_quorum_and_publishing_goes_on_when_it_
         published.is_some_and(|published| judged.leaf.within(published.checkpoint.size).is_ok())
     };
     assert!(!covered(&cluster, node));
-    // Nor is it signed as the log. After a recovery from what is published this size may get other roots, and who signed both
-    // is convicted.
+    // The log key does not sign it either. After a recovery from the published size, this size may get different roots,
+    // and a key that signed both would be convicted.
     let core = cluster.core(node);
     let is_cosigned = || core.status().cosigned_size > core.status().published_size;
     eventually("a candidate is cosigned", is_cosigned).await;
@@ -273,7 +274,7 @@ async fn a_node_that_differs_from_a_quorum_halts_and_keeps_the_evidence() {
         let line = CosignerKey::new(name, secrets(node).cosigner).unwrap().cosign(note, 1).unwrap();
         note.add(line).unwrap();
     };
-    // One liar is a warning; a quorum means that this node is the one that differs.
+    // One conflicting cosigner is only a warning. A conflicting quorum means that this node is the one that diverged.
     sign(&mut note, 2);
     core.offer_cosignature(2, &note.to_string()).await;
     assert_eq!(core.status().fatal, None);
@@ -283,7 +284,7 @@ async fn a_node_that_differs_from_a_quorum_halts_and_keeps_the_evidence() {
     let status = core.status();
     assert!(status.diverged && !status.is_ready());
     assert!(status.fatal.unwrap().contains("diverged"));
-    // Both files convince a stranger: the first names the liar, the second everybody who signed both.
+    // A third party can verify both files. The first names the liar, and the second every node that signed both.
     let kept = evidence(&cluster.node_folder(1).join("evidence"), core.trust());
     assert_eq!(kept.len(), 2, "{kept:#?}");
     let convicted = |verified: &VerifiedEvidence| verified.convicted().iter().filter_map(|key| key.node).collect();
@@ -294,7 +295,7 @@ async fn a_node_that_differs_from_a_quorum_halts_and_keeps_the_evidence() {
     cluster.stop().await;
 }
 
-/// The files of a folder in order, verified as strangers do it.
+/// Reads a folder's evidence files in order, and verifies them as a third party would.
 fn evidence(folder: &std::path::Path, trust: &Trust) -> Vec<VerifiedEvidence> {
     let mut paths: Vec<_> = std::fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
     paths.sort();
@@ -318,12 +319,12 @@ async fn the_index_on_disk_is_the_published_view_or_nothing() {
     let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
     views.put(&view).unwrap();
     drop(views);
-    // sled's own threads keep its file open, and so locked, a moment longer. A node opens its index once.
+    // sled's background threads keep its file open and locked a little longer. A real node opens its index only once.
     let is_free = || std::fs::File::open(index.join("db")).unwrap().try_lock().is_ok();
     eventually("the index is closed", is_free).await;
     let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
     assert_eq!(views.load(&view.head).unwrap().as_ref(), Some(&view));
-    // Of another head nothing is believed, and nothing stays.
+    // A view for a different head is rejected and deleted.
     let mut head = view.head;
     head.roots.sha256 = Hash::new([1; 32]);
     assert_eq!(views.load(&head).unwrap(), None);

@@ -1,4 +1,4 @@
-//! What a node does of its own accord in a ledger that is judged by version 2 of the rules.
+//! Tests what a node does on its own initiative in a ledger under rules version 2.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::cluster::now_ms;
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A node that is a cluster of its own.
+/// Sets up a single-node cluster.
 async fn setup(election: &TestElection, folder: &Path) -> AloneSetup {
     let seams = alone_seams(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
     let mut setup = AloneSetup::of(election, folder, seams);
@@ -34,7 +34,7 @@ async fn setup(election: &TestElection, folder: &Path) -> AloneSetup {
     setup
 }
 
-/// The statements in the ledger, in its order.
+/// Returns the statements in the ledger, in order.
 fn statements(alone: &Alone) -> Vec<Statement> {
     let store = alone.core.store();
     let leaves = (0..store.size().get()).map(|leaf| LeafIndex::new(leaf).unwrap());
@@ -57,11 +57,11 @@ async fn a_node_states_which_program_it_runs_once_for_each_executable() {
     for program in programs {
         setup.tuning.executable_sha256 = Some(program);
         due.push(program);
-        // The second start is one with the same executable.
+        // The second start uses the same executable.
         for _ in 0..2 {
             let alone = setup.start().await.unwrap();
             assert!(alone.eventually(|alone| statements(alone).len() >= due.len()).await);
-            // More than once round its loop, and a record that comes after whatever it wrote.
+            // Let the node's loop run more than once, then submit a record that follows anything that it wrote.
             tokio::time::sleep(Duration::from_millis(1_500)).await;
             alone.submit(records.next().unwrap(), PATIENCE).await.unwrap();
             let stated = statements(&alone);
@@ -89,7 +89,7 @@ async fn a_ledger_of_version_1_gets_no_statement() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_roll_that_is_not_sealed_in_time_is_shown_until_it_is() {
     let folder = tempfile::tempdir().unwrap();
-    // Its stations open at once.
+    // This election's stations open immediately.
     let election = TestElection::under_rules(2, 1, 1, 10, now_ms());
     let alone = setup(&election, folder.path()).await.start().await.unwrap();
     let (_stopper, stop) = Stopper::new();
@@ -110,7 +110,7 @@ async fn a_roll_that_is_not_sealed_in_time_is_shown_until_it_is() {
         ("/en/how", "roll has not been sealed"),
         ("/en/stations/99999", "roll has not been sealed"),
     ];
-    // Without a definition nobody knows when stations open.
+    // Without a definition, the opening time is unknown.
     assert!(!alone.core.status().roll_not_sealed);
     for record in election.preparation() {
         alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
@@ -119,7 +119,7 @@ async fn a_roll_that_is_not_sealed_in_time_is_shown_until_it_is() {
     for (path, words) in shown {
         assert!(says(path, words).await, "{path}");
     }
-    // A seal cites a size that was cut; the node may sequence a record of its own at any time.
+    // A seal must cite a checkpoint size, and the node may add a record of its own at any time.
     let size = TreeSize::new(alone.core.status().cut_size).unwrap();
     let head = TreeHead { size, roots: alone.core.store().roots_at(size).unwrap() };
     let sealed = alone.submit(election.seal(Stage::Roll, &head, None), PATIENCE).await.unwrap().judged.unwrap();

@@ -242,7 +242,7 @@ async fn refused_submissions_are_charged_without_blocking_other_connections() {
     let mut neighbour = SubmissionClient::connect(node.url()).await.unwrap();
     assert!(matches!(submit(&mut neighbour).await, submit_reply::Answer::Refusal(_)), "its record is examined");
 
-    // Answers from memory do not pass the router, and follow the same rule for caches.
+    // Responses served from memory bypass the router, but follow the same caching rule.
     node.get("/tile/0/000.p/1").await;
     assert_eq!(node.get("/tile/0/000.p/1?x=1").await.headers[header::CACHE_CONTROL], "no-store");
     drop((stranger, neighbour));

@@ -31,7 +31,7 @@ impl Cluster {
         Self::under_rules(1, n)
     }
 
-    /// Judged by this version of the rules.
+    /// Creates an election under the given rules version.
     pub(crate) fn under_rules(version: u32, n: u32) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let entropy = SeededEntropy::new(42);

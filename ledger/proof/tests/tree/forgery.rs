@@ -1,4 +1,4 @@
-//! What must not verify does not.
+//! Tests that forged proofs do not verify.
 
 use proptest::prelude::*;
 use tamga_proof::tree::{
@@ -15,7 +15,7 @@ fn flipped(hash: Hash, bit: usize) -> Hash {
     Hash::new(bytes)
 }
 
-/// Every path that differs from the true one in one element, by one element, or in order.
+/// Returns the paths that differ from the true one by a changed, added or removed element, or in order.
 fn altered(path: &[Hash]) -> Vec<Vec<Hash>> {
     let mut forgeries = Vec::new();
     for place in 0..path.len() {
@@ -53,8 +53,8 @@ fn no_forged_inclusion_verifies<H: TreeHash>() {
                 let forged = InclusionProof::<H>::new(path).unwrap();
                 assert!(forged.verify(leaf, index(at), size(now), &root).is_err(), "{at} in {now}");
             }
-            // An index may not be moved. (A size may not either, but the same path can be right for several sizes with
-            // other roots, so there the root decides.)
+            // The proof must fail at any other index. The size is bound only through the root, because the same path
+            // can be valid for several sizes with different roots.
             for elsewhere in (0..now).filter(|other| *other != at) {
                 assert!(proof.verify(leaf, index(elsewhere), size(now), &root).is_err(), "{at} as {elsewhere}");
             }
@@ -160,7 +160,7 @@ fn both_trees_have_to_agree() {
     inclusion.verify(&entry(4), index(4), &heads[9]).unwrap();
     consistency.verify(&heads[5], &heads[9]).unwrap();
 
-    // A collision in one function alone: the leaf of another entry in one of the two trees.
+    // Simulate a collision in only one hash function: use another entry's leaf hash in one of the two trees.
     let (right, wrong) = (LeafHashes::of(&entry(4)), LeafHashes::of(&entry(5)));
     let sha256_broken = LeafHashes { sha256: wrong.sha256, ..right };
     let blake3_broken = LeafHashes { blake3: wrong.blake3, ..right };
@@ -176,7 +176,7 @@ fn both_trees_have_to_agree() {
 }
 
 proptest! {
-    /// Totality: whatever the numbers and hashes, verification answers.
+    /// Verification returns a result for any numbers and hashes, and never panics.
     #[test]
     fn verification_is_total(
         path in prop::collection::vec(any::<[u8; 32]>(), 0..=PATH_MAX),
@@ -190,10 +190,11 @@ proptest! {
         let _ = consistency.verify(size(a), &root, size(b), &root);
     }
 
-    /// Giant trees: when all leaves are equal, so are all complete subtrees of a level, and 53 hashes are the whole tree.
+    /// Tests huge trees. If all leaves are equal, so are all complete subtrees of one level, and 53 hashes describe the
+    /// whole tree.
     #[test]
     fn proofs_hold_at_any_size(a in 1..1_u64 << 53, b in 1..1_u64 << 53, bits in 0..53_u32) {
-        // Sizes of all magnitudes, not only of the largest.
+        // Cover sizes of all magnitudes, not only the largest.
         let (small, large) = ((a >> bits).clamp(1, b), b.max(a >> bits));
         let mut levels = vec![Sha256Tree::leaf(b"same")];
         for level in 0..53 {

@@ -1,4 +1,4 @@
-//! Fixed inputs and outputs.
+//! Known-answer tests with fixed inputs and outputs.
 
 use tamga_proof::tree::{Blake3Tree, Frontier, Hash, LeafHashes, Sha256Tree, TreeHash, TwinFrontier};
 
@@ -35,7 +35,8 @@ fn rfc_6962_reference_roots() {
     }
 }
 
-/// Computed once, then pinned: a change of any context string or of the empty tree's rule breaks every ledger there is.
+/// These values were computed once and pinned. Changing a context string or the empty tree's hash would break every
+/// existing ledger.
 #[test]
 fn blake3_constants_are_pinned() {
     let mut log = TwinFrontier::new();

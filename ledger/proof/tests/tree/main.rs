@@ -1,13 +1,14 @@
-//! The trees against independent implementations (`ct-merkle`, `tlog_tiles`), known answers and every small forgery.
+//! Tests the trees against independent implementations (`ct-merkle`, `tlog_tiles`), known answers and every small
+//! forgery.
 //!
 //! | file | what it shows |
 //! |---|---|
-//! | `oracle` | our roots and proofs are those of other people's code, both digests, and the other way round |
+//! | `oracle` | our roots and proofs match third-party code, for both digests and in both directions |
 //! | `forgery` | no altered proof, index, size, leaf or root verifies |
 //! | `known_answers` | RFC 6962 reference vectors; our BLAKE3 constants, pinned |
 //! | `several` | one proof for several leaves |
-//! | `tiles` | tile paths, tile contents, bundles, proofs out of tiles |
-//! | `types` | limits and texts of the small types |
+//! | `tiles` | tile paths, tile contents, bundles, and proofs built from tiles |
+//! | `types` | the limits and text forms of the small types |
 
 #![allow(clippy::unwrap_used, reason = "helpers of the tests fail the test")]
 
@@ -22,7 +23,7 @@ use std::convert::Infallible;
 
 use tamga_proof::tree::{Hash, LeafIndex, TreeHash, TreeSize};
 
-/// All complete subtrees of a growing tree, kept plainly: `levels[l][i]`.
+/// All complete subtrees of a growing tree, stored naively as `levels[l][i]`.
 struct Subtrees<H> {
     levels: Vec<Vec<Hash>>,
     hashed_with: std::marker::PhantomData<H>,
@@ -59,7 +60,7 @@ impl<H: TreeHash> Subtrees<H> {
     }
 }
 
-/// The bytes of a made-up entry; lengths vary, the first is empty.
+/// Returns the bytes of a made-up entry. The lengths vary, and the first entry is empty.
 fn entry(number: u64) -> Vec<u8> {
     number.to_be_bytes().iter().copied().cycle().take(number as usize % 70).collect()
 }

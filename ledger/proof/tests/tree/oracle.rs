@@ -1,4 +1,4 @@
-//! Roots and proofs against `ct-merkle` (generic over the digest) and `tlog_tiles` (SHA-256).
+//! Compares roots and proofs with `ct-merkle` (generic over the digest) and `tlog_tiles` (SHA-256).
 
 use ct_merkle::mem_backed_tree::MemoryBackedTree;
 use sha2::digest::consts::U32;
@@ -10,8 +10,8 @@ use tamga_proof::tree::{
 
 use crate::{Subtrees, entry, index, size};
 
-/// The BLAKE3 tree's hashing in the shape `ct-merkle` expects: it prefixes leaves with 0x00 and nodes with 0x01, and this
-/// turns the prefix into the choice of key. The keys come from BLAKE3's own `derive_key`, not from the code under test.
+/// Adapts the BLAKE3 tree's hashing to `ct-merkle`, which prefixes leaves with 0x00 and nodes with 0x01. The adapter
+/// uses that prefix to select the key. The keys come from BLAKE3's own `derive_key`, not from the code under test.
 #[derive(Default, Clone)]
 struct KeyedBlake3(Vec<u8>);
 
@@ -52,7 +52,7 @@ fn flat(path: &[Hash]) -> Vec<u8> {
     path.iter().flat_map(|hash| hash.to_bytes()).collect()
 }
 
-/// Compares everything at the oracle's present size, for the given leaf indices and older sizes.
+/// Compares roots and proofs at the oracle's current size, for the given leaf indices and older sizes.
 fn agree<H: TreeHash, D: Digest>(
     oracle: &MemoryBackedTree<D, Vec<u8>>,
     ours: &Subtrees<H>,
@@ -120,7 +120,7 @@ fn both_agree_with_ct_merkle_at_sizes_up_to_100_000() {
         let mut ours = Subtrees::<H>::new();
         let mut frontier = Frontier::<H>::new();
         let mut roots = vec![H::empty()];
-        // Around powers of two and tile borders, and at the end.
+        // Check around powers of two and tile boundaries, and at the end.
         let stops = [511, 1024, 1025, 4095, 65_535, 65_536, 65_537, 83_521, 99_999, 100_000];
         for now in 1..=100_000_u64 {
             oracle.push(entry(now - 1));

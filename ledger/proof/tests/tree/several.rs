@@ -1,4 +1,4 @@
-//! One proof for several leaves: against roots of `ct-merkle`, and every small forgery.
+//! Tests proofs that cover several leaves, against roots from `ct-merkle` and against every small forgery.
 
 use ct_merkle::mem_backed_tree::MemoryBackedTree;
 use proptest::prelude::*;
@@ -26,7 +26,7 @@ fn every_subset_of_small_trees_is_proven_to_the_root_of_ct_merkle() {
             let chosen: BTreeSet<u64> = (0..now).filter(|leaf| subset >> leaf & 1 == 1).collect();
             let (proof, given) = (prove(&tree, &chosen, now), leaves::<Sha256Tree>(&chosen));
             proof.verify(&given, size(now), &root).unwrap();
-            // One leaf fewer or more, another order, another hash, another size: none of them verifies.
+            // Verification fails with a missing or extra leaf, a different order, a different hash or a different size.
             for at in 0..given.len() {
                 let mut other = given.clone();
                 other.remove(at);
@@ -75,7 +75,7 @@ proptest! {
         let alone = prove(&tree, &BTreeSet::from([first]), now);
         let sorted = |hashes: &[Hash]| hashes.iter().map(|hash| hash.to_bytes()).collect::<BTreeSet<_>>();
         prop_assert_eq!(sorted(alone.hashes()), sorted(path.path()));
-        // Shared: never more than the paths together.
+        // Hashes are shared, so the proof is never longer than the separate paths combined.
         prop_assert!(proof.hashes().len() <= chosen.len() * path.path().len().max(9));
     }
 

@@ -1,4 +1,4 @@
-//! Tiles and bundles, with `tlog_tiles` as the other opinion.
+//! Tests tiles and bundles, with `tlog_tiles` as the reference implementation.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -89,7 +89,7 @@ proptest! {
     #[test]
     fn paths_round_trip_and_tlog_tiles_agrees(path in any_path()) {
         prop_assert_eq!(path.to_string().parse::<TilePath>(), Ok(path));
-        // Their paths carry the height as well: tile/8/<L>/…, and "data" for entries.
+        // Paths in `tlog_tiles` also include the height, as in `tile/8/<L>/…`, and use "data" for entries.
         let (level, is_data) = match path.kind() {
             TileKind::Hashes(level) => (level, false),
             TileKind::Entries => (0, true),
@@ -152,7 +152,7 @@ fn a_bundle_has_limits() {
     assert_eq!(encode_bundle(&[&[][..], &long]), Err(BundleError::EntryTooLong { place: 1, length: 65_536 }));
 }
 
-/// A server's files: full tiles as they were handed out, partial ones from the builder.
+/// A server's files: the full tiles as they were emitted, and partial tiles from the builder.
 struct Files<H> {
     full: BTreeMap<TilePath, Vec<u8>>,
     edge: TileBuilder<H>,
@@ -170,7 +170,7 @@ impl<H: TreeHash> Files<H> {
         files
     }
 
-    /// Partial tiles of older sizes are gone once full, as the specification allows; the full one is given instead.
+    /// Serves the full tile once an older partial one is gone, as the specification allows.
     fn read(&self, path: &TilePath) -> Result<Vec<u8>, String> {
         let full = self.full.get(&path.to_full()).cloned();
         self.edge.partial(path).or(full).ok_or_else(|| format!("no {path}"))

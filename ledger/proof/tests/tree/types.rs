@@ -1,4 +1,4 @@
-//! Limits and texts.
+//! Tests the limits and text forms of the small types.
 
 use tamga_proof::tree::{
     Frontier, FrontierError, Hash, LeafIndex, POSITION_MAX, PositionError, Sha256Tree, TreeHash, TreeSize, TwinFrontier,

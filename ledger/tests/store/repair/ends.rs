@@ -1,8 +1,8 @@
-//! Damage at the end of the entries, where an append may have been on its way.
+//! Tests damage at the end of the entries, where an append may have been in progress.
 
 use super::*;
 
-/// Behind the newest checkpoint nothing is proven: the ledger is cut, if the log can apply the rest again.
+/// Nothing after the newest checkpoint is proven, so the ledger is truncated if the log can reapply the rest.
 #[test]
 fn damage_behind_the_checkpoint_cuts_or_refuses() {
     let sound = ledger();
@@ -16,7 +16,7 @@ fn damage_behind_the_checkpoint_cuts_or_refuses() {
             let disk = disk_with(&damaged);
             let others = Others::of(&sound, &[Manner::Honest]);
             if place < 64 {
-                // A flipped bit in a header is put right, but its entries stay unproven only if they are bad too.
+                // A flipped bit in the frame's header also leaves its entries unproven.
                 let done = repair_with(&as_disk(&disk), &others, Err("purged".to_owned()));
                 assert!(matches!(done, Err(RepairError::BeyondProof { leaf, .. }) if leaf == first), "{done:?}");
             }
@@ -33,7 +33,7 @@ fn damage_behind_the_checkpoint_cuts_or_refuses() {
     }
 }
 
-/// The power cut that damaged the disk also interrupted an append: that is for the next start to cut.
+/// The power cut that damaged the disk also interrupted an append. The next start truncates that append.
 #[test]
 fn an_unfinished_append_does_not_stand_in_the_way() {
     let sound = ledger();
@@ -54,20 +54,20 @@ fn an_unfinished_append_does_not_stand_in_the_way() {
     check_everything(&store, &[]);
 }
 
-/// One bad block at its start hides where the last segment begins.
+/// One bad block at the start of the last segment hides the leaf at which it begins.
 #[test]
 fn a_last_segment_without_its_start_is_made_whole_in_its_place() {
     let sound = ledger_of(PUBLISHED);
     let last = *segments(&sound).last().unwrap();
     let there = frames(&sound[last].1);
     let mut damaged = sound.clone();
-    // The segment's header and that of its first frame.
+    // Destroy the headers of the segment and of its first frame.
     damaged[last].1[..192].fill(0);
     let (disk, done) = repaired(&sound, &damaged);
     assert_twins(&sound, &disk, &format!("{:?}", done.files));
     assert_eq!((done.leaves_fetched, done.cut_to), (there[1].2 - there[0].2, None));
 
-    // All of the first frame and the header of the second.
+    // Destroy the whole first frame and the header of the second.
     damaged[last].1[..there[1].0 + 64].fill(0);
     let (disk, done) = repaired(&sound, &damaged);
     assert_eq!((done.leaves_fetched, done.cut_to), (there[2].2 - there[0].2, None));
@@ -78,7 +78,7 @@ fn a_last_segment_without_its_start_is_made_whole_in_its_place() {
     assert_eq!((store.size(), store.position()), (twin.size(), twin.position()));
 }
 
-/// The end of the last file is gone. Peers have the entries, but only the log tells where in it they belong.
+/// The end of the last file is lost. Peers have the entries, but only the log knows their log positions.
 #[test]
 fn a_last_segment_that_ends_too_early_is_cut_or_refused() {
     let sound = ledger_of(PUBLISHED);
@@ -112,7 +112,7 @@ fn a_last_segment_that_ends_too_early_is_cut_or_refused() {
     }
 }
 
-/// Nothing in the file says how many there were, and only the newest is taken over from others.
+/// The file does not record how many checkpoints were lost, and only the newest is fetched from peers.
 #[test]
 fn a_lost_end_of_the_archive_is_not_called_made_again() {
     let sound = ledger();
@@ -132,6 +132,6 @@ fn a_lost_end_of_the_archive_is_not_called_made_again() {
     let dropped = format!("dropped: what was archived after the checkpoint of size {}", before.size);
     let end = sound[archive].1.len() - 1;
     assert_eq!(repaired_at(&[100, end]), (format!("{one}; {dropped}"), Some(before.size)));
-    // The header, and the end.
+    // Damage both the header and the end.
     assert_eq!(repaired_at(&[3, end]), (format!("written anew; {dropped}"), Some(before.size)));
 }

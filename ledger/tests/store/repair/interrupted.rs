@@ -1,9 +1,9 @@
-//! A repair that was stopped on its way.
+//! Tests repairs that are interrupted.
 
 use super::*;
 
-/// A crash after any write, sync or rename of a repair: run again it ends the same, and until then the ledger does not
-/// open as if nothing were wrong.
+/// Crashes after each write, sync and rename of a repair. Running the repair again must give the same result, and until
+/// then the ledger must not open as if it were intact.
 #[test]
 fn a_repair_that_is_interrupted_anywhere_can_be_run_again() {
     let sound = ledger();
@@ -50,7 +50,7 @@ fn a_repair_that_is_interrupted_anywhere_can_be_run_again() {
     }
 }
 
-/// A repair that was killed before it had decided anything leaves files that nothing reads.
+/// A repair that was killed before it committed to any change leaves files that nothing reads.
 #[test]
 fn a_start_removes_what_an_undecided_repair_has_left() {
     let mut all = ledger();
@@ -74,7 +74,7 @@ fn a_ledger_with_an_unfinished_repair_does_not_open() {
     let report = fsck(&as_disk(&disk), folder()).unwrap();
     assert!(report.faults.iter().any(|fault| fault.path.ends_with("repair")), "{:#?}", report.faults);
 
-    // What the interrupted repair had decided cannot be read: this one begins anew.
+    // The interrupted repair's journal is unreadable, so this repair starts from scratch.
     let sound = ledger();
     let others = Others::of(&sound, &[Manner::Honest]);
     repair_with(&as_disk(&disk), &others, Err("the log is not asked".to_owned())).unwrap();
@@ -83,7 +83,7 @@ fn a_ledger_with_an_unfinished_repair_does_not_open() {
     assert_eq!(kept, [(Path::new(QUARANTINE).join("ledger/repair"), b"anything".to_vec())]);
 }
 
-/// The journal is damaged after some files have changed places and others have not.
+/// The journal is damaged when only some of the files have been swapped.
 #[test]
 fn a_repair_goes_on_without_the_journal_of_the_one_before() {
     let sound = ledger();

@@ -1,4 +1,4 @@
-//! Legal acts and cases. They come after the results, so that nothing before them depends on acts.
+//! Legal acts and cases. They come after the results, so that no earlier vector depends on acts.
 
 use super::founding::commission;
 use super::{Day, clean, flagged, refused};
@@ -26,7 +26,7 @@ fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     }
 }
 
-/// Constituency 2 has 2, 2 and 8 votes for a man, a woman and a man; two seats, one of a sex.
+/// In constituency 2, a man, a woman and a man have 2, 2 and 8 votes. There are two seats, and at most one per sex.
 fn seats(day: &mut Day) {
     let commission = commission(day);
     let keys = [&commission];

@@ -1,4 +1,4 @@
-//! Batches, the close, openings, protocols, seals.
+//! Vectors for batches, closing, openings, protocols and seals.
 
 use super::founding::{commission, seal};
 use super::voting::phase_body;

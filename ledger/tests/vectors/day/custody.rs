@@ -1,4 +1,4 @@
-//! Equipment: the inventory, its chain of holders, what breaks it, a loss.
+//! Vectors for equipment: the inventory, the chain of custody, breaks in that chain, and a loss.
 
 use super::founding::commission;
 use super::{Day, Due, clean, flagged, refused};

@@ -1,4 +1,4 @@
-//! Definition, keys, roll.
+//! Vectors for the definition, the keys and the roll.
 
 use super::{Day, clean, refused};
 use crate::kit::*;
@@ -40,7 +40,7 @@ fn define(day: &mut Day) {
     day.record("a second genesis record", Scope::Election, &keys, &genesis, &refused(112));
 }
 
-/// What every header has to keep.
+/// Covers the rules that apply to every record header.
 fn headers(day: &mut Day) {
     let commission = record_key(1);
     let signers = [&commission];
@@ -118,7 +118,7 @@ fn keys(day: &mut Day) {
     revoke(day);
 }
 
-/// An identification's header with a confidential body that nobody has attested.
+/// Gives an identification a confidential body without an attestation.
 pub fn secretive(mut record: Record, home: u32, voter: u32) -> (Record, Vec<u8>) {
     let secret = tamga_ledger::codec::encode(&IdentificationSecret {
         salt: tamga_ledger::ids::Digest(*blake3::hash(&record.sequence.to_be_bytes()).as_bytes()),
@@ -203,7 +203,7 @@ fn amendment(removed: &[RollLeaf], added: &[RollLeaf], total: u32) -> RollAmendm
     RollAmendment { list_version: 1, basis: 1, document, removed, added, total }
 }
 
-/// Somebody moves from station 1 to station 2 and back: afterwards the rolls are what they were.
+/// Moves a voter from station 1 to station 2 and back, which leaves the rolls unchanged.
 fn amendments(day: &mut Day) {
     let (registry, mover) = (registry_key(), tag(voter(1, 3)).roll_leaf());
     let (other, nobody) = (tag(voter(1, 4)).roll_leaf(), tag(voter(1, 90)).roll_leaf());
@@ -245,7 +245,7 @@ fn amendments(day: &mut Day) {
     record("and the reverse", 1, &amendment(&[nobody], &[other], 30), &clean());
 }
 
-/// A registry that puts somebody on two rolls: chunks are not held against each other, the seal is.
+/// The registry puts a voter on two rolls. This is checked at the seal, not when the chunks arrive.
 fn on_two_rolls(day: &mut Day) {
     let (registry, station, twice) = (registry_key(), Scope::Station(4), tag(voter(2, 3)).roll_leaf());
     let chunk = RollChunk { list_version: 1, number: 0, chunks: 1, total: 1, leaves: twice.0.to_vec() };
@@ -258,7 +258,7 @@ fn premature(day: &mut Day) {
     seal(day, "the roll sealed before it is complete", Stage::Roll, &refused(191));
 }
 
-/// A seal over the head as it is, which the next record's time makes a cut.
+/// Submits a seal for the current head. The seal's own time turns that head into a checkpoint boundary.
 pub fn seal(day: &mut Day, what: &str, stage: Stage, due: &super::Due) {
     day.world.time_ms += 2_000;
     let head = day.world.state.head();
@@ -274,7 +274,7 @@ pub fn seal(day: &mut Day, what: &str, stage: Stage, due: &super::Due) {
     day.record(what, Scope::Election, &[&commission(day)], &body, due);
 }
 
-/// The commission's record key now.
+/// Returns the commission's current record key.
 pub fn commission(day: &Day) -> ed25519_dalek::SigningKey {
     let now = day.world.state.nodes().organisation("org1").unwrap().record_key;
     [record_key(1), super::governing::new_record_key()].into_iter().find(|key| public(key) == now).unwrap()

@@ -1,4 +1,4 @@
-//! Decisions of the organisations about nodes, keys and the trust policy.
+//! Vectors for the organisations' decisions about nodes, keys and the trust policy.
 
 use super::{Day, Due, clean, refused};
 use crate::kit::*;
@@ -9,7 +9,7 @@ use tamga_ledger::note::{KeyName, KeyRole, VerifierKey};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain};
 
-/// The commission's record key after its change.
+/// Returns the commission's record key after its rotation.
 pub fn new_record_key() -> SigningKey {
     key(1_101)
 }
@@ -24,7 +24,7 @@ fn decide(day: &mut Day, what: &str, organisations: &[u32], change: &Governance,
     day.record(what, Scope::Election, &keys.iter().collect::<Vec<_>>(), change, due)
 }
 
-/// The policy with another node's cosigner key for organisation 3: what epoch 1 puts in force.
+/// Returns the policy of epoch 1, in which organisation 3 has another node's cosigner key.
 pub fn next_policy() -> String {
     policy(3, |organisation| match organisation {
         3 => vec![("node4.example/cosigner".to_owned(), node_keys(4).cosigner_key)],
@@ -146,7 +146,7 @@ fn epochs(day: &mut Day, all: &[u32]) {
     anew(day, all);
 }
 
-/// The cluster begins anew: nothing in the ledger changes but who the nodes are.
+/// Starts a new cluster epoch, which changes only the set of nodes.
 fn anew(day: &mut Day, all: &[u32]) {
     let beginning = |day: &Day, ahead: u32, voters: &[u32], learners: &[u32]| {
         let head = day.world.state.head();

@@ -1,4 +1,4 @@
-//! Corrections of other bases, observers' copies, summary tables. What they say leaves every sum as it was.
+//! Vectors for corrections with other bases, observers' copies and summary tables. None of them changes any total.
 
 use super::counting::{correct, hand_protocol};
 use super::founding::commission;
@@ -18,7 +18,7 @@ fn in_force(day: &Day, station: u32) -> RecordId {
     day.world.state.unit(unit(station)).unwrap().protocol(Basis::Hand).unwrap().id
 }
 
-/// Station 2, whose own cell is hidden.
+/// Corrects the protocol of station 2, whose own cell is hidden.
 fn bases(day: &mut Day) {
     let commission = commission(day);
     let same = hand_protocol(2, [30, 1, 0, 0], &[], &[(1, [1, 0, 0, 0, 0]), (2, [0; 5])]);

@@ -1,4 +1,4 @@
-//! What never becomes a leaf, by the bytes or by the keys known at that size.
+//! Vectors for submissions that never become a leaf, because of their bytes or of the keys known at that size.
 
 use super::Day;
 use crate::kit::*;
@@ -96,7 +96,7 @@ fn signatures(day: &mut Day, record: &Record, good: &Submission) {
         let other = sign::sign(&commission, domain, &bytes);
         day.rejected(&format!("signed for {line}"), &with(vec![other]), "bad-signature");
     }
-    // S + L: the same number modulo the group order.
+    // S + L is the same scalar modulo the group order.
     let order = hex::decode("edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010").unwrap();
     let (mut malleable, mut carry) = (own, 0_u16);
     for (byte, order) in malleable.0[32..].iter_mut().zip(order) {
@@ -144,7 +144,8 @@ fn confidential(day: &mut Day) {
     let malformed =
         Submission { signed: record.sign(&[&device_key(1)]).unwrap(), confidential: codec::encode(&(1_u64, 2_u64)) };
     day.rejected("a confidential body of another shape", &malformed.to_bytes(), "confidential-body-invalid");
-    // The salt ends in the nonce's 16 bytes and goes on with the body's head, so that both stand in the record as they are.
+    // Copy the salt from the record's own bytes, ending with the 16-byte nonce, so that it appears verbatim in the
+    // record.
     let mut record = good.signed.parse().unwrap();
     let mut secret: IdentificationSecret = codec::decode(&good.confidential, CONFIDENTIAL_BYTES_MAX).unwrap();
     record.nonce = Nonce([0x5a; 16]);

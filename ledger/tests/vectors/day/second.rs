@@ -1,7 +1,7 @@
-//! A second ledger, of five organisations: what the first, of three, cannot show.
+//! A second ledger with five organisations, for cases that the first, with three, cannot show.
 //!
-//! With three organisations every decision needs all of them, so none is ever taken without the node's own; and it would
-//! be a poor thing to read if each of its units were spoken about until the limit.
+//! With three organisations, every decision needs all of them, so none is ever made without a node's own organisation.
+//! The first ledger would also be hard to read if it had enough records about its units to reach the limits.
 
 use super::counting::{cells, opening};
 use super::founding::{commission, register_all, seal};
@@ -14,9 +14,9 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain};
 
-/// Local and remote voters of each station: as many as papers.
+/// The numbers of local and remote voters at each station, which match its ballots.
 const VOTERS: [(u32, u32); 4] = [(9, 0), (1, 0), (0, 1), (0, 12)];
-/// The papers of constituency 1 in each station.
+/// The ballots for constituency 1 at each station.
 const PAPERS: [[u64; 5]; 4] = [[4, 3, 2, 0, 0], [1, 0, 0, 0, 0], [1, 0, 0, 0, 0], [2, 3, 4, 2, 1]];
 
 pub fn run(day: &mut Day) {
@@ -46,7 +46,7 @@ fn found(day: &mut Day) {
     seal(day, "the roll is sealed", Stage::Roll, &clean());
 }
 
-/// Four of five satisfy the quorum; each node and each organisation gets other keys 64 times and no more.
+/// Four of five organisations form a quorum. Each node and each organisation can rotate its keys at most 64 times.
 fn govern(day: &mut Day) {
     let keys: Vec<SigningKey> = (1..=4).map(record_key).collect();
     let keys: Vec<&SigningKey> = keys.iter().collect();
@@ -101,7 +101,7 @@ fn vote(day: &mut Day) {
     identify(day, "a voter at home, station 2", 2, 2, 0, &clean());
     let longer = act("1", ActEffect::Extend { until_ms: NOON_MS + 950_000 });
     day.record("hours of station 1 are extended", Scope::Station(1), &[&commission(day)], &longer, &clean());
-    // At the very millisecond at which stations close.
+    // Move to the exact millisecond at which the stations close.
     day.world.time_ms = NOON_MS + 900_000;
     identify(day, "within the extended hours", 1, 1, 8, &clean());
     identify(day, "a remote voter, at closing time", 3, 1, 9, &flagged(&[8]));
@@ -145,7 +145,7 @@ fn act(number: &str, effect: ActEffect) -> LegalAct {
     }
 }
 
-/// The total of what is hidden one by one, and again after three units of it have been annulled.
+/// Opens the total of the hidden cells, and opens it again after three of its units have been annulled.
 fn contest(day: &mut Day) {
     day.world.time_ms = EMBARGO_MS;
     let commission = commission(day);
@@ -179,7 +179,7 @@ fn contest(day: &mut Day) {
     day.record("a complaint that nobody decides", Scope::Unit(unit(3)), &[&record_key(4)], &case, &clean());
 }
 
-/// One unit is spoken about 256 times.
+/// Countersigns one unit 256 times.
 fn countersign(day: &mut Day) {
     let say = |day: &mut Day, what: &str, station: u32, due: &super::Due| {
         let body = Countersign {

@@ -1,4 +1,4 @@
-//! Phases and identifications.
+//! Vectors for phases and identifications.
 
 use super::{Day, Due, clean, flagged, refused};
 use crate::kit::*;
@@ -82,7 +82,7 @@ fn online(day: &mut Day) {
     carried(day);
 }
 
-/// Station 2: two are admitted, one gets no ballot.
+/// Station 2 admits two voters, one of whom gets no ballot.
 fn voids(day: &mut Day) {
     let mut admitted = Vec::new();
     for number in 0..2 {
@@ -108,7 +108,7 @@ fn voids(day: &mut Day) {
     day.members("counters fall", 2, &phase_body(2, Phase::Balance, fell), &flagged(&[29]));
 }
 
-/// Station 2: the mobile box, other seals, a replaced device.
+/// Covers station 2's mobile box, changed seals and a replaced device.
 fn carried(day: &mut Day) {
     phase(day, "the mobile box comes back before it went", 2, Phase::BoxIn, &refused(140));
     phase(day, "the mobile box goes out", 2, Phase::BoxOut, &clean());
@@ -155,7 +155,7 @@ fn offline(day: &mut Day) {
     day.expect("offline, of another station's roll", foreign, &flagged(&[11]));
     let mut next = who(day, 3, 3, voter(3, 21));
     let mut record = next.signed.parse().unwrap();
-    // The device's counter goes on by one: no gap.
+    // The device's counter increases by one, so there is no gap.
     let last: u64 = day.last_counter();
     record.body = Identification { mode: 0, online: 0, device_counter: last + 1 }.to_bytes();
     next.signed = record.sign(&[&device_key(3)]).unwrap();
@@ -165,7 +165,7 @@ fn offline(day: &mut Day) {
 }
 
 impl Day {
-    /// The counter of the last identification in the ledger.
+    /// Returns the counter of the last identification in the ledger.
     fn last_counter(&self) -> u64 {
         let leaf = self.world.leaves.iter().rev().find(|leaf| leaf.kind == Kind::Identification).unwrap();
         let record = signed(leaf).parse().unwrap();

@@ -1,4 +1,4 @@
-//! Closing hours, units that go on, units that the commission closes, the Voting seal.
+//! Vectors for closing hours, units that resume, units that the commission closes, and the Voting seal.
 
 use super::voting::identify;
 use super::{CLOSES_MS, act, counters, report};
@@ -10,7 +10,7 @@ use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Scope, UnitId};
 
-/// Hours of stations 2 and 3, and of station 4, the last one.
+/// The extended closing time of stations 2 and 3. Station 4 closes last, at `LAST_MS`.
 const LONGER_MS: u64 = CLOSES_MS + 50_000;
 const LAST_MS: u64 = CLOSES_MS + 60_000;
 const WEEK_MS: u64 = 604_800_000;
@@ -51,7 +51,7 @@ fn extend(day: &mut Day) {
     until("a week more, in a station that never opens", Scope::Station(6), CLOSES_MS + WEEK_MS, &clean());
 }
 
-/// Station 1 is closed a moment too early, and goes on.
+/// Station 1 closes a moment too early, and resumes.
 fn goes_on(day: &mut Day) {
     batch(day, "the last papers of station 1", 1, 1, [[2, 2, 1, 0, 0], [0; 5]], true, &clean());
     day.world.time_ms = CLOSES_MS - 2;
@@ -79,7 +79,7 @@ fn goes_on(day: &mut Day) {
     phase(day, "nothing goes on from the hour on", 1, Phase::Resume, Counters::default(), &refused(140));
 }
 
-/// Station 3 lost its connection; its mobile box is out.
+/// Station 3 has gone offline, and its mobile box is still out.
 fn by_commission(day: &mut Day) {
     identify(day, "a voter at the hour, where hours are longer", 2, 2, voter(2, 7), &clean());
     batch(day, "papers of station 3", 3, 1, [[0; 5], [1, 2, 0, 0, 0]], false, &clean());
@@ -104,7 +104,7 @@ fn by_commission(day: &mut Day) {
     phase(day, "nothing goes on once counts are shown", 3, Phase::Resume, Counters::default(), &refused(140));
 }
 
-/// Station 4 is closed while voting is suspended; when it goes on, other seals are seen.
+/// Station 4 closes while voting is suspended. When it resumes, it reports different seals.
 fn suspended(day: &mut Day) {
     batch(day, "remote papers", 4, 1, [[1, 1, 0, 0, 0], [0, 3, 0, 0, 0]], false, &clean());
     phase(day, "voting is suspended", 4, Phase::Suspend, Counters::default(), &clean());
@@ -114,7 +114,7 @@ fn suspended(day: &mut Day) {
     day.members("goes on under other seals", 4, &resume, &told(&[(31, 0), (49, 0)]));
 }
 
-/// Station 2 opens its total before its hour.
+/// Station 2 opens its total before its closing hour.
 fn opened(day: &mut Day) {
     batch(day, "papers of station 2", 2, 1, [[2, 1, 1, 0, 0], [0; 5]], true, &clean());
     day.world.time_ms = LONGER_MS - 1;
@@ -130,7 +130,7 @@ fn sealed(day: &Day, head: &Seal, stations: &[u32]) -> VotingSeal {
     VotingSeal { seal, units }
 }
 
-/// A Voting seal over the ledger as it is.
+/// Returns a Voting seal for the current head.
 fn over_head(day: &Day) -> Seal {
     let head = day.world.state.head();
     Seal {
@@ -143,7 +143,7 @@ fn over_head(day: &Day) -> Seal {
     }
 }
 
-/// Everything is closed and in, a millisecond before the last hour.
+/// Tries the seal one millisecond before the last closing hour, when all units have closed and reported.
 fn too_early(day: &mut Day) -> Seal {
     let commission = record_key(1);
     let week = day.world.leaves.iter().rfind(|leaf| leaf.kind == Kind::LegalAct).unwrap().id;

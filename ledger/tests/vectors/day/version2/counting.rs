@@ -1,4 +1,4 @@
-//! After the Voting seal: units that never opened, totals, tables, who is elected, the archive.
+//! Vectors for the time after the Voting seal: units that never opened, totals, tables, winners and the archive.
 
 use super::{act, statement};
 use crate::day::counting::{correct, hand_protocol, opening};
@@ -11,7 +11,7 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 
 const NONE: [u64; 5] = [0; 5];
-/// What station 2 counted by hand in the day of version 3: its own papers are a cell of the nationwide total.
+/// Station 2's hand count in the version 3 ledger. Its own ballots are a hidden cell in the nationwide total.
 const HIDDEN: [(u32, [u64; 5]); 2] = [(1, [2, 1, 1, 0, 0]), (2, NONE)];
 
 pub fn run(day: &mut Day) {
@@ -42,7 +42,7 @@ fn total(day: &mut Day, what: &str, constituency: u32, counts: [u64; 5], cells: 
     day.record(what, Scope::Constituency(constituency), &[&record_key(1)], &body, &clean());
 }
 
-/// Neither the last batch of station 3, which never came, nor stations 5 and 6 keep totals from being opened.
+/// Totals can be opened despite station 3's missing last batch, and despite stations 5 and 6.
 fn machine(day: &mut Day) {
     let own = opening(2, [1, 2, 0, 0, 0], &[(3, 1)], Basis::Machine);
     day.members("a unit opens its total that the commission closed", 3, &own, &clean());
@@ -91,7 +91,8 @@ fn hand(day: &mut Day, version_3: bool) {
     elect(day, "elected in constituency 1", 1);
 }
 
-/// The total of constituency 1 has the four own papers of station 2, and not the six of station 1. Two may be shown.
+/// Constituency 1's total includes station 2's four own ballots, but not station 1's six. Counts of two or more ballots
+/// may be shown.
 fn corrections(day: &mut Day) {
     let mut say = |what: &str, station: u32, body: Protocol, due: &Due| {
         let earlier = in_force(day, station);
@@ -116,7 +117,7 @@ fn in_force(day: &Day, station: u32) -> RecordId {
     day.world.state.unit(unit(station)).unwrap().protocol(Basis::Hand).unwrap().id
 }
 
-/// Of constituency 2, by the protocol of station 3 alone.
+/// Submits a table for constituency 2, whose only source is the protocol of station 3.
 fn table(day: &mut Day, what: &str, counts: [u64; 5], due: &Due) {
     let source = in_force(day, 3);
     let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
@@ -132,13 +133,13 @@ fn table(day: &mut Day, what: &str, counts: [u64; 5], due: &Due) {
     day.record(what, Scope::Constituency(2), &[&record_key(1)], &body, due);
 }
 
-/// A man and a woman, one of each.
+/// Declares one man and one woman elected.
 fn elect(day: &mut Day, what: &str, constituency: u32) {
     let body = act(&format!("3-{constituency}"), ActEffect::Elect { positions: vec![1, 2] });
     day.record(what, Scope::Constituency(constituency), &[&record_key(1)], &body, &clean());
 }
 
-/// What the archive leaves open: nodes and keys, and statements.
+/// Covers what is still accepted after the Archive seal: changes to nodes and keys, and statements.
 fn kept(day: &mut Day) {
     let commission = record_key(1);
     let (all, keys) = (Scope::Election, [&commission]);

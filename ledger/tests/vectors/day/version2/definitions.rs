@@ -1,4 +1,4 @@
-//! Small ledgers that end with a definition part, and one of version 1, to which the new forms are unknown.
+//! Small ledgers that end with a definition part, and a version 1 ledger that does not know the new record formats.
 
 use super::{CLOSES_MS, statement};
 use crate::day::{Day, Due, clean, refused};
@@ -61,7 +61,7 @@ fn ledger(rules_version: u32, mut parts: Vec<DefinitionPart>, due: &[Due]) -> Da
     day
 }
 
-/// What a program that knows version 1 only has always refused stays no record of such a ledger.
+/// A version 1 ledger must keep rejecting everything that a version 1 program rejects.
 fn unknown(day: &mut Day) {
     let digest = Digest([1; 32]);
     let seal = Seal {
@@ -77,7 +77,7 @@ fn unknown(day: &mut Day) {
     reject(day, "a statement", Scope::Election, &statement(3, None, ""), "unknown-kind");
     reject(day, "the new form of a seal", Scope::Election, &VotingSeal { seal, units: vec![] }, "unknown-kind");
     reject(day, "a release", Scope::Election, &release, "body-invalid");
-    // The same ledger goes on as ever.
+    // The same ledger continues normally.
     day.world.time_ms = CLOSES_MS;
     day.record("another part of that number", Scope::Election, &[&record_key(1)], &parts()[0], &refused(111));
 }

@@ -1,4 +1,4 @@
-//! Definition, keys, statements, releases.
+//! Vectors for the definition, keys, statements and releases.
 
 use super::{PLACES, statement};
 use crate::day::{Day, Due, clean, refused};

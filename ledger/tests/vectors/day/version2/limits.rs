@@ -1,4 +1,4 @@
-//! Limits that take more records than are worth keeping in a file. The ledger is made anew in each run.
+//! Limits that take too many records to keep in a file. This ledger is generated in each run.
 
 use super::{PLACES, election_2, parts_with};
 use crate::day::founding::seal;
@@ -9,7 +9,7 @@ use tamga_ledger::ids::{Digest, Maybe, RollLeaf};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 
-/// So many voters may be on the rolls of two stations or more.
+/// The maximum number of voters who may be on the rolls of two or more stations.
 const SEVERAL: u32 = 65_536;
 
 pub fn run() -> Day {

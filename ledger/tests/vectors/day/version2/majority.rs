@@ -1,7 +1,7 @@
-//! One seat in each constituency, won by more than half of the votes of all who took part.
+//! Vectors for one seat per constituency, won with more than half of the votes of all who took part.
 //!
-//! Nobody votes by machine: the commission types in paper protocols, one of each constituency's station, and one of a remote
-//! station whose papers count for constituencies 7 to 9.
+//! There are no scanners. The commission transcribes one paper protocol for each constituency's station, and one for a
+//! remote station whose ballots count for constituencies 7 to 9.
 
 use super::{CLOSES_MS, OPENS_MS, act, election_2, parts_with, report};
 use crate::day::counting::{hand_protocol, opening};
@@ -13,7 +13,7 @@ use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 
-/// Votes for each candidate, against all, invalid: in the constituency's station and in the remote one.
+/// The counts (candidates, "against all", invalid) at each constituency's station and at the remote station.
 const COUNTS: [([u64; 5], [u64; 5]); 9] = [
     ([5, 3, 2, 0, 0], [0; 5]),
     ([6, 3, 2, 0, 0], [0; 5]),
@@ -45,7 +45,7 @@ pub fn run() -> Day {
     day
 }
 
-/// The majority part stands in front of the seat rule, the last one.
+/// Returns the definition. The majority part comes just before the seat rule, which is last.
 fn parts() -> Vec<DefinitionPart> {
     let mut places: Vec<(u32, u8, u32)> = (1..REMOTE).map(|number| (number, 0, number)).collect();
     places.push((REMOTE, 1, 0));
@@ -63,7 +63,7 @@ fn parts() -> Vec<DefinitionPart> {
     parts
 }
 
-/// It closes before its hour, and may go on until the first nationwide total is open.
+/// The remote station closes early, and may resume until the first nationwide total is opened.
 fn remote(day: &mut Day) {
     seal(day, "the roll is sealed, which is empty", Stage::Roll, &clean());
     day.world.time_ms = OPENS_MS;
@@ -91,7 +91,7 @@ fn remote(day: &mut Day) {
     day.world.time_ms = CLOSES_MS;
 }
 
-/// No batch came from anywhere: each protocol has more papers than its batches.
+/// Submits a transcribed protocol. There are no batches, so each protocol is flagged for having more ballots.
 fn typed(day: &mut Day, station: u32, lines: [u64; 4], counts: &[u64], cells: &[(u32, [u64; 5])]) {
     let hand = hand_protocol(station, lines, counts, cells);
     let body = Protocol { basis: 3, scan: Maybe(Some(Digest([5; 32]))), ..hand };
@@ -136,7 +136,7 @@ fn second_rounds(day: &mut Day) {
     elect(day, "nobody is left to go on, and no seat is given", 6, &[], &flagged(&[23]));
 }
 
-/// The remote station is annulled: two papers of each total of constituencies 7 to 9 are uncertain.
+/// Annuls the remote station, which makes two ballots uncertain in each total of constituencies 7 to 9.
 fn uncertain(day: &mut Day) {
     elect(day, "two votes above half", 7, &[1], &clean());
     elect(day, "three votes above half", 8, &[1], &clean());

@@ -1,16 +1,17 @@
-//! Ledgers of versions 2 and 3 of the rules (docs/RULES.md §16, §17). Their verdicts were written down from the text before any judge saw them.
+//! Ledgers under rules versions 2 and 3 (docs/RULES.md §16, §17). The expected verdicts were derived from that text
+//! before any implementation judged the records.
 //!
-//! | file | what |
+//! | file | covers |
 //! |---|---|
 //! | `founding` | definition, keys, statements, releases |
 //! | `rolls` | voters on several rolls, late additions |
-//! | `voting` | opening hours, wrong clocks, who is admitted where |
-//! | `closing` | closing hours, units that go on, units that the commission closes, the Voting seal |
-//! | `counting` | units that never opened, totals, tables, the archive; under version 3 also corrections after a total |
-//! | `majority` | another ledger: one seat, won by more than half of the votes |
-//! | `limits` | one that is never written down: it is too large |
-//! | `room` | another such one: how many remarks and cases one author may make |
-//! | `definitions` | small ledgers that end with a definition part, and one of version 1 that knows none of the new forms |
+//! | `voting` | opening hours, wrong clocks, and where voters are admitted |
+//! | `closing` | closing hours, units that resume, units that the commission closes, the Voting seal |
+//! | `counting` | units that never opened, totals, tables, the archive; in version 3, corrections after a total |
+//! | `majority` | a separate ledger with one seat, won by more than half of the votes |
+//! | `limits` | a ledger that is too large to store in a file |
+//! | `room` | another such ledger, for the number of remarks and cases that one author may make |
+//! | `definitions` | small ledgers that end with a definition part; a version 1 ledger that rejects the new formats |
 
 mod closing;
 mod counting;
@@ -33,16 +34,16 @@ use tamga_ledger::kinds::*;
 
 pub const OPENS_MS: u64 = NOON_MS + 100_000;
 pub const CLOSES_MS: u64 = NOON_MS + 2_000_000;
-/// Number, kind and constituency. Stations 5 and 6 never open.
+/// Each station's number, kind and constituency. Stations 5 and 6 never open.
 const PLACES: [(u32, u8, u32); 6] = [(1, 0, 1), (2, 0, 1), (3, 0, 2), (4, 1, 0), (5, 0, 2), (6, 2, 0)];
 
 impl Day {
-    /// The day of version 2.
+    /// Builds the election day under rules version 2.
     pub fn version_2() -> Self {
         Self::under(2)
     }
 
-    /// The same day under version 3, with what that version refuses in the evening.
+    /// Builds the same day under version 3, adding the records that this version refuses after the polls close.
     pub fn version_3() -> Self {
         Self::under(3)
     }
@@ -59,28 +60,29 @@ impl Day {
         day
     }
 
-    /// One seat in each constituency, won by a majority.
+    /// Builds an election with one seat per constituency, won by a majority.
     pub fn majority() -> Self {
         let day = majority::run();
         assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
         day
     }
 
-    /// Too large to keep: as many releases, and voters on several rolls, as there may be.
+    /// Builds a ledger with the maximum numbers of releases and of voters on several rolls. It is too large to store.
     pub fn at_the_limits() -> Self {
         let day = limits::run();
         assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
         day
     }
 
-    /// Too large to keep: more remarks and cases of single authors than version 3 has room for.
+    /// Builds a ledger in which single authors make more remarks and cases than version 3 allows. It is too large to
+    /// store.
     pub fn crowded(rules: u32) -> Self {
         let day = room::run(rules);
         assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
         day
     }
 
-    /// The time of a leaf, held to what it has to be.
+    /// Checks that a leaf has the expected time.
     fn is_at(&mut self, leaf: u64, due_ms: u64) {
         let time_ms = tamga_ledger::entry::Entry::from_bytes(&self.world.leaves[leaf as usize].entry).unwrap().time_ms;
         if time_ms != due_ms {
@@ -89,7 +91,7 @@ impl Day {
     }
 }
 
-/// Counts may be shown as soon as stations close; two papers are enough.
+/// Returns an election in which counts may be shown as soon as the stations close, from two ballots upwards.
 fn election_2(parts: &[DefinitionPart]) -> Election {
     Election {
         rules_version: 2,
@@ -101,12 +103,12 @@ fn election_2(parts: &[DefinitionPart]) -> Election {
     }
 }
 
-/// The same election under this version of the rules.
+/// Returns the same election under the given rules version.
 fn election_with(rules_version: u32, parts: &[DefinitionPart]) -> Election {
     Election { rules_version, title: title(&format!("version {rules_version}")), ..election_2(parts) }
 }
 
-/// The definition of the other ledgers, with these stations.
+/// Returns the usual definition, but with these stations.
 fn parts_with(places: &[(u32, u8, u32)]) -> Vec<DefinitionPart> {
     let station = |(number, station_kind, constituency): &(u32, u8, u32)| Station {
         number: *number,
@@ -135,7 +137,7 @@ fn report(phase: Phase, list_total: u32, counters: Counters) -> StationPhase {
     }
 }
 
-/// Counters of a unit in which everything adds up.
+/// Returns a unit's counters, all in balance.
 fn counters(local: u32, remote: u32) -> Counters {
     Counters {
         identified_local: local,

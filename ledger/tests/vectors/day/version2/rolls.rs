@@ -1,4 +1,4 @@
-//! Voters on several rolls; voters who come after the Roll seal.
+//! Vectors for voters on several rolls, and for voters added after the Roll seal.
 
 use super::report;
 use crate::day::founding::seal;
@@ -8,7 +8,7 @@ use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 
-/// Voters of each roll, besides those of other stations.
+/// The number of voters on each roll, not counting those who also belong to other stations.
 pub const VOTERS: u32 = 8;
 
 fn leaves(voters: &[u32]) -> Vec<u8> {

@@ -1,4 +1,4 @@
-//! Room for all: it takes more records than are worth keeping in a file. The ledger is made anew in each run.
+//! Per-author limits, which take too many records to keep in a file. This ledger is generated in each run.
 
 use super::{PLACES, election_with, parts_with};
 use crate::day::{Day, clean, refused};
@@ -17,7 +17,7 @@ pub fn run(rules: u32) -> Day {
     day
 }
 
-/// Under version 3 one author leaves room for others: an organisation half of it, an observer of one station much more.
+/// Under version 3, no author can use up a limit: an organisation may use half, and a station's observer much less.
 fn authors(day: &mut Day, rules: u32) {
     let up_to = |most: u32, number: u32| if rules < 3 || number <= most { clean() } else { refused(221) };
     let (one, other, observer) = (record_key(2), record_key(3), key(70));

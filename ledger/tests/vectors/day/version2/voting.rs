@@ -1,4 +1,4 @@
-//! Opening hours, wrong clocks, who is admitted where.
+//! Vectors for opening hours, wrong clocks, and where voters are admitted.
 
 use super::rolls::VOTERS;
 use super::{OPENS_MS, report, statement};
@@ -35,7 +35,7 @@ fn open(day: &mut Day) {
     identify(day, "a voter at the hour", 1, 1, voter(1, 1), &clean());
 }
 
-/// A leader whose clock is wrong neither keeps voters out nor leaves its time to the others.
+/// A leader with a wrong clock neither turns voters away nor imposes its time on later leaders.
 fn clocks(day: &mut Day) {
     let right = day.world.time_ms;
     let tick = |day: &mut Day, what: &str, batch_ms: u64, due_ms: u64| {
@@ -55,7 +55,7 @@ fn clocks(day: &mut Day) {
     tick(day, "as late as that", right + 600_000, right + 600_000);
 }
 
-/// Who is on several rolls votes once.
+/// A voter who is on several rolls can vote only once.
 fn several(day: &mut Day) {
     identify(day, "who is on two rolls, in station 1", 1, 1, voter(1, 5), &clean());
     identify(day, "the same voter by the other roll", 3, 3, voter(1, 5), &refused(156));
@@ -69,7 +69,7 @@ fn several(day: &mut Day) {
     identify(day, "who is on no roll", 1, 1, voter(1, 60), &refused(155));
 }
 
-/// The counter that the device of this station named last.
+/// Returns the last counter that this station's device reported.
 fn last_counter(day: &Day, station: u32) -> u64 {
     let records = day.world.leaves.iter().rev().filter(|leaf| leaf.kind == Kind::Identification);
     let by_device = |record: &tamga_ledger::record::Record| record.signers == [id(&device_key(station))];
@@ -77,7 +77,7 @@ fn last_counter(day: &Day, station: u32) -> u64 {
     Identification::from_bytes(&last.body).unwrap().device_counter
 }
 
-/// A remark about a unit that never opened makes nothing possible there.
+/// A remark about a unit that never opened does not enable anything at that unit.
 fn never(day: &mut Day) {
     let remark = Countersign {
         target: Maybe(None),
@@ -98,7 +98,7 @@ fn never(day: &mut Day) {
     day.members("of this one nothing is known at all", 6, &void, &refused(150));
 }
 
-/// As many voters as there are papers later: five in station 1, three in 2 and 3, five remote ones.
+/// Admits as many voters as there will be ballots: five at station 1, three each at 2 and 3, and five remote ones.
 fn rest(day: &mut Day) {
     identify(day, "a voter at home", 1, 1, voter(1, 2), &clean());
     for number in 1..3 {
@@ -109,7 +109,7 @@ fn rest(day: &mut Day) {
     }
     let away = day.world.identification_with(4, 1, voter(1, 0), 0, vec![]);
     day.expect("offline elsewhere, admitted before", away, &flagged(&[9, 10, 11]));
-    // Who has no confidential bodies counts this voter as remote all the same: by flag 11.
+    // An auditor without confidential bodies still counts this voter as remote, because of flag 11.
     let mut local = day.world.identification_with(4, 3, voter(3, 7), 0, vec![]);
     let mut record = local.signed.parse().unwrap();
     record.body = Identification { mode: 0, ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
