@@ -106,10 +106,13 @@ impl Guide {
         self.reader.writes("NODE", &(index + 1).to_string());
     }
 
+    /// All organisations run each command before any runs the next, because no node is ready until others have started.
     async fn follow_as_each_organisation(&mut self, heading: &str) {
-        for index in 0..ORGANISATIONS.len() {
-            self.select_organisation(index);
-            self.follow(heading).await;
+        for step in self.reader.steps(PAGE, heading) {
+            for index in 0..ORGANISATIONS.len() {
+                self.select_organisation(index);
+                self.run_step(&step).await;
+            }
         }
     }
 
@@ -285,16 +288,16 @@ async fn vote(guide: &mut Guide) {
 }
 
 async fn count(guide: &mut Guide, closes_ms: u64) {
-    guide.follow("A scanner sends its last batch").await;
-    guide.follow_as_each_station("Each station closes and signs its protocol").await;
-
     // The extension keeps this station's embargo in force, however long the steps before have taken.
     let until = guide.format_time(closes_ms + 60 * MINUTE_MS, "%F %R").await;
     let extension = guide.record_act(1, &format!("extend '{until}' ROUND --station 9001")).await;
+    guide.follow("A scanner sends its last batch").await;
+    guide.follow_as_each_station("Each station closes and signs its protocol").await;
+
     guide.select_station(&STATIONS[3]);
     let submit = guide.reader.steps(PAGE, "Each station submits its protocol").remove(0);
-    let held = guide.run_step(&Step { code: 2, ..submit }).await.out;
-    assert!(held.contains("protocol: not sent yet") && held.contains("notice, leaf"), "{held}");
+    let held = guide.run_step(&Step { code: 2, ..submit }).await;
+    assert!(held.out.contains("protocol: not sent yet") && held.out.contains("notice, leaf"), "{held:?}");
     guide.record_act(2, &format!("cancel {extension} ROUND")).await;
 
     tokio::time::sleep(Duration::from_millis((closes_ms + 1_000).saturating_sub(SystemClock.now_ms()))).await;
