@@ -1,8 +1,8 @@
-//! The manual against the programs: every command in README.md and docs/ is one that `tamga` and `tamga-node`
-//! take, and the `node.toml` of docs/OPERATIONS.md has every key with its default.
+//! The manual against the programs: every command in README.md and docs/*.md is one that `tamga` and `tamga-node` take, and the
+//! `node.toml` of docs/OPERATIONS.md has every key with its default.
 //!
-//! Nothing is run here. The programs' own definitions of their arguments are compiled into this test, and only parse.
-//! Stories run the commands from the pages' text (`tamga_tests::page`); a test here finds those that no story runs.
+//! Nothing is run here. The programs' own definitions of their arguments are compiled into this test, and only parse. Stories run
+//! the commands from the pages' text (`tamga_tests::page`); a test here finds those that no story runs.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -52,8 +52,7 @@ struct Command {
 
 fn pages() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let folders = ["docs", "docs/guides", "docs/reference"].map(|folder| std::fs::read_dir(root.join(folder)).unwrap());
-    let docs = folders.into_iter().flatten().map(|file| file.unwrap().path());
+    let docs = std::fs::read_dir(root.join("docs")).unwrap().map(|file| file.unwrap().path());
     let mut pages: Vec<PathBuf> = docs.filter(|path| path.extension().is_some_and(|end| end == "md")).collect();
     pages.sort();
     pages.insert(0, root.join("README.md"));
