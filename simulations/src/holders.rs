@@ -217,11 +217,15 @@ fn wait_for_checkpoint<'s>(
 ) -> Result<Opened<'s>, HolderError> {
     let began = Instant::now();
     loop {
-        let opened = Opened::open(source, election)?;
-        if opened.size().get() > leaf {
-            return Ok(opened);
+        let is_overdue = began.elapsed() > CHECKPOINT_WITHIN;
+        match Opened::open(source, election) {
+            Ok(opened) if opened.size().get() > leaf => return Ok(opened),
+            Ok(_) => {}
+            // A node answers 503 until its first checkpoint is published, and while it is busy.
+            Err(VerifyError::Source(SourceError::Unreadable { .. })) if !is_overdue => {}
+            Err(error) => return Err(error.into()),
         }
-        if began.elapsed() > CHECKPOINT_WITHIN {
+        if is_overdue {
             let seconds = CHECKPOINT_WITHIN.as_secs();
             return Err(HolderError::Stuck(format!("no checkpoint covers leaf {leaf} after {seconds} s")));
         }
