@@ -66,12 +66,7 @@ impl Truth {
         let top = |places: u32| -> Vec<u32> {
             let same_sex_max =
                 if world.definition.constituencies().len() > 1 { crate::definition::same_sex_max() } else { 0 };
-            let position = |winner: Elected| winner.position;
-            match seats(&constituency.candidates, counts, places, same_sex_max) {
-                Seats::Filled { elected } => elected.into_iter().map(position).collect(),
-                Seats::NeedsLot { tied, elected } => elected.into_iter().map(position).chain(tied).collect(),
-                _ => Vec::new(),
-            }
+            possible_winners(constituency, counts, places, same_sex_max)
         };
         for (named, winners) in [(&result.elected, top(constituency.seats)), (&result.advancing, top(2))] {
             for wrong in named.iter().filter(|candidate| !winners.contains(&candidate.position)) {
@@ -105,5 +100,42 @@ impl Truth {
             let table = state.territorial_table(number, 1).map(|table| padded(&table.body.table.counts));
             compare(found, &format!("territory {number}, summary table"), &table.as_ref(), &Some(&sum));
         }
+    }
+}
+
+/// Returns the positions of everybody who wins under some drawing of lots. A tie does not end the allocation: the limit
+/// for one sex can give a later seat to the same candidate whoever wins the lot.
+fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
+    match seats(&constituency.candidates, counts, places, same_sex_max) {
+        Seats::Filled { elected } => elected.into_iter().map(|winner: Elected| winner.position).collect(),
+        Seats::NeedsLot { tied, .. } => {
+            let winners_if_first = |first: u32| {
+                // Doubling keeps the order, and leaves room to put one tied candidate ahead.
+                let broken = (1..).zip(counts).map(|(position, votes)| 2 * votes + u64::from(position == first));
+                possible_winners(constituency, &broken.collect::<Vec<_>>(), places, same_sex_max)
+            };
+            tied.into_iter().flat_map(winners_if_first).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_ledger::kinds::{Candidate, Title};
+
+    #[test]
+    fn the_best_woman_wins_whichever_man_the_lot_picks() {
+        let candidate = |(position, sex)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex };
+        let constituency = Constituency {
+            number: 1,
+            title: Title { ky: String::new(), ru: String::new(), en: String::new() },
+            seats: 3,
+            candidates: (1..).zip([0, 0, 0, 1, 1]).map(candidate).collect(),
+        };
+        let mut winners = possible_winners(&constituency, &[154, 90, 90, 33, 20, 0, 0], 3, 2);
+        winners.sort_unstable();
+        assert_eq!(winners, [1, 1, 2, 3, 4, 4]);
     }
 }
