@@ -77,7 +77,9 @@ fn main() {
         signatures.len(),
         rayon::current_num_threads()
     );
-    let (mut raw, mut keys, mut whole) = (Vec::new(), Vec::new(), Vec::new());
+    let mut raw = Vec::new();
+    let mut keys = Vec::new();
+    let mut whole = Vec::new();
     for _ in 0..ROUNDS {
         raw.push(timed(|| {
             assert!(signatures.par_iter().all(|one| one.point.verify(Domain::Record, &one.record, &one.signature)))
@@ -97,7 +99,9 @@ fn main() {
         }));
     }
     let rate = |times: &mut Vec<Duration>| signatures.len() as f64 / median(times).as_secs_f64();
-    let (raw, keys, whole) = (rate(&mut raw), rate(&mut keys), rate(&mut whole));
+    let raw = rate(&mut raw);
+    let keys = rate(&mut keys);
+    let whole = rate(&mut whole);
     println!("raw:            {raw:>9.0} signatures/s");
     println!("raw, keys too:  {keys:>9.0} signatures/s");
     println!(
@@ -173,7 +177,8 @@ fn memory(tamga: &Path, folder: &Path, world: &World) -> u64 {
 
 /// Microseconds a verification.
 fn proof() -> f64 {
-    let (leaf, entry) = (LeafIndex::new(5_555_555).unwrap(), vec![7; 350]);
+    let leaf = LeafIndex::new(5_555_555).unwrap();
+    let entry = vec![7; 350];
     let (sha256, sha256_root) = path::<Sha256Tree>(leaf, Sha256Tree::leaf(&entry));
     let (blake3, blake3_root) = path::<Blake3Tree>(leaf, Blake3Tree::leaf(&entry));
     let proof = TwinInclusionProof { sha256, blake3 };
@@ -190,7 +195,9 @@ fn proof() -> f64 {
 
 /// A path of made-up neighbours in a full tree of 2²³ leaves, and the root that it leads to.
 fn path<H: TreeHash>(leaf: LeafIndex, hash: Hash) -> (InclusionProof<H>, Hash) {
-    let (mut at, mut node, mut hashes) = (leaf.get(), hash, Vec::new());
+    let mut at = leaf.get();
+    let mut node = hash;
+    let mut hashes = Vec::new();
     for level in 0..23_u8 {
         let neighbour = Hash::new([level; 32]);
         node = if at & 1 == 0 { H::node(&node, &neighbour) } else { H::node(&neighbour, &node) };

@@ -166,14 +166,16 @@ impl MirrorSite {
     /// Indexes new entries. Returns the leaves at which a new hour starts or an act or seal is recorded, the latter
     /// marked `true`. The last state before each becomes a snapshot, and so does the first state after an act or seal.
     fn read(&mut self, opened: &Opened<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
-        let (size, mut next) = (opened.size(), self.record_index.now().size());
+        let size = opened.size();
+        let mut next = self.record_index.now().size();
         let mut marks = Vec::new();
         while next < size.get() {
             let index = next / TILE_WIDTH;
             let bundle = opened.files.entries(index, size)?;
             let skipped = usize::try_from(next % TILE_WIDTH).unwrap_or(usize::MAX);
             let entries = bundle.entries.get(skipped..).unwrap_or_default();
-            let (last_ms, admitted_root) = (&mut self.last_ms, &mut self.admitted_root);
+            let last_ms = &mut self.last_ms;
+            let admitted_root = &mut self.admitted_root;
             let protocols = Arc::make_mut(&mut self.protocols);
             let opens_ms =
                 self.record_index.now().definition().stations().values().map(|station| station.opens_ms).min();

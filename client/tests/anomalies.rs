@@ -151,7 +151,8 @@ fn every_broken_rule_of_the_vectors_stands_in_its_group() {
     let bytes = |field: &str| -> Vec<Vec<u8>> {
         rows.iter().map(|row| hex::decode(row[field].as_str().unwrap()).unwrap()).collect()
     };
-    let (entries, confidential) = (bytes("entry"), bytes("confidential"));
+    let entries = bytes("entry");
+    let confidential = bytes("confidential");
     let election: ElectionId = ledger["election_id"].as_str().unwrap().parse().unwrap();
     let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &election).unwrap());
     auditor.add(&entries, &confidential);
@@ -296,7 +297,8 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
         let entries = (0..).zip(world.entries.iter().map(|(entry, _)| entry.as_slice()));
         unit_report(&world.state, unit(station), entries).unwrap()
     };
-    let (here, there) = (report(1), report(4));
+    let here = report(1);
+    let there = report(4);
     assert_eq!(here.discrepancies, []);
     assert_eq!(there.discrepancies.len(), 1);
     assert_eq!(there.explained.get(&there.discrepancies[0].term), Some(&vec![leaf]));

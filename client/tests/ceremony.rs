@@ -120,7 +120,8 @@ fn an_id_is_taken_as_it_is_printed_and_read_aloud() {
     definition(&desk, "", "");
     let drafted = desk.ceremony("draft", &["--election", "election", "--json"]);
     let read: serde_json::Value = serde_json::from_str(&drafted.out).unwrap();
-    let (id, aloud) = (read["election_id"].as_str().unwrap(), read["read_aloud"].as_str().unwrap());
+    let id = read["election_id"].as_str().unwrap();
+    let aloud = read["read_aloud"].as_str().unwrap();
     assert_eq!(aloud.split(' ').count(), 16);
     let keys = desk.keys("cec");
     for (place, typed) in [aloud.to_owned(), aloud.to_uppercase(), id.to_owned(), format!(" {id}\n")].iter().enumerate()

@@ -164,7 +164,8 @@ fn entries_cannot_be_left_out_added_moved_or_exchanged() {
         assert!(matches!(body, CourtError::NoOrder(_)), "{body}");
     }
     refused(&|bad| bad.items.swap(0, 1));
-    let (a, b) = (good.items[0].entry.clone(), good.items[1].entry.clone());
+    let a = good.items[0].entry.clone();
+    let b = good.items[1].entry.clone();
     refused(&|bad| (bad.items[0].entry, bad.items[1].entry) = (b.clone(), a.clone()));
     assert!(matches!(refused(&|bad| bad.subject = Subject::Station(2)), CourtError::OtherSubject(_)));
     refused(&|bad| bad.checkpoints.clear());
@@ -231,7 +232,8 @@ fn prove_again(opened: &Opened<'_>, bundle: &mut CourtBundle) {
 /// the station sees it, and nothing of other pieces.
 #[test]
 fn the_life_of_a_stations_equipment_goes_along() {
-    let (mut world, published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let published = Published::new();
     let custodian =
         |name: &str| Grant::new(HolderClass::Custodian, Scope::Election).possess(world.scribe.election(), &key(name));
     let grants = [custodian("keeper"), custodian("guard")];
@@ -292,7 +294,8 @@ fn the_life_of_a_stations_equipment_goes_along() {
 
 #[test]
 fn a_bundle_without_a_checkpoint_by_the_quorum_proves_nothing() {
-    let (mut world, mut published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let mut published = Published::new();
     publish(&world, &mut published);
     world.seal_roll();
     world.open_all();
@@ -406,7 +409,8 @@ fn the_page_says_whose_count_a_figure_is() {
 /// A protocol with fewer figures than the ballot has positions is refused, and stands in the ledger all the same.
 #[test]
 fn figures_have_names_only_where_it_is_sure_whose_they_are() {
-    let (mut world, published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let published = Published::new();
     world.seal_roll();
     world.open_all();
     world.vote();
@@ -427,7 +431,8 @@ fn figures_have_names_only_where_it_is_sure_whose_they_are() {
 /// Of a record that shows counts before the embargo ends, the ledger has a stub: neither its content nor its signatures.
 #[test]
 fn of_a_record_without_its_content_no_signature_is_claimed() {
-    let (mut world, published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let published = Published::new();
     world.seal_roll();
     world.open_all();
     world.vote();
@@ -437,12 +442,14 @@ fn of_a_record_without_its_content_no_signature_is_claimed() {
     let unit = common::unit(1);
     let early = world.scribe.protocol(&[&chair, &secretary], unit, &common::form(), &body, None).unwrap();
     world.refuse(early, Refusal::Embargo);
-    let (hidden, shown) = (world.ids[world.ids.len() - 1], world.ids[world.ids.len() - 2]);
+    let hidden = world.ids[world.ids.len() - 1];
+    let shown = world.ids[world.ids.len() - 2];
     let copy = Copy::of(&world, &published);
     for (id, signed) in [(hidden, "Each record whose content is here was"), (shown, "Each record was")] {
         let bundle = bundle(&copy, Subject::Records(vec![id]), "");
         let verified = bundle.verify(&copy.election).unwrap();
-        let (text, page) = (tell_court(&bundle, &verified, Language::En), court_page(&bundle, &verified));
+        let text = tell_court(&bundle, &verified, Language::En);
+        let page = court_page(&bundle, &verified);
         let signed = format!("{signed} signed by those whom it names");
         assert!(text.contains(&signed) && page.contains(&signed), "{text}");
         // Nor does a stub say of which place it is.
@@ -453,7 +460,8 @@ fn of_a_record_without_its_content_no_signature_is_claimed() {
 /// The commission registers a member's key once more, as an observer's of another station, and is refused.
 #[test]
 fn signers_are_called_what_accepted_records_call_them() {
-    let (mut world, published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let published = Published::new();
     let mistaken = Grant::new(HolderClass::Observer, Scope::Station(4));
     let mistaken = mistaken.possess(world.scribe.election(), &key("chair 1"));
     for registration in world.scribe.register_keys(&key("cec/record"), &[mistaken]).unwrap() {
@@ -470,7 +478,8 @@ fn signers_are_called_what_accepted_records_call_them() {
 /// A judge who reads that a member has signed has to know that the key was stolen. The bundle has the revocation.
 #[test]
 fn a_court_is_told_whose_keys_were_revoked_and_why() {
-    let (mut world, published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let published = Published::new();
     world.seal_roll();
     world.open_all();
     for (name, reason) in [("chair 1", RotationReason::Compromised), ("chair 2", RotationReason::Routine)] {
@@ -479,7 +488,8 @@ fn a_court_is_told_whose_keys_were_revoked_and_why() {
         world.accept(revocation);
     }
     let copy = Copy::of(&world, &published);
-    let (why, doubt) = ("a key may be in other hands", "the holder of a revoked key signed with it");
+    let why = "a key may be in other hands";
+    let doubt = "the holder of a revoked key signed with it";
     for (station, said) in [(1, [true, true, true]), (2, [true, false, false]), (3, [false; 3])] {
         let bundle = bundle(&copy, Subject::Station(station), "");
         let verified = bundle.verify(&copy.election).unwrap();
@@ -497,12 +507,14 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
     let is_asked = |record: &Record| record.scope.station() == Some(1);
     let asked = records(&honest).into_iter().find(|(.., record)| record.as_ref().is_some_and(is_asked));
     let (leaf, entry, record) = asked.unwrap();
-    let (id, author) = (entry.record_id(), record.unwrap().author_key().unwrap());
+    let id = entry.record_id();
+    let author = record.unwrap().author_key().unwrap();
     let wanted =
         Wanted { subject: Subject::Station(1), order: String::new(), body: &|_| None, tool: "test 1".to_owned() };
     let mut items = honest.items("entries");
     items[leaf as usize] = vec![0];
-    let (mut hidden, mut lost) = (honest.clone(), honest.clone());
+    let mut hidden = honest.clone();
+    let mut lost = honest.clone();
     hidden.set_items("entries", &items);
     lost.set_items("entries", &items[..leaf as usize]);
     for (copy, is_false) in [(&hidden, true), (&lost, false)] {
@@ -524,7 +536,8 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
 /// station does not have that member's key.
 #[test]
 fn a_refused_record_keeps_no_court_from_its_bundle() {
-    let (mut world, published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let published = Published::new();
     let head = world.cut_head();
     let seal = world.scribe.seal(&key("chair 4"), &archive_seal(&head)).unwrap();
     world.refuse(seal, Refusal::KeyNotAuthorised);
@@ -541,7 +554,8 @@ fn a_refused_record_keeps_no_court_from_its_bundle() {
 /// Keys and nodes are replaced while the ledger is kept, and refused records become entries. What was printed names one size.
 #[test]
 fn results_and_bundles_are_cited_by_the_checkpoint_of_the_archive_seal() {
-    let (mut world, mut published) = (World::finished(), Published::new());
+    let mut world = World::finished();
+    let mut published = Published::new();
     publish(&world, &mut published);
     let head = world.cut_head();
     let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();

@@ -280,7 +280,8 @@ fn a_station_abroad_says_by_which_clock_it_opens() {
 fn stations_that_got_the_constituency_of_the_row_above_are_named() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
-    let (election, table) = (path("election"), path("stations.csv"));
+    let election = path("election");
+    let table = path("stations.csv");
     assert_eq!(json_of(&["copy", "example-small", "--out", &election]).0, 0);
     let merged = "УИК,Округ,Вид,Часовой пояс\n1,1,,\n2,,,\n3,,,\n4,2,,\n5,,за рубежом,+09:00\n6,,,\n";
     std::fs::write(&table, merged).unwrap();

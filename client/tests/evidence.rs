@@ -20,11 +20,13 @@ use tamga_ledger::tree::LeafIndex;
 /// After a recovery another record may stand at a place that an honest node had confirmed.
 #[test]
 fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
-    let (world, leaf) = (World::prepared(), 3);
+    let world = World::prepared();
+    let leaf = 3;
     let election = *world.scribe.election();
     let entry = Entry::from_bytes(&world.entries[3].0).unwrap();
     let judged = Judged { leaf: LeafIndex::new(leaf).unwrap(), time_ms: entry.time_ms, verdict: entry.verdict };
-    let (record, deadline_ms) = (RecordId([7; 32]), world.time_ms);
+    let record = RecordId([7; 32]);
+    let deadline_ms = world.time_ms;
     let promise = Promise { election, record, node: 2, deadline_ms, judged: Some(judged) };
     let receipt = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
     let promise = promise.sign(&key("university/promise"));
@@ -43,7 +45,8 @@ fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
 #[test]
 fn a_copy_that_is_newer_than_the_evidence_serves_as_well() {
     let mut world = World::prepared();
-    let (election, size) = (*world.scribe.election(), world.state.head().size);
+    let election = *world.scribe.election();
+    let size = world.state.head().size;
     let promise = Promise { election, record: RecordId([7; 32]), node: 2, deadline_ms: 0, judged: None };
     let promise = promise.sign(&key("university/promise"));
     let claim = Claim::Promise { promise, checkpoint: world.checkpoint(&ORGANISATIONS), entries: Entries::Copy };
@@ -63,7 +66,8 @@ fn a_copy_that_is_newer_than_the_evidence_serves_as_well() {
 #[test]
 fn evidence_against_a_replaced_key_says_that_and_why() {
     let mut world = World::prepared();
-    let (election, registered) = (*world.scribe.election(), world.trust.node(2).unwrap().keys.clone());
+    let election = *world.scribe.election();
+    let registered = world.trust.node(2).unwrap().keys.clone();
     let keys = NodeKeys { promise_key: public_key(&key("university/another promise")), ..registered };
     let decided = decide(&mut world, 1, &node_rotate_keys(keys, RotationReason::Compromised));
     let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));

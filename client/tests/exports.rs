@@ -59,13 +59,15 @@ fn references_of_the_nist_export_lead_somewhere_and_its_figures_are_the_results(
     let world = World::finished();
     let shown = results(&world.state);
     let report = report(&world, &shown);
-    let (mut ids, mut references) = (Vec::new(), Vec::new());
+    let mut ids = Vec::new();
+    let mut references = Vec::new();
     names(&report, &mut ids, &mut references);
     let unique: BTreeSet<&String> = ids.iter().collect();
     assert_eq!(unique.len(), ids.len(), "ids are there once");
     assert!(!references.is_empty() && references.iter().all(|one| unique.contains(one)), "{references:?}");
     assert_eq!((&report["Status"], &report["IsTest"]), (&"certified".into(), &true.into()));
-    let (election, hand) = (&report["Election"][0], &shown.tally.constituencies[0].hand.counts);
+    let election = &report["Election"][0];
+    let hand = &shown.tally.constituencies[0].hand.counts;
     let selections = election["Contest"][0]["ContestSelection"].as_array().unwrap();
     for (selection, due) in selections.iter().zip(hand) {
         let by_hand = selection["VoteCounts"].as_array().unwrap().iter().filter(|one| one.get("DeviceClass").is_none());
@@ -105,7 +107,8 @@ fn votes_at_stations_of_an_annulled_constituency_are_void() {
     let mut rows = csv::Reader::from_reader(units.csv.as_slice());
     let head = rows.headers().unwrap().clone();
     let place = |name: &str| head.iter().position(|column| column == name).unwrap();
-    let (constituency, annulled) = (place("constituency"), place("annulled"));
+    let constituency = place("constituency");
+    let annulled = place("annulled");
     let mut void = 0;
     for row in rows.records().map(Result::unwrap) {
         assert_eq!(&row[annulled], if &row[constituency] == "1" { "1" } else { "0" }, "{row:?}");
@@ -177,8 +180,10 @@ fn votes_of_some_units_are_not_shown_as_the_result() {
     let signed = world.scribe.protocol(&[&chair, &secretary], unit(1), &form(), &body, None).unwrap();
     world.accept(signed);
     let made = result_tables(&results(&world.state), world.state.definition(), &stamp(&world), Language::En);
-    let (people, programs) = (rows(&made[0].1, Form::Csv), rows(&made[0].1, Form::Plain));
-    let (counted, uncounted) = (&people[0], &people[3]);
+    let people = rows(&made[0].1, Form::Csv);
+    let programs = rows(&made[0].1, Form::Plain);
+    let counted = &people[0];
+    let uncounted = &people[3];
     assert_eq!((&counted["Votes counted by hand"][..], &counted["Share of the valid votes"][..]), ("2", "66,67%"));
     assert_eq!((&counted["Units counted by hand"][..], &counted["Units in all"][..]), ("1", "2"));
     for open in ["Elected", "Has the seat", "In the second round"] {
@@ -199,7 +204,8 @@ fn nobody_is_elected_while_papers_are_counted_again() {
         let election = &nist["Election"][0];
         let status = &election["Contest"][0]["CountStatus"][0]["Status"];
         let [people, programs] = [Form::Csv, Form::Plain].map(|form| rows(&made[0].1, form));
-        let (people, programs) = (people[0]["Elected"].clone(), programs[0]["elected"].clone());
+        let people = people[0]["Elected"].clone();
+        let programs = programs[0]["elected"].clone();
         (people, programs, election["Candidate"][0]["PostElectionStatus"].clone(), status.clone())
     };
     let due = |people: &str, candidate: &str, status: &str| {
@@ -213,7 +219,8 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     let folder = tempfile::tempdir().unwrap();
     let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, folder.path(), |_, _| {}).unwrap();
-    let (copy, genesis) = (folder.path().to_str().unwrap(), world.scribe.election().to_string());
+    let copy = folder.path().to_str().unwrap();
+    let genesis = world.scribe.election().to_string();
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
     let said = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
     let said = String::from_utf8(said.stdout).unwrap();

@@ -145,7 +145,8 @@ fn made() -> Seeds {
 
 /// An imported roll of three voters.
 fn roll() -> Vec<u8> {
-    let (registry, commission) = (RegistryKey::new([1; 32]), CommissionKey::new([2; 32]));
+    let registry = RegistryKey::new([1; 32]);
+    let commission = CommissionKey::new([2; 32]);
     let keys = TagKeys::new(ElectionId([3; 32]), registry, commission);
     let table = b"pin,station\n10000000000001,1\n10000000000002,1\n10000000000003,2\n";
     let mut bytes = Vec::new();
@@ -161,7 +162,8 @@ fn part() -> Part {
         counts: Counts::new(counts.to_vec()).unwrap(),
         blinding: Blinding::derive(&[7; 32], 1, constituency, BlindingPurpose::BallotBatch),
     };
-    let (election, unit) = (ElectionId([3; 32]), UnitId { station: 4, unit: 2 });
+    let election = ElectionId([3; 32]);
+    let unit = UnitId { station: 4, unit: 2 };
     let openings = vec![opening(1, &[2, 0, 1]), opening(2, &[0, 0])];
     Part { election, unit, basis: Basis::Machine, batches: 1, complete: false, openings }
 }
@@ -280,12 +282,14 @@ fn mutated(seed: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
 fn mutations_of_seeds_break_no_promise() {
     let number =
         |name: &str, default: u64| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default);
-    let (rounds, seed) = (number("TAMGA_FUZZ_ROUNDS", 400), number("TAMGA_FUZZ_SEED", 2_026));
+    let rounds = number("TAMGA_FUZZ_ROUNDS", 400);
+    let seed = number("TAMGA_FUZZ_SEED", 2_026);
     let committed = committed();
     for (place, (name, seeds)) in (0_u64..).zip(&committed) {
         for round in 0..rounds {
             let mut chance = Chance(seed ^ (place << 48) ^ round);
-            let (one, other) = (&seeds[chance.below(seeds.len())], &seeds[chance.below(seeds.len())]);
+            let one = &seeds[chance.below(seeds.len())];
+            let other = &seeds[chance.below(seeds.len())];
             let bytes = mutated(one, other, &mut chance);
             let broken = std::panic::catch_unwind(|| run(name, &bytes)).is_err();
             assert!(

@@ -76,7 +76,8 @@ fn a_definition_is_told_in_the_language() {
 
 #[test]
 fn a_table_of_protocols_is_told_in_the_language() {
-    let (mapping, table) = (data("mappings/sample-utf8.toml"), data("samples/protocols-utf8.csv"));
+    let mapping = data("mappings/sample-utf8.toml");
+    let table = data("samples/protocols-utf8.csv");
     let check = ["protocols", "check", "--form", "ru-20fz-12", "--mapping", &mapping, &table];
     let words = [
         "rows",
@@ -139,7 +140,9 @@ fn what_cannot_be_used_is_said_in_the_language_and_to_programs_always_in_english
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
     std::fs::write(path("key"), "no key").unwrap();
-    let (digest, nowhere, out) = ("0".repeat(64), path("nowhere"), path("out"));
+    let digest = "0".repeat(64);
+    let nowhere = path("nowhere");
+    let out = path("out");
     let keys = ["--registry-key", &path("key"), "--commission-key", &nowhere];
     let import = [&["roll", "import", &nowhere, "--genesis", &digest, "--out", &out], &keys[..]].concat();
     let commands: [(&[&str], &str, &str, &str); 6] = [
@@ -165,7 +168,8 @@ fn what_cannot_be_used_is_said_in_the_language_and_to_programs_always_in_english
             let (json, code) = said(&[command, &["--json", "--lang", lang]].concat());
             let fault: serde_json::Value = serde_json::from_str(&json).unwrap();
             assert_eq!((&fault["outcome"], code), (&"unchecked".into(), Some(2)), "{json}");
-            let (_, english) = (text, said(&[command, &["--json"]].concat()).0);
+            let _ = text;
+            let english = said(&[command, &["--json"]].concat()).0;
             assert_eq!(json, english, "{command:?}");
         }
     }
@@ -194,8 +198,11 @@ fn each_fault_of_a_table_is_told_in_the_language() {
     let roll =
         format!("pin,station\n{number},1\n{number},2\n{number}\n12,1\n{number},0\n{number},1,1\n{}\n", "x".repeat(300));
     std::fs::write(path("voters.csv"), roll).unwrap();
-    let (digest, table, out) = ("0".repeat(64), path("voters.csv"), path("out"));
-    let (registry, commission) = (path("registry"), path("commission"));
+    let digest = "0".repeat(64);
+    let table = path("voters.csv");
+    let out = path("out");
+    let registry = path("registry");
+    let commission = path("commission");
     let import = ["roll", "import", &table, "--genesis", &digest, "--out", &out];
     let import = [&import[..], &["--registry-key", &registry, "--commission-key", &commission]].concat();
     let english = ["line ", "same voter", "fields", "digits", "above", "longer", "faults", "nothing", "station"];
@@ -223,7 +230,8 @@ fn each_fault_of_a_table_is_told_in_the_language() {
 #[test]
 fn a_closure_by_the_commission_is_told_in_the_language() {
     let scribe = Scribe::new("ab".repeat(32).parse().unwrap(), Arc::new(OsEntropy));
-    let (key, unit) = (SigningKey::from_bytes(&[7; 32]), UnitId { station: 3, unit: 2 });
+    let key = SigningKey::from_bytes(&[7; 32]);
+    let unit = UnitId { station: 3, unit: 2 };
     let closure = scribe.unit_closure(&key, unit, ClosureReason::Members).unwrap();
     let record = closure.signed.parse().unwrap();
     for (language, words) in [

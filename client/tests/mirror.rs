@@ -163,7 +163,8 @@ fn the_site_is_written_whole_and_only_what_says_something_new_again() {
     let past: Vec<&String> = files.keys().filter(|name| name.starts_with("ru/results/at=")).collect();
     assert!(!past.is_empty());
     for (name, page) in files.iter().filter(|(name, _)| name.ends_with(".html")) {
-        let (page, folder) = (String::from_utf8_lossy(page), place.folder().join(name));
+        let page = String::from_utf8_lossy(page);
+        let folder = place.folder().join(name);
         for link in page.split(" href=\"").skip(1).filter_map(|rest| rest.split('"').next()) {
             let link = link.split(['#', '?']).next().unwrap().replace("&amp;", "&");
             let there = folder.parent().unwrap().join(&link);
@@ -214,9 +215,11 @@ fn pages_that_were_not_drawn_again_say_what_new_ones_say() {
         read(&**disk, &place.folder(), "", &mut files);
         files
     };
-    let (mut old, mut compared) = (begin(), 0);
+    let mut old = begin();
+    let mut compared = 0;
     for source in &days.moments {
-        let (old, new) = (update(&mut old, source), update(&mut begin(), source));
+        let old = update(&mut old, source);
+        let new = update(&mut begin(), source);
         // Tables and the saved page name their checkpoint; a new mirror has fewer pages of the past.
         let is_page = |name: &str| name.ends_with(".html") && !name.contains("/at=") && !name.contains("verify.html");
         for (name, page) in new.iter().filter(|(name, _)| is_page(name)) {
@@ -328,8 +331,10 @@ fn a_lie_is_refused_and_the_mirror_stays() {
 #[test]
 fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
     let mut world = World::finished();
-    let (place, head) = (Place::new(*world.scribe.election()), world.cut_head());
-    let (mut archive, mut seen) = (BTreeMap::new(), 0);
+    let place = Place::new(*world.scribe.election());
+    let head = world.cut_head();
+    let mut archive = BTreeMap::new();
+    let mut seen = 0;
     for erased in [false, true, false] {
         let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
         world.submit(seal);
@@ -359,8 +364,10 @@ fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
 
 #[test]
 fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
-    let (mut world, mut archive) = (World::finished(), BTreeMap::new());
-    let (place, head) = (Place::new(*world.scribe.election()), world.cut_head());
+    let mut world = World::finished();
+    let mut archive = BTreeMap::new();
+    let place = Place::new(*world.scribe.election());
+    let head = world.cut_head();
     for erased in [false, true] {
         // Refused, and an entry all the same.
         let again = world.scribe.seal(&key("cec/record"), &results_seal(&head, Digest([0; 32]))).unwrap();
@@ -465,7 +472,8 @@ fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
     // Pages, tables and indexes are replaced; what a checkpoint needs is never touched.
     let needed = |name: &str| name.starts_with("tile/") || name.starts_with("blake3/") || name == "genesis";
     let count = {
-        let (place, left) = (Place::new(days.election), Arc::new(AtomicI64::new(i64::MAX)));
+        let place = Place::new(days.election);
+        let left = Arc::new(AtomicI64::new(i64::MAX));
         place.update(first).unwrap();
         place.mirror(Arc::new(Dying(Arc::clone(&left)))).update(last, |_, _, _| {}).unwrap();
         i64::MAX - left.load(Ordering::Relaxed)
@@ -508,7 +516,8 @@ fn mirrors_have_the_tiles_of_every_checkpoint_that_they_show() {
     let place = Place::new(days.election);
     for source in &days.moments {
         place.update(source).unwrap();
-        let (opened, folder) = (Opened::open(source, &days.election).unwrap(), place.folder());
+        let opened = Opened::open(source, &days.election).unwrap();
+        let folder = place.folder();
         let index = std::fs::read_to_string(folder.join("checkpoints/index")).unwrap();
         let sizes: Vec<TreeSize> = index.lines().map(|line| TreeSize::new(line.parse().unwrap()).unwrap()).collect();
         assert!(sizes.contains(&opened.size()));
@@ -555,7 +564,8 @@ fn signature_lines_that_come_late_join_those_that_are_there() {
             );
         }
     };
-    let (first, last) = (&days.moments[0], &days.moments[1]);
+    let first = &days.moments[0];
+    let last = &days.moments[1];
     place.update(first).unwrap();
     assert!(!place.files().values().any(|file| String::from_utf8_lossy(file).contains(stranger)));
     assert!(place.update(&Lying { honest: first, change: with }).unwrap().changed);
@@ -578,7 +588,8 @@ fn signature_lines_that_come_late_join_those_that_are_there() {
 /// download mends the copy.
 #[test]
 fn archived_checkpoints_that_were_cut_off_are_missing_until_the_next_download() {
-    let (mut world, mut published) = (World::prepared(), BTreeMap::new());
+    let mut world = World::prepared();
+    let mut published = BTreeMap::new();
     world.seal_roll();
     world.open_all();
     // More than are read again each time.

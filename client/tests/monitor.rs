@@ -113,7 +113,8 @@ impl Watch {
     }
 
     fn try_open(&self, world: &World) -> Result<Monitor, MonitorError> {
-        let (folder, election) = (self.folder.path().join("state"), world.scribe.election());
+        let folder = self.folder.path().join("state");
+        let election = world.scribe.election();
         let options = self.options.clone();
         Monitor::open(Arc::new(OsDisk), &folder, election, &self.sources(), options, world.time_ms)
     }
@@ -169,7 +170,8 @@ fn forked(reports: u32) -> World {
 #[test]
 fn while_everybody_is_honest_it_says_what_is_published_and_nothing_else() {
     let mut world = world();
-    let (one, other) = (Server::of("one", &world), Server::of("other", &world));
+    let one = Server::of("one", &world);
+    let other = Server::of("other", &world);
     let watch = Watch::new(&[&one, &other]);
     let mut monitor = watch.open(&world);
     for _ in 0..4 {
@@ -218,7 +220,8 @@ pub(crate) fn decide(world: &mut World, number: u64, change: &Governance) -> u64
 #[test]
 fn a_change_of_keys_alarms_nobody() {
     let mut world = world();
-    let (mirror, server) = (Server::of("mirror", &world), Server::of("one", &world));
+    let mirror = Server::of("mirror", &world);
+    let server = Server::of("one", &world);
     let watch = Watch::new(&[&mirror, &server]);
     let mut monitor = watch.open(&world);
     assert!(kinds(&watch.round(&mut monitor, world.time_ms)).is_empty());
@@ -259,10 +262,12 @@ fn a_change_of_keys_alarms_nobody() {
 
 #[test]
 fn two_views_of_one_size_become_a_file_against_all_who_signed_both() {
-    let (mut honest, lie) = (world(), forked(20));
+    let mut honest = world();
+    let lie = forked(20);
     phase_filler(&mut honest, 20);
     assert_eq!(honest.entries.len(), lie.entries.len());
-    let (one, other) = (Server::of("one", &honest), Server::of("other", &lie));
+    let one = Server::of("one", &honest);
+    let other = Server::of("other", &lie);
     let watch = Watch::new(&[&one, &other]);
     let mut monitor = watch.open(&honest);
     let round = watch.round(&mut monitor, honest.time_ms);
@@ -304,7 +309,8 @@ fn a_smaller_fork_shown_by_another_server_is_found_with_the_tiles_of_the_first()
     let mut honest = world();
     let lie = forked(5);
     phase_filler(&mut honest, 60);
-    let (one, other) = (Server::of("one", &honest), Server::of("other", &lie));
+    let one = Server::of("one", &honest);
+    let other = Server::of("other", &lie);
     let watch = Watch::new(&[&one, &other]);
     let mut monitor = watch.open(&honest);
     let round = watch.round(&mut monitor, honest.time_ms);
@@ -382,7 +388,8 @@ fn false_tiles_entries_and_signatures_are_told_and_accuse_nobody() {
 #[test]
 fn a_copy_that_broke_off_accuses_nobody_and_another_server_is_judged() {
     let world = world();
-    let (half, whole) = (Server::of("half", &world), Server::of("whole", &world));
+    let half = Server::of("half", &world);
+    let whole = Server::of("whole", &world);
     half.behave(Manner::BreaksOff);
     let watch = Watch::new(&[&half, &whole]);
     let mut monitor = watch.open(&world);
@@ -399,7 +406,8 @@ fn entries_that_cannot_be_read_while_a_promise_is_looked_for_are_not_called_fals
     let mut watch = Watch::new(&[&server]);
     let folder = watch.folder.path().join("promises");
     std::fs::create_dir_all(&folder).unwrap();
-    let (election, deadline_ms) = (*world.scribe.election(), world.time_ms - 60_000);
+    let election = *world.scribe.election();
+    let deadline_ms = world.time_ms - 60_000;
     let promise = Promise { election, record: RecordId([2; 32]), node: 2, deadline_ms, judged: None };
     std::fs::write(folder.join("broken"), promise.sign(&key("university/promise"))).unwrap();
     (watch.options.promises, watch.options.follow) = (Some(folder), false);
@@ -419,7 +427,8 @@ fn common_before(_: &World) -> World {
 #[test]
 fn standing_still_lagging_and_clocks_are_told_when_they_last() {
     let mut world = world();
-    let (one, other) = (Server::of("one", &world), Server::of("other", &world));
+    let one = Server::of("one", &world);
+    let other = Server::of("other", &world);
     let mut watch = Watch::new(&[&one, &other]);
     let outsider = CosignerKey::new(KeyName::new("outside").unwrap(), key("outside")).unwrap();
     let policy = format!("witness outside {}\nquorum outside\n", outsider.verifier_key());
@@ -503,7 +512,8 @@ fn a_device_forgets_kept_promises_and_has_a_file_for_broken_ones() {
     let broken = PromiseBook::open(Arc::new(OsDisk), folder.path()).unwrap().check(&server, &election).unwrap();
     assert_eq!((broken.len(), broken[0].record, broken[0].node), (1, RecordId([2; 32]), 3));
     assert_eq!(verified(&broken[0].file, &world).convicted()[0].organisation.as_deref(), Some("observers"));
-    let (first, second) = (format!("{}-3.promise", RecordId([1; 32])), format!("{}-3.evidence", RecordId([2; 32])));
+    let first = format!("{}-3.promise", RecordId([1; 32]));
+    let second = format!("{}-3.evidence", RecordId([2; 32]));
     assert_eq!(names(), [first, second]);
     assert!(book.check(&server, &election).unwrap().is_empty());
 }

@@ -19,7 +19,8 @@ fn report(world: &World) -> Value {
         sha256: head.roots.sha256.to_base64(),
         rehearsal: true,
     };
-    let (state, election) = (&world.state, world.trust.election());
+    let state = &world.state;
+    let election = world.trust.election();
     nist_report(&results(state), state.definition(), election, &stamp, state.time_ms())
 }
 
@@ -53,7 +54,8 @@ pub(crate) fn assert_valid(report: &Value) {
 fn the_nist_export_is_valid_by_the_schema_of_the_standard() {
     let Some(file) = schema() else { return };
     let read = |file: &Path| -> Value { serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap() };
-    let (mut schemas, mut compiler) = (boon::Schemas::new(), boon::Compiler::new());
+    let mut schemas = boon::Schemas::new();
+    let mut compiler = boon::Compiler::new();
     compiler.add_resource("nist.json", read(&file)).unwrap();
     let schema = compiler.compile("nist.json", &mut schemas).unwrap();
     let check = |report: &Value| schemas.validate(report, schema).map_err(|error| error.to_string());

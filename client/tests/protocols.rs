@@ -32,7 +32,8 @@ fn form() -> FormFile {
 fn every_fault_of_the_utf8_sample_is_found_in_its_line() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("findings.csv");
-    let (mapping, table) = (format!("{DATA}mappings/sample-utf8.toml"), format!("{DATA}samples/protocols-utf8.csv"));
+    let mapping = format!("{DATA}mappings/sample-utf8.toml");
+    let table = format!("{DATA}samples/protocols-utf8.csv");
     let (code, answer) = run(&mapping, &table, &["--out", out.to_str().unwrap()]);
     assert_eq!((code, &answer["outcome"]), (1, &json!("findings")));
     assert_eq!((&answer["rows"], &answer["accepted"], &answer["malformed"]), (&json!(19), &json!(11), &json!(8)));

@@ -11,7 +11,8 @@ use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::Format;
 
 fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
-    let (registry, commission) = (RegistryKey::new([registry; 32]), CommissionKey::new([commission; 32]));
+    let registry = RegistryKey::new([registry; 32]);
+    let commission = CommissionKey::new([commission; 32]);
     TagKeys::new(ElectionId([election; 32]), registry, commission)
 }
 
@@ -204,7 +205,8 @@ mod import {
     #[test]
     fn voters_are_the_same_however_their_cells_are_written() {
         let import = |text: &str| {
-            let (keys, format) = (keys(1, 1, 2), Format::default());
+            let keys = keys(1, 1, 2);
+            let format = Format::default();
             ImportedRoll::import_table(text.as_bytes(), &format, None, &keys, None, None, |_, _| {})
         };
         let due = ImportedRoll::import(TABLE, &keys(1, 1, 2), None, |_, _| {}).unwrap();
@@ -245,8 +247,10 @@ mod import {
         write("commission", format!("{}\n", "22".repeat(32)).as_bytes());
         write("voters.csv", TABLE);
         write("faulty.csv", &[TABLE, b"10000000000001,2\n"].concat());
-        let (genesis, registry, commission, out) =
-            ("33".repeat(32), path("registry"), path("commission"), path("roll"));
+        let genesis = "33".repeat(32);
+        let registry = path("registry");
+        let commission = path("commission");
+        let out = path("roll");
         let keys = ["--genesis", &genesis, "--registry-key", &registry, "--commission-key", &commission];
         let import = |table: &str| {
             let more = ["--definition", "example-small", "--out", &out];

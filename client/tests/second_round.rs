@@ -99,7 +99,8 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     // Two candidates, one seat, no majority; everything else as it was, a fortnight later.
     let (folder, name) = Folder::of(&OsDisk, &desk.path("second/election.toml"));
     let plan = ElectionPlan::read(&folder, &name).unwrap();
-    let (first, second) = (world.state.definition(), plan.definition());
+    let first = world.state.definition();
+    let second = plan.definition();
     assert!(!second.needs_majority());
     for (before, after) in first.constituencies().iter().zip(second.constituencies()) {
         assert_eq!((after.seats, &after.title), (1, &before.title));

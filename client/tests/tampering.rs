@@ -277,7 +277,8 @@ impl Seed {
 #[test]
 fn each_class_of_tampering_with_a_larger_ledger_is_named_by_seed() {
     let number = std::env::var("TAMGA_TAMPERING_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(2_026);
-    let (copy, mut seed) = (large(), Seed(number));
+    let copy = large();
+    let mut seed = Seed(number);
     let bodies: Vec<u64> =
         copy.items("confidential").iter().zip(0..).filter(|(body, _)| !body.is_empty()).map(|(_, leaf)| leaf).collect();
     let tiles: Vec<String> = copy.files.keys().filter(|name| is_tile(name)).cloned().collect();

@@ -62,10 +62,12 @@ async fn start(id: u64, listener: TcpListener, folder: &Path) -> Outcome<Consens
 
 /// Lets `clients` propose payloads of `bytes` one after the other for `time`; prints what came of it.
 async fn step(leader: &Consensus, clients: usize, bytes: usize, time: Duration) -> Outcome<()> {
-    let (begun, payload) = (Instant::now(), Bytes::from(vec![7; bytes]));
+    let begun = Instant::now();
+    let payload = Bytes::from(vec![7; bytes]);
     let mut tasks = Vec::new();
     for _ in 0..clients {
-        let (leader, payload) = (leader.clone(), payload.clone());
+        let leader = leader.clone();
+        let payload = payload.clone();
         tasks.push(tokio::spawn(async move {
             let mut latencies = Histogram::<u64>::new(3)?;
             while begun.elapsed() < time {
@@ -94,7 +96,8 @@ async fn step(leader: &Consensus, clients: usize, bytes: usize, time: Duration) 
 async fn main() -> Outcome<()> {
     let seconds = std::env::args().nth(1).map_or(Ok(5), |seconds| seconds.parse())?;
     let folder = tempfile::tempdir_in(".")?;
-    let (mut listeners, mut members) = (Vec::new(), Vec::new());
+    let mut listeners = Vec::new();
+    let mut members = Vec::new();
     for id in 1..=3 {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         members.push(Member { id: NodeId(id), address: listener.local_addr()?.to_string() });

@@ -226,7 +226,8 @@ fn commitment(bytes: &[u8]) {
 fn proofs(bytes: &[u8]) {
     let [size, at, old, keep, place, change, rest @ ..] = bytes else { return };
     let size = u64::from(*size) % 64 + 1;
-    let (at, old) = (u64::from(*at) % (size + 2), u64::from(*old) % size + 1);
+    let at = u64::from(*at) % (size + 2);
+    let old = u64::from(*old) % size + 1;
     let mut oracle = MemoryBackedTree::<Sha256, Vec<u8>>::new();
     (0..size).for_each(|number| oracle.push(entry_of(number)));
     let root = Hash::new(oracle.root().as_bytes().as_slice().try_into().unwrap_or([0; 32]));
@@ -333,7 +334,8 @@ fn make_store() -> Option<Vec<(PathBuf, Vec<u8>)>> {
         store.sync().ok()?;
     }
     drop(store);
-    let (mut files, mut folders) = (Vec::new(), vec![PathBuf::from(STORE)]);
+    let mut files = Vec::new();
+    let mut folders = vec![PathBuf::from(STORE)];
     while let Some(folder) = folders.pop() {
         for name in disk.list(&folder).ok()? {
             let path = folder.join(name);

@@ -86,7 +86,8 @@ fn replay(what: &str, leaves: &[NewLeaf], read: impl Fn(&NewLeaf, &State) -> Aut
 }
 
 fn print(what: &str, entries: usize, started: (Instant, Duration)) {
-    let (clock, ran) = (started.0.elapsed(), ran() - started.1);
+    let clock = started.0.elapsed();
+    let ran = ran() - started.1;
     let a_second = |time: Duration| entries as f64 / time.as_secs_f64();
     println!("  {what}: {:.0} entries/s by the clock, {:.0} of this thread's time", a_second(clock), a_second(ran));
 }

@@ -70,7 +70,8 @@ pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> V
     let printed = u64::from(c.printed_own) + u64::from(c.printed_other);
     let with_ballot = identified.saturating_sub(unit.voided.len() as u64);
     let given = printed.saturating_sub(u64::from(c.spoiled));
-    let (slips, scanned) = (u64::from(c.slips), u64::from(c.scanned));
+    let slips = u64::from(c.slips);
+    let scanned = u64::from(c.scanned);
     let mut found = Vec::new();
     let mut check = |holds: bool, term, reported, due| {
         if !holds {

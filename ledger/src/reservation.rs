@@ -40,7 +40,8 @@ struct Message {
 /// Returns [`SignerError`] if the signing device fails. An in-memory key never fails.
 pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
     let key = signer.public_key().id();
-    let (election, record) = (record.election, RecordId::of(&record.to_bytes()));
+    let election = record.election;
+    let record = RecordId::of(&record.to_bytes());
     let message = codec::encode(&Message { version: 1, election, key, at_ms: now_ms, record, numbers });
     Signed::seal_with(signer, Domain::Reservation, message)
 }

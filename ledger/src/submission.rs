@@ -341,7 +341,8 @@ fn parse(
 
 /// Returns the record's kind, if the ledger's rules version supports that kind and its body version.
 fn known_kind(record: &Record, rules: u32) -> Result<Kind, Rejection> {
-    let (kind, version) = (record.kind, record.kind_version);
+    let kind = record.kind;
+    let version = record.kind_version;
     let known = Kind::from_number(kind).filter(|kind| kind.rules_of(1).is_some_and(|since| since <= rules));
     let known = known.ok_or(Rejection::UnknownKind(kind))?;
     let has_version = known.rules_of(version).is_some_and(|since| since <= rules);

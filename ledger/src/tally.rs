@@ -230,7 +230,8 @@ pub fn tally(state: &State) -> Tally {
 /// Like [`tally`], under the acts in force at `time_ms`. An act recorded today may only take effect tomorrow.
 #[must_use]
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
-    let (definition, legal) = (state.definition(), state.legal_at(time_ms));
+    let definition = state.definition();
+    let legal = state.legal_at(time_ms);
     let mut tally = Tally {
         constituencies: constituency_results(state, &legal),
         machine_protocols: Coverage::default(),
@@ -318,8 +319,11 @@ fn seats_of(
     result: &ConstituencyResult,
     lots: &[Vec<u32>],
 ) -> (Seats, Option<SecondRound>) {
-    let (candidates, seats, ranked) = (&constituency.candidates, constituency.seats, result.ranked());
-    let (counts, papers) = (&ranked[..], result.hand.remote_uncertain);
+    let candidates = &constituency.candidates;
+    let seats = constituency.seats;
+    let ranked = result.ranked();
+    let counts = &ranked[..];
+    let papers = result.hand.remote_uncertain;
     if definition.needs_majority() {
         return MajorityContest { candidates, counts, took_part: result.took_part() }.outcome(papers, lots);
     }

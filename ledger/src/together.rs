@@ -119,7 +119,8 @@ impl Together {
         let has_prime_order = key.has_prime_order();
         let Some(key) = key.point() else { return false };
         let Some((s, k)) = equation(key, domain, bytes, &signature) else { return false };
-        let (r, a) = (signature.r_bytes(), key.as_bytes());
+        let r = signature.r_bytes();
+        let a = key.as_bytes();
         for part in [r, a, s.as_bytes(), k.as_bytes()] {
             self.hasher.update(part);
         }
@@ -149,7 +150,8 @@ impl Together {
     }
 
     fn errors_vanish(&self, nonces: &[EdwardsPoint], random: &mut OutputReader) -> bool {
-        let (mut of_base, mut of_keys) = (Scalar::ZERO, vec![Scalar::ZERO; self.key_points.len()]);
+        let mut of_base = Scalar::ZERO;
+        let mut of_keys = vec![Scalar::ZERO; self.key_points.len()];
         let mut factors = Vec::with_capacity(self.claims.len());
         for claim in &self.claims {
             let mut factor = [0; 16];

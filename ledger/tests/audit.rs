@@ -89,7 +89,8 @@ fn every_flipped_byte_is_found_at_its_leaf() {
     let mut honest = Auditor::new(copy.trust.clone());
     honest.checkpoint(copy.note.as_bytes());
     for (leaf, entry) in copy.entries.iter().enumerate() {
-        let (body, hash) = (&copy.confidential[leaf..=leaf], &copy.hashes[leaf..=leaf]);
+        let body = &copy.confidential[leaf..=leaf];
+        let hash = &copy.hashes[leaf..=leaf];
         for at in 0..entry.len() {
             let mut flipped = entry.clone();
             flipped[at] ^= 1 << (at % 8);
@@ -117,7 +118,8 @@ fn every_flipped_byte_of_a_confidential_body_is_found_at_its_leaf() {
 /// After the retention period, a node's files lack the confidential bodies. The trees never hashed those.
 #[test]
 fn a_ledger_whose_confidential_bodies_were_erased_still_audits() {
-    let (mut copy, disk) = (copy(), Arc::new(MemDisk::default()));
+    let mut copy = copy();
+    let disk = Arc::new(MemDisk::default());
     let open = || Store::open(Arc::clone(&disk) as Arc<dyn Disk>, "ledger".as_ref(), Options::default()).unwrap().0;
     let class = ConfidentialClass::UntilVotingSeal as u8;
     let bodies = copy.confidential.iter().filter(|body| !body.is_empty()).count();
@@ -255,7 +257,8 @@ fn an_honest_refusal_to_strike_off_a_voter_passes_without_bodies() {
     assert!(world.roll(1).is_accepted());
     assert!(world.phase(1, Phase::Open, Counters::default()).is_accepted());
     assert!(world.identify(1, 1, voter(1, 0)).is_accepted());
-    let (removed, added) = (tag(voter(1, 0)).roll_leaf().0.to_vec(), Vec::new());
+    let removed = tag(voter(1, 0)).roll_leaf().0.to_vec();
+    let added = Vec::new();
     let total = world.state.roll(1).unwrap().total() - 1;
     let body = RollAmendment { list_version: 1, basis: 1, document: Maybe(None), removed, added, total };
     let refused = Verdict::Refused(Refusal::AlreadyAdmitted);

@@ -120,7 +120,8 @@ fn counts_have_limits() {
 #[test]
 fn every_place_has_its_own_blinding() {
     let derive = Blinding::derive;
-    let (seed, other) = ([1; 32], [2; 32]);
+    let seed = [1; 32];
+    let other = [2; 32];
     let mut all = vec![
         derive(&seed, 1, 2, BlindingPurpose::BallotBatch).reveal(),
         derive(&seed, 1, 2, BlindingPurpose::Protocol).reveal(),

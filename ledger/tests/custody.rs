@@ -63,7 +63,8 @@ impl Crew {
     }
 
     fn hand_over(&self, world: &mut World, seals: &[&str]) -> Verdict {
-        let (from, to) = (Maybe(Some(id(&self.first))), Maybe(Some(id(&self.member))));
+        let from = Maybe(Some(id(&self.first)));
+        let to = Maybe(Some(id(&self.member)));
         let body = Custody { from, to, ..sealed(seals, event(CustodyEvent::HandOver)) };
         world.record(Scope::Station(1), &[&self.first, &self.member], &body)
     }

@@ -45,7 +45,8 @@ fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
 #[test]
 fn only_those_who_will_sign_reserve_numbers_and_only_now() {
     let mut world = World::open();
-    let (own, other) = (record_key(1), record_key(2));
+    let own = record_key(1);
+    let other = record_key(2);
     let revoked = KeyRevocation { keys: vec![id(&member_key(1, 1))], reason: 1 };
     let record = world.draft(Scope::Election, &[&own], &revoked);
     let changed = world.draft(Scope::Election, &[&own], &revoked);

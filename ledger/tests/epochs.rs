@@ -50,7 +50,8 @@ fn standby(organisation: u32) -> Cosigner {
 
 /// Builds a policy that needs `k` of these organisations, each with the given cosigners.
 fn policy_of(k: usize, groups: &[(u32, Vec<Cosigner>)]) -> String {
-    let (mut text, mut names) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut names = String::new();
     for (organisation, cosigners) in groups {
         let mut members = String::new();
         for (name, key) in cosigners {
@@ -159,7 +160,8 @@ fn a_node_gets_other_keys_and_the_old_ones_stay_used() {
         deadline_ms: NOON_MS,
         judged: None,
     };
-    let (old, new) = (promise.sign(&promise_key(1)), promise.sign(&key(501)));
+    let old = promise.sign(&promise_key(1));
+    let new = promise.sign(&key(501));
     let change = rotated(1, |keys| {
         keys.promise_key = public(&key(501));
         keys.tls_spki_sha256.0 = [201; 32];
@@ -261,7 +263,8 @@ fn an_organisation_that_lost_its_record_key_gets_another_from_the_others() {
     let taken = organisation_keys(&world, 1, &cosigner_key(2), public(&standby_key(1)));
     assert_eq!(world.govern(&[2, 3, 4, 5], &taken), refused(Refusal::NodeKeyUsed));
     assert_eq!(world.govern(&[2, 3, 4, 5], &change), clean());
-    let (leaf, nodes) = (world.state.size().get() - 1, world.state.nodes());
+    let leaf = world.state.size().get() - 1;
+    let nodes = world.state.nodes();
     let replaced_at = [&record_key(1), &new, &standby_key(1)].map(|key| nodes.replaced_at(&public(key)));
     assert_eq!(replaced_at, [Some(leaf), None, None], "the standby key has stayed");
     // The commission's role passes to the new key, and the old key can no longer sign.
@@ -292,7 +295,8 @@ fn revoke(keys: &[&SigningKey]) -> KeyRevocation {
 #[test]
 fn what_a_key_signed_before_its_revocation_stays_and_nothing_comes_after() {
     let mut world = World::open();
-    let (device, commission) = (device_key(1), record_key(1));
+    let device = device_key(1);
+    let commission = record_key(1);
     let before = world.identify(1, 1, voter(1, 0));
     assert_eq!(before, clean());
     let by = |world: &mut World, keys: &[&SigningKey], body: &KeyRevocation| world.record(Scope::Election, keys, body);
@@ -356,8 +360,8 @@ impl Publisher {
     }
 
     fn step(&self, leaf: u64, note: &str) -> Receipt {
-        let (leaf, size) =
-            (LeafIndex::new(leaf).unwrap(), UnverifiedCheckpoint::from_bytes(note.as_bytes()).unwrap().claimed().size);
+        let leaf = LeafIndex::new(leaf).unwrap();
+        let size = UnverifiedCheckpoint::from_bytes(note.as_bytes()).unwrap().claimed().size;
         let proof = TwinInclusionProof {
             sha256: self.store.inclusion_proof(leaf, size).unwrap(),
             blake3: self.store.inclusion_proof(leaf, size).unwrap(),
@@ -372,7 +376,8 @@ impl Publisher {
 fn a_false_line_of_a_log_key_that_came_later_spoils_no_earlier_checkpoint() {
     let mut world = World::new();
     world.define();
-    let (size, keys) = (world.state.size().get(), node_keys(4));
+    let size = world.state.size().get();
+    let keys = node_keys(4);
     assert_eq!(world.govern(&[1, 2, 3], &node_add(2, NodeRole::Learner, keys)), clean());
     let publisher = Publisher::of(&world);
     let later = LogKey::new(publisher.trust.origin().clone(), key(100_042)).unwrap();
@@ -407,11 +412,14 @@ fn changed() -> (World, Cosigner) {
 fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     let (world, new) = changed();
     let publisher = Publisher::of(&world);
-    let (old_ones, new_ones) = ([cosigner(1), cosigner(2), cosigner(3)], [new.clone(), cosigner(2), cosigner(3)]);
+    let old_ones = [cosigner(1), cosigner(2), cosigner(3)];
+    let new_ones = [new.clone(), cosigner(2), cosigner(3)];
     let both = [cosigner(1), new, cosigner(2), cosigner(3)];
-    let (before, joining) = (publisher.note(2, &old_ones), publisher.note(4, &both));
+    let before = publisher.note(2, &old_ones);
+    let joining = publisher.note(4, &both);
     let last = world.state.size().get();
-    let (after, stale) = (publisher.note(last, &new_ones), publisher.note(last, &old_ones));
+    let after = publisher.note(last, &new_ones);
+    let stale = publisher.note(last, &old_ones);
     let genesis = &publisher.trust;
     let history = History { steps: vec![publisher.step(1, &before), publisher.step(2, &joining)] };
     assert_eq!(History::from_bytes(&history.to_bytes()).unwrap(), history);
@@ -477,7 +485,8 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
 #[test]
 fn a_checkpoint_by_unknown_decisions_is_no_lie_and_a_changed_one_is() {
     let (world, new) = changed();
-    let (publisher, last) = (Publisher::of(&world), world.state.size().get());
+    let publisher = Publisher::of(&world);
+    let last = world.state.size().get();
     let after = publisher.note(last, &[new, cosigner(2), cosigner(3)]);
     let is_lie = |note: &str| {
         assert!(publisher.trust.checkpoint(note).is_err(), "{note}");
@@ -501,7 +510,8 @@ fn a_history_that_is_served_has_no_step_that_changes_nothing() {
     let mut world = World::new();
     let steps_after = |role: NodeRole| {
         assert_eq!(world.govern(&[1, 2, 3], &Governance::NodeSetRole { node: 3, role: role as u8 }), clean());
-        let (publisher, leaves) = (Publisher::of(&world), world.state.nodes().leaves());
+        let publisher = Publisher::of(&world);
+        let leaves = world.state.nodes().leaves();
         let note = publisher.note(world.state.size().get(), &[cosigner(1), cosigner(2), cosigner(3)]);
         let receipts: Vec<Receipt> = leaves.iter().map(|leaf| publisher.step(*leaf, &note)).collect();
         assert_eq!(receipts.len(), 1);
@@ -517,10 +527,13 @@ fn a_history_that_is_served_has_no_step_that_changes_nothing() {
 fn each_byte_of_a_history_is_guarded() {
     let (world, new) = changed();
     let publisher = Publisher::of(&world);
-    let (old_ones, both) = ([cosigner(1), cosigner(2), cosigner(3)], [cosigner(1), new, cosigner(2), cosigner(3)]);
-    let (before, joining) = (publisher.note(2, &old_ones), publisher.note(4, &both));
+    let old_ones = [cosigner(1), cosigner(2), cosigner(3)];
+    let both = [cosigner(1), new, cosigner(2), cosigner(3)];
+    let before = publisher.note(2, &old_ones);
+    let joining = publisher.note(4, &both);
     let history = History { steps: vec![publisher.step(1, &before), publisher.step(2, &joining)] };
-    let (good, leads_to) = (history.to_bytes(), publisher.trust.follow(&history).unwrap());
+    let good = history.to_bytes();
+    let leads_to = publisher.trust.follow(&history).unwrap();
     let mut weightless = 0;
     for at in 0..good.len() {
         let mut bad = good.clone();
@@ -546,7 +559,8 @@ fn each_byte_of_a_history_is_guarded() {
 fn a_history_that_lacks_anything_leads_nowhere() {
     let (world, new) = changed();
     let publisher = Publisher::of(&world);
-    let (old_ones, new_ones) = ([cosigner(1), cosigner(2), cosigner(3)], [new.clone(), cosigner(2), cosigner(3)]);
+    let old_ones = [cosigner(1), cosigner(2), cosigner(3)];
+    let new_ones = [new.clone(), cosigner(2), cosigner(3)];
     let both = [cosigner(1), new, cosigner(2), cosigner(3)];
     let joining = publisher.note(4, &both);
     let follow = |steps: Vec<Receipt>| publisher.trust.follow(&History { steps });
@@ -595,8 +609,10 @@ proptest! {
     #[test]
     fn transitions_are_judged_as_counting_says(old in 1_u32..127, new in 1_u32..127, k_old in 1_usize..8, k_new in 1_usize..8) {
         let names = |set: u32| (0..7).filter(|bit| set >> bit & 1 == 1).collect::<Vec<u32>>();
-        let (old_names, new_names) = (names(old), names(new));
-        let (k_old, k_new) = (k_old.min(old_names.len()), k_new.min(new_names.len()));
+        let old_names = names(old);
+        let new_names = names(new);
+        let k_old = k_old.min(old_names.len());
+        let k_new = k_new.min(new_names.len());
         let fewest = (0..128_u32).filter(|set| set & !old == 0 && set.count_ones() as usize >= k_old).flat_map(|a| {
             (0..128_u32).filter(move |set| set & !new == 0 && set.count_ones() as usize >= k_new).map(move |b| a & b)
         }).map(u32::count_ones).min().unwrap() as usize;

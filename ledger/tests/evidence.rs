@@ -78,7 +78,8 @@ impl Case {
 
     fn receipt(&self, leaf: u64) -> Vec<u8> {
         let entries = self.entries(self.size());
-        let (index, size) = (LeafIndex::new(leaf).unwrap(), TreeSize::new(self.size()).unwrap());
+        let index = LeafIndex::new(leaf).unwrap();
+        let size = TreeSize::new(self.size()).unwrap();
         let proof = TwinInclusionProof {
             sha256: prove_inclusion::<Sha256Tree, _>(&mut reader::<Sha256Tree>(&entries), index, size).unwrap(),
             blake3: prove_inclusion::<Blake3Tree, _>(&mut reader::<Blake3Tree>(&entries), index, size).unwrap(),
@@ -147,7 +148,8 @@ fn reader<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Has
 }
 
 fn consistency<H: TreeHash>(entries: &[Vec<u8>], old: u64) -> Vec<Hash> {
-    let (old, new) = (TreeSize::new(old).unwrap(), TreeSize::new(entries.len() as u64).unwrap());
+    let old = TreeSize::new(old).unwrap();
+    let new = TreeSize::new(entries.len() as u64).unwrap();
     prove_consistency::<H, _>(&mut reader::<H>(entries), old, new).unwrap().path().to_vec()
 }
 
@@ -169,7 +171,8 @@ fn one_key_under_two_roots_of_one_size_is_convicted() {
     let case = Case::new();
     let true_head = case.head(case.size());
     let false_head = head(&rewritten(&case.entries(case.size()), 5));
-    let (first, second) = (case.note(true_head, &[1, 2, 3], NOW_S), case.note(false_head, &[2], NOW_S + 9));
+    let first = case.note(true_head, &[1, 2, 3], NOW_S);
+    let second = case.note(false_head, &[2], NOW_S + 9);
     let verified = case.verify(Claim::Notes { first: first.clone(), second: second.clone(), link: None }).unwrap();
     assert_eq!(verified.kind(), EvidenceKind::OtherRoots);
     assert_eq!(convicted(&verified), [(Some(2), KeyUse::Cosigner)]);
@@ -188,7 +191,8 @@ fn one_key_under_two_roots_of_one_size_is_convicted() {
 #[test]
 fn a_signature_moved_to_another_text_convicts_nobody() {
     let case = Case::new();
-    let (honest, lie) = (case.head(case.size()), head(&rewritten(&case.entries(case.size()), 5)));
+    let honest = case.head(case.size());
+    let lie = head(&rewritten(&case.entries(case.size()), 5));
     let first = case.note(honest, &[1, 2, 3], NOW_S);
     // Attach an honest key's signature line to the dishonest text.
     let stolen = first.lines().find(|line| line.contains("node1.example/cosigner")).unwrap();
@@ -204,7 +208,8 @@ fn a_signature_moved_to_another_text_convicts_nobody() {
 #[test]
 fn a_rewritten_history_is_shown_by_a_valid_proof_from_another_root() {
     let case = Case::new();
-    let (old, entries) = (case.size() - 3, case.entries(case.size()));
+    let old = case.size() - 3;
+    let entries = case.entries(case.size());
     let other = rewritten(&entries, 4);
     let first = case.note(case.head(old), &[1, 2, 3], NOW_S);
     let second = case.note(head(&other), &[1, 2], NOW_S + 60);
@@ -248,7 +253,8 @@ fn a_rewritten_history_is_shown_by_a_valid_proof_from_another_root() {
 #[test]
 fn whoever_signs_alone_against_the_published_ledger_is_named_and_of_two_loners_neither_is_convicted() {
     let case = Case::new();
-    let (honest, lie) = (case.head(case.size()), head(&rewritten(&case.entries(case.size()), 5)));
+    let honest = case.head(case.size());
+    let lie = head(&rewritten(&case.entries(case.size()), 5));
     let published = case.note(honest, &[1, 2, 3], NOW_S);
     // Use organisation 3's standby key, which has not signed the published checkpoint.
     let standby = CosignerKey::new(KeyName::new("org3.example/standby").unwrap(), standby_key(3)).unwrap();
@@ -496,7 +502,8 @@ fn a_number_used_twice_names_its_author_and_convicts_nobody() {
 fn a_key_that_signs_what_it_is_not_for_is_convicted() {
     let case = Case::new();
     let sign = |key: &SigningKey, domain: Domain| {
-        let (message, signature) = (b"something".as_slice(), sign::sign(key, domain, b"something"));
+        let message = b"something".as_slice();
+        let signature = sign::sign(key, domain, b"something");
         Claim::Misuse { key: public(key), message: [domain.line(), message].concat(), signature }
     };
     for (key, domain, key_use) in [

@@ -84,7 +84,8 @@ proptest! {
         let text = format!("{}{comparator}{}", written(&left), written(&right));
         let relation = parse_relation(&text).unwrap().into_relation(true);
         let found = evaluate(&relation, &figures);
-        let (left, right) = (value_of(&left, &figures), value_of(&right, &figures));
+        let left = value_of(&left, &figures);
+        let right = value_of(&right, &figures);
         // Subtracted terms move to the other side, which preserves both the difference and the comparison.
         prop_assert_eq!(found.left as i128 - found.right as i128, left - right, "{}", text);
         let expected = match comparator { "=" => left == right, ">=" => left >= right, _ => left <= right };

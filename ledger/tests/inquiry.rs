@@ -194,7 +194,8 @@ fn a_key_whose_time_is_over_neither_asks_nor_attests() {
 
 #[test]
 fn an_answer_is_good_for_its_own_question_and_node_only() {
-    let (asked, node_key) = (of_registry(voter(1, 5)), promise_key(NODE));
+    let asked = of_registry(voter(1, 5));
+    let node_key = promise_key(NODE);
     let sent = asked.sign(&registry_key());
     let answer = asked.answer(&sent, &WORLD.state, NOW_MS);
     let bytes = answer.sign(&node_key);

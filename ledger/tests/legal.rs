@@ -418,7 +418,9 @@ fn case(state: CaseState, opened_by: Option<RecordId>, deadline_ms: u64) -> Case
 fn a_complaint_has_a_state_a_deadline_and_holds_up_nothing_in_silence() {
     let mut world = complete();
     let place = Scope::Unit(unit(2));
-    let (commission, observer, other) = (record_key(1), record_key(2), record_key(3));
+    let commission = record_key(1);
+    let observer = record_key(2);
+    let other = record_key(3);
     let filed = case(CaseState::Filed, None, EMBARGO_MS + 10_000);
     assert_eq!(world.record(place, &[&observer], &filed), clean());
     let id = world.leaves.last().unwrap().id;
@@ -507,7 +509,9 @@ proptest! {
             let mut id = [0; 32];
             id[0] = leaf as u8;
             let body = LegalAct { effective_ms: *effective_ms, ..act("1", Issuer::Central, effect) };
-            let (leaf, id, scope) = (leaf as u64, RecordId(id), Scope::Unit(unit(1)));
+            let leaf = leaf as u64;
+            let id = RecordId(id);
+            let scope = Scope::Unit(unit(1));
             acts.push(RecordedAct { leaf, recorded_ms: 0, id, scope, act: body });
         }
         for time_ms in 0..3 {

@@ -155,7 +155,8 @@ fn an_authors_number_is_used_once_and_the_same_record_changes_nothing() {
 fn what_is_not_authentic_never_becomes_a_leaf() {
     let mut world = World::open();
     let good = world.identification(1, 1, voter(1, 0));
-    let (election, size) = (world.state.election_id(), world.state.head().size);
+    let election = world.state.election_id();
+    let size = world.state.head().size;
 
     let mut broken = good.clone();
     broken.signed.signatures[0].0[7] ^= 1;

@@ -137,7 +137,8 @@ fn protocol(world: &mut World, station: u32) -> Verdict {
 /// Asserts that two states are equal by comparing their saved bytes, which cover the whole state.
 fn assert_same(a: &State, b: &State) {
     assert_eq!(a.head(), b.head());
-    let (a, b) = (Files::of(a), Files::of(b));
+    let a = Files::of(a);
+    let b = Files::of(b);
     assert!(a.head == b.head && a.journal == b.journal);
 }
 
@@ -192,7 +193,8 @@ fn entries_of_the_own_store_are_read_again_and_judged_alike() {
 
 #[test]
 fn a_save_goes_on_where_the_one_before_it_ended() {
-    let (mut files, mut grown) = (Files::default(), Vec::new());
+    let mut files = Files::default();
+    let mut grown = Vec::new();
     let world = story(|world| {
         grown.push(files.save(&world.state));
         let loaded = files.load(&world.state.election_id()).unwrap();
@@ -318,7 +320,8 @@ proptest! {
         before in proptest::collection::vec((0_u8..12, 1_u32..5, 0_u32..30), 0..25),
         after in proptest::collection::vec((0_u8..12, 1_u32..5, 0_u32..30), 1..25),
     ) {
-        let (mut world, mut files) = (World::open(), Files::default());
+        let mut world = World::open();
+        let mut files = Files::default();
         for (what, station, number) in before {
             happen(&mut world, what, station, number);
             files.save(&world.state);

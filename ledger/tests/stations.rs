@@ -226,7 +226,8 @@ fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
         assert!(world.batch(station, 1, [[1, 0, 0, 0, 0], [0; 5]], true).is_accepted());
         world.leaves[world.leaves.len() - 2].index.get()
     };
-    let (first_leaf, leaf) = (offline_ballot(&mut world, 1), offline_ballot(&mut world, 3));
+    let first_leaf = offline_ballot(&mut world, 1);
+    let leaf = offline_ballot(&mut world, 3);
     let here = Counters { identified_local: 1, slips: 1, printed_own: 1, scanned: 1, ..Counters::default() };
     assert_eq!(world.phase(1, Phase::Close, here), clean());
     let remote = Counters { identified_remote: 1, slips: 1, printed_other: 1, scanned: 1, ..Counters::default() };

@@ -34,7 +34,8 @@ fn blinding_of(seed: u8, constituency: u32) -> Blinding {
 /// Builds a hand protocol with the shown counts `own`, if any, and a hidden cell for each other constituency, blinded
 /// with `seed`.
 fn hand(seed: u8, own: &[u64], cells: &[(u32, [u64; 5])]) -> Protocol {
-    let (papers, invalid) = (own.iter().sum::<u64>(), own.last().copied().unwrap_or(0));
+    let papers = own.iter().sum::<u64>();
+    let invalid = own.last().copied().unwrap_or(0);
     let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
     let cell = |(constituency, counts): &(u32, [u64; 5])| Cell {
         constituency: *constituency,
@@ -98,7 +99,8 @@ fn an_opening_that_was_lost_is_superseded_from_paper() {
     let lost = world.leaves.last().unwrap().id;
 
     // The envelope with station 4's seed is lost, so nobody can open the sum, and a guess fails.
-    let (place, commission) = (Scope::Constituency(1), record_key(1));
+    let place = Scope::Constituency(1);
+    let commission = record_key(1);
     let total = [3, 3, 4, 2, 1];
     let guess = world.record(place, &[&commission], &remote_opening(total, &[1, 2, 3, 9]));
     assert_eq!(guess, Verdict::Refused(Refusal::OpeningInvalid));

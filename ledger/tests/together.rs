@@ -18,7 +18,8 @@ fn identifications(world: &mut World) -> Vec<Submission> {
 
 /// Asserts that batch and single authentication agree, and returns the number of authentic submissions.
 fn assert_alike(world: &World, submissions: &[Submission]) -> usize {
-    let (election, policy) = (world.state.election_id(), Confidential::Required);
+    let election = world.state.election_id();
+    let policy = Confidential::Required;
     let alone: Vec<_> =
         submissions.iter().map(|one| authenticate_submission(one.clone(), &election, &world.state, policy)).collect();
     for chance in [Chance::Public, Chance::Secret([3; 32])] {
@@ -60,7 +61,8 @@ fn a_false_attestation_is_seen_among_many() {
     let another = AttestedVoter { unit, device: id(&device_key(1)), tag: tag(8), home_station: 1, method: 1 };
     let attestation = attest(&registry_key(), &world.state.election_id(), &another, world.time_ms, Nonce([1; 16]));
     submissions[70] = world.identification_with(1, 1, voter(1, 3), 1, vec![attestation]);
-    let (election, policy) = (world.state.election_id(), Confidential::Required);
+    let election = world.state.election_id();
+    let policy = Confidential::Required;
     let alone = authenticate_submission(submissions[70].clone(), &election, &world.state, policy).unwrap();
     assert!(matches!(alone.content(), Content::Identification(_, Secret::Known(_, AttestationCheck::Invalid))));
     assert_eq!(assert_alike(&world, &submissions), 150);

@@ -44,7 +44,8 @@ async fn main() {
     let core_of = |station: u32| Arc::clone(cluster.core(nodes[station as usize % nodes.len()]));
 
     // Open loop, 200 a second, through all nodes.
-    let (mut verdicts, started) = (JoinSet::new(), Instant::now());
+    let mut verdicts = JoinSet::new();
+    let started = Instant::now();
     for number in 0..2_000_u32 {
         let station = number % STATIONS + 1;
         let submission = cluster.election.identification(station, station, number / STATIONS, now_ms());

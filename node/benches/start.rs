@@ -59,7 +59,8 @@ async fn main() {
         let (founded_ms, folder) = alone.split_once(' ').unwrap();
         return start_alone(founded(Path::new(folder), founded_ms.parse().unwrap())).await;
     }
-    let (folder, founded_ms) = (tempfile::tempdir().unwrap(), now_ms());
+    let folder = tempfile::tempdir().unwrap();
+    let founded_ms = now_ms();
     let mut cluster = founded(folder.path(), founded_ms);
     cluster.tuning.save_entries = u64::MAX;
     // A log with its members, and a ledger with the genesis record.
@@ -80,7 +81,8 @@ async fn main() {
     start(&mut cluster, "everything replayed").await;
     start(&mut cluster, "from the saved state").await;
 
-    let (state, before_use) = (cluster.node_folder(1).join("state"), folder.path().join("before-use"));
+    let state = cluster.node_folder(1).join("state");
+    let before_use = folder.path().join("before-use");
     copy_files(&state, &before_use);
     serve(&mut cluster, stations, entries).await;
 
@@ -115,11 +117,13 @@ async fn serve(cluster: &mut Cluster, stations: u32, used: u64) {
     cluster.start_node(1).await;
     cluster.wait_ready().await;
     let identify = |voter: u64| {
-        let (station, voter) = ((voter % u64::from(stations)) as u32 + 1, (voter / u64::from(stations)) as u32);
+        let station = (voter % u64::from(stations)) as u32 + 1;
+        let voter = (voter / u64::from(stations)) as u32;
         cluster.election.identification(station, station, voter, now_ms())
     };
     let core = Arc::clone(cluster.core(1));
-    let (mut verdicts, mut receipts) = (Vec::new(), Vec::new());
+    let mut verdicts = Vec::new();
+    let mut receipts = Vec::new();
     for voter in used..used + ONE_BY_ONE {
         let submission = identify(voter);
         let begun = Instant::now();
@@ -136,7 +140,8 @@ async fn serve(cluster: &mut Cluster, stations: u32, used: u64) {
     let submissions: Vec<_> = (first..first + AT_ONCE).map(identify).collect();
     let begun = Instant::now();
     let lanes = submissions.chunks(submissions.len().div_ceil(IN_FLIGHT as usize)).map(|lane| {
-        let (core, lane) = (Arc::clone(&core), lane.to_vec());
+        let core = Arc::clone(&core);
+        let lane = lane.to_vec();
         tokio::spawn(async move {
             for submission in lane {
                 assert!(matches!(core.submit(submission, Some(PATIENCE)).await, Answer::Promise(_)));
@@ -212,9 +217,12 @@ impl Builder {
         while self.voter < end {
             let voters = self.voter..end.min(self.voter + FRAME as u64);
             self.voter = voters.end;
-            let (election, stations, now) = (&self.election, u64::from(self.stations), now_ms());
+            let election = &self.election;
+            let stations = u64::from(self.stations);
+            let now = now_ms();
             let identify = |voter: u64| {
-                let (station, voter) = ((voter % stations) as u32 + 1, (voter / stations) as u32);
+                let station = (voter % stations) as u32 + 1;
+                let voter = (voter / stations) as u32;
                 let record = election.identification(station, station, voter, now);
                 ((), Some((Submission::from_bytes(&record).unwrap(), election.id())))
             };

@@ -421,7 +421,8 @@ impl Config {
     /// connections.
     #[must_use]
     pub fn short_of_files(&self, open_files: u64) -> Option<Remark> {
-        let (stated, within) = (self.limits.public_connections_max, self.limits.public_connections_within(open_files));
+        let stated = self.limits.public_connections_max;
+        let within = self.limits.public_connections_within(open_files);
         (within < stated).then(|| Remark {
             found: format!(
                 "the system lets this node have {open_files} files and connections open: it takes {within} public connections, \

@@ -209,7 +209,8 @@ impl LoadedIdentity {
     #[must_use]
     pub fn public(&self, id: u32, cosigner_name: &str) -> NodeKeys {
         let [cosigner_key, log_key, promise_key, batch_key] = self.signers.public();
-        let (cosigner_name, tls_spki_sha256) = (cosigner_name.to_owned(), self.tls.spki_sha256());
+        let cosigner_name = cosigner_name.to_owned();
+        let tls_spki_sha256 = self.tls.spki_sha256();
         NodeKeys { id, cosigner_name, cosigner_key, log_key, promise_key, batch_key, tls_spki_sha256 }
     }
 
@@ -223,7 +224,8 @@ impl LoadedIdentity {
             None => Ok(()),
             Some(path) if real => Err(KeyError::Clear { path: path.clone() }),
             Some(path) => {
-                let (files, folder) = (self.clear.len(), path.parent().unwrap_or(path).display().to_string());
+                let files = self.clear.len();
+                let folder = path.parent().unwrap_or(path).display().to_string();
                 tracing::warn!(
                     files,
                     folder,
@@ -241,7 +243,8 @@ impl LoadedIdentity {
     pub fn check(&self, registered: &NodeKeys, folder: &Path) -> Result<(), KeyError> {
         let own = self.public(registered.id, &registered.cosigner_name);
         let refuse = |what, registered_key: String| {
-            let (folder, node) = (folder.to_owned(), registered.id);
+            let folder = folder.to_owned();
+            let node = registered.id;
             Err(KeyError::NotRegistered { what, folder, node, registered: registered_key })
         };
         // The batch key never changes. The other keys may have been replaced by a decision, so the ledger decides
@@ -486,7 +489,8 @@ mod tests {
 
     #[test]
     fn keys_written_are_the_keys_read() {
-        let (disk, folder) = (MemDisk::default(), Path::new("/keys"));
+        let disk = MemDisk::default();
+        let folder = Path::new("/keys");
         let node = generated();
         node.identity.write(&disk, folder, Protection::default()).unwrap();
         let read = LoadedIdentity::load(&disk, folder, &Passphrases::nowhere()).unwrap();
@@ -498,14 +502,16 @@ mod tests {
 
     #[test]
     fn keys_in_the_clear_are_refused_where_votes_count_and_a_folder_is_encrypted_in_place() {
-        let (disk, folder) = (MemDisk::default(), Path::new("/keys"));
+        let disk = MemDisk::default();
+        let folder = Path::new("/keys");
         let node = generated();
         node.identity.write(&disk, folder, Protection::default()).unwrap();
         let read = LoadedIdentity::load(&disk, folder, &Passphrases::nowhere()).unwrap();
         assert_eq!(read.clear.len(), 5);
         read.check_clear(false).unwrap();
         assert!(matches!(read.check_clear(true), Err(KeyError::Clear { .. })));
-        let (first, entropy) = (Passphrase::new("a first passphrase"), SeededEntropy::new(2));
+        let first = Passphrase::new("a first passphrase");
+        let entropy = SeededEntropy::new(2);
         let done = protect_folder(&disk, folder, &Passphrases::nowhere(), (&first, &entropy)).unwrap();
         assert_eq!(done.len(), 5);
         LoadedIdentity::load(&disk, folder, &Passphrases::nowhere()).unwrap_err();
@@ -513,14 +519,15 @@ mod tests {
         let read = LoadedIdentity::load(&disk, folder, &Passphrases::fixed(first.as_str())).unwrap();
         assert_eq!(read.public(3, "obs-a/node-3"), node.public);
         read.check_clear(true).unwrap();
-        let (secret, text) =
-            (node.identity.secrets.log.to_bytes(), disk.read(&folder.join("log.key"), 65_536).unwrap());
+        let secret = node.identity.secrets.log.to_bytes();
+        let text = disk.read(&folder.join("log.key"), 65_536).unwrap();
         assert!(!String::from_utf8(text).unwrap().contains(&hex::encode(secret)));
     }
 
     #[test]
     fn a_key_under_the_wrong_name_is_refused() {
-        let (disk, folder) = (MemDisk::default(), Path::new("/keys"));
+        let disk = MemDisk::default();
+        let folder = Path::new("/keys");
         generated().identity.write(&disk, folder, Protection::default()).unwrap();
         disk.rename(&folder.join("log.key"), &folder.join("batch.key")).unwrap();
         let error = LoadedIdentity::load(&disk, folder, &Passphrases::nowhere()).unwrap_err().to_string();

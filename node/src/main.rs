@@ -205,7 +205,9 @@ fn own_sha256() -> std::io::Result<Digest> {
     let link = Path::new("/proc/self/exe");
     let path = if link.exists() { link.to_owned() } else { std::env::current_exe()? };
     let file = OsDisk.open(&path, Open::Read)?;
-    let (mut hasher, mut chunk, mut at) = (Sha256::new(), vec![0; 1 << 20], 0);
+    let mut hasher = Sha256::new();
+    let mut chunk = vec![0; 1 << 20];
+    let mut at = 0;
     loop {
         let read = file.read_at(&mut chunk, at)?;
         if read == 0 {
@@ -358,7 +360,8 @@ fn install_metrics() -> Result<PrometheusHandle, BuildError> {
 }
 
 fn shutdown_signal() -> std::io::Result<impl Future<Output = ()> + Send> {
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
     Ok(async move {
         tokio::select! {
             _ = terminate.recv() => {}

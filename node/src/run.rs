@@ -238,9 +238,13 @@ pub async fn run_with_address(
 
 /// Starts the tasks that keep the accepted peer keys and the served certificates in line with the ledger.
 fn follow_keys(supervisor: &Supervisor, prepared: &Prepared, core: &Arc<Core>, stop: &Stop) -> [JoinHandle<()>; 2] {
-    let (nodes, pins, until) = (core.nodes(), prepared.pins.clone(), stop.clone());
+    let nodes = core.nodes();
+    let pins = prepared.pins.clone();
+    let until = stop.clone();
     let follow = move || follow_nodes(nodes.clone(), pins.clone(), until.clone());
-    let (nodes, certificates, until) = (core.nodes(), prepared.certificates.clone(), stop.clone());
+    let nodes = core.nodes();
+    let certificates = prepared.certificates.clone();
+    let until = stop.clone();
     let keep = move || certificates.clone().keep(nodes.clone(), until.clone());
     [supervisor.side("pinned keys", stop, follow), supervisor.side("certificates", stop, keep)]
 }
@@ -254,7 +258,8 @@ fn ask_witnesses(
 ) -> Option<JoinHandle<()>> {
     let witnesses = prepared.witnesses.clone()?;
     admin.witnessed(&witnesses);
-    let (core, until) = (Arc::clone(core), stop.clone());
+    let core = Arc::clone(core);
+    let until = stop.clone();
     Some(supervisor.side("witnesses", stop, move || witnesses.clone().ask(Arc::clone(&core), until.clone())))
 }
 

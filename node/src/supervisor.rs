@@ -100,7 +100,8 @@ impl Supervisor {
         stop: &Stop,
         task: impl Future<Output = E> + Send + 'static,
     ) -> JoinHandle<()> {
-        let (supervisor, stop) = (self.clone(), stop.clone());
+        let supervisor = self.clone();
+        let stop = stop.clone();
         tokio::spawn(async move {
             let failure = match failure(task).await {
                 Some(failure) => failure,
@@ -124,7 +125,8 @@ impl Supervisor {
         stop: &Stop,
         mut start: impl FnMut() -> F + Send + 'static,
     ) -> JoinHandle<()> {
-        let (supervisor, stop) = (self.clone(), stop.clone());
+        let supervisor = self.clone();
+        let stop = stop.clone();
         tokio::spawn(async move {
             let mut pause = PAUSE_MIN;
             loop {
@@ -284,10 +286,12 @@ mod tests {
     async fn a_side_task_starts_again_after_pauses_that_grow_and_the_node_goes_on() {
         let (supervisor, (stopper, stop)) = (Supervisor::default(), Stopper::new());
         let starts = Arc::new(AtomicU32::new(0));
-        let (counted, until) = (Arc::clone(&starts), stop.clone());
+        let counted = Arc::clone(&starts);
+        let until = stop.clone();
         let began = Instant::now();
         let task = supervisor.side("lists", &stop, move || {
-            let (start, until) = (counted.fetch_add(1, Ordering::Relaxed) + 1, until.stopped());
+            let start = counted.fetch_add(1, Ordering::Relaxed) + 1;
+            let until = until.stopped();
             async move {
                 assert!(start > 3, "start {start}");
                 until.await;

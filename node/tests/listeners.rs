@@ -111,7 +111,8 @@ async fn dial(
 
 #[tokio::test]
 async fn nodes_recognise_each_other_by_their_keys() {
-    let (one, two) = (identity(), identity());
+    let one = identity();
+    let two = identity();
     let pins = pins(&[(&one, 1), (&two, 2)]);
     let running = Running::start(peer_listener(&two, &pins), Gate::new(8, 8)).await;
     let stream = dial(&one, &pins, 2, running.address).await.unwrap();
@@ -121,7 +122,8 @@ async fn nodes_recognise_each_other_by_their_keys() {
 
 #[tokio::test]
 async fn a_stranger_is_not_answered() {
-    let (two, stranger) = (identity(), identity());
+    let two = identity();
+    let stranger = identity();
     let of_server = pins(&[(&two, 2)]);
     let running = Running::start(peer_listener(&two, &of_server), Gate::new(8, 8)).await;
     // In TLS 1.3 the client is done first; the refusal arrives with the first read.
@@ -146,7 +148,9 @@ async fn a_client_without_certificate_is_not_answered() {
 
 #[tokio::test]
 async fn another_node_at_the_address_is_not_spoken_to() {
-    let (one, two, three) = (identity(), identity(), identity());
+    let one = identity();
+    let two = identity();
+    let three = identity();
     let all = pins(&[(&one, 1), (&two, 2), (&three, 3)]);
     let running = Running::start(peer_listener(&three, &all), Gate::new(8, 8)).await;
     let error = dial(&one, &all, 2, running.address).await.err().unwrap().to_string();
@@ -161,9 +165,13 @@ async fn another_node_at_the_address_is_not_spoken_to() {
 
 #[tokio::test]
 async fn a_node_is_let_in_once_it_is_added_and_cut_off_once_it_is_removed() {
-    let (one, two, new) = (identity(), identity(), identity());
-    let (before, after) = ([(&one, 1), (&two, 2)], [(&one, 1), (&two, 2), (&new, 3)]);
-    let (pins_of_two, pins_of_new) = (pins(&before), pins(&after));
+    let one = identity();
+    let two = identity();
+    let new = identity();
+    let before = [(&one, 1), (&two, 2)];
+    let after = [(&one, 1), (&two, 2), (&new, 3)];
+    let pins_of_two = pins(&before);
+    let pins_of_new = pins(&after);
     let running = Running::start(peer_listener(&two, &pins_of_two), Gate::new(8, 8)).await;
     if let Ok(stream) = dial(&new, &pins_of_new, 2, running.address).await {
         assert!(get_http2(stream).await.is_err());
@@ -219,7 +227,8 @@ async fn one_port_speaks_tls_and_plaintext_in_both_versions() {
     assert!(ask_http1(connect(&running).await).await.ends_with("\r\n\r\nhello"));
     assert_eq!(get_http2(connect(&running).await).await.unwrap(), "hello");
     let over_tls = |protocol: &'static [u8]| {
-        let (connector, stream) = (trusting(&identity, protocol), TcpStream::connect(running.address));
+        let connector = trusting(&identity, protocol);
+        let stream = TcpStream::connect(running.address);
         async move { connector.connect("localhost".try_into().unwrap(), stream.await.unwrap()).await.unwrap() }
     };
     assert!(ask_http1(over_tls(b"http/1.1").await).await.ends_with("\r\n\r\nhello"));

@@ -329,7 +329,8 @@ async fn check_grpc(node: &Running, cluster: &Cluster) {
 /// Many at once are the same receipts; what is unknown is left out, and too many are refused.
 async fn check_receipts(node: &Running, cluster: &Cluster, genesis: &[u8]) {
     let record = Receipt::from_bytes(genesis).unwrap().verify(&cluster.trust).unwrap().record_id();
-    let (known, unknown) = (Bytes::copy_from_slice(record.as_ref()), Bytes::from(vec![1; 32]));
+    let known = Bytes::copy_from_slice(record.as_ref());
+    let unknown = Bytes::from(vec![1; 32]);
     let mut client = ReceiptsClient::connect(node.url()).await.unwrap();
     let mut ask = async |record_ids| client.get_receipts(GetReceiptsRequest { record_ids, wait_ms: 0 }).await;
     let receipts = ask(vec![unknown.clone(), known]).await.unwrap().into_inner().receipts;

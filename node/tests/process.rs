@@ -61,7 +61,8 @@ fn signalled(mut child: Child, signal: Signal) -> (Option<i32>, String) {
 #[test]
 fn signals_end_a_node_in_order_and_its_ledger_is_clean() {
     let cluster = Cluster::new(1);
-    let (config, data) = (config_of(&cluster), cluster.path(1).join("data"));
+    let config = config_of(&cluster);
+    let data = cluster.path(1).join("data");
     for signal in [Signal::TERM, Signal::INT] {
         let mut child = program(&["run", "--config", &config]).spawn().unwrap();
         let addresses = wait_until_started(&mut child, &data);
@@ -127,7 +128,9 @@ fn misuse_is_told_from_failure() {
 #[test]
 fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     let cluster = Cluster::new(1);
-    let (config, data, keys) = (config_of(&cluster), cluster.path(1).join("data"), cluster.path(1).join("keys"));
+    let config = config_of(&cluster);
+    let data = cluster.path(1).join("data");
+    let keys = cluster.path(1).join("keys");
     let write = |name: &str, text: &str| {
         let path = cluster.folder.path().join(name);
         std::fs::write(&path, text).unwrap();
@@ -135,8 +138,9 @@ fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
         path.to_str().unwrap().to_owned()
     };
     let phrase = "six random words are good here";
-    let (right, wrong, short) =
-        (write("right", phrase), write("wrong", "not that one, surely"), write("short", "short"));
+    let right = write("right", phrase);
+    let wrong = write("wrong", "not that one, surely");
+    let short = write("short", "short");
     let folder = keys.to_str().unwrap();
     let (code, text) = run_to_end(&["protect-keys", folder, "--new-passphrase-file", &short]);
     assert!(code == Some(2) && text.contains("too short"), "{text}");

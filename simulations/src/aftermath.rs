@@ -169,8 +169,10 @@ impl DiskUse {
     /// # Errors
     /// As the system says.
     pub fn of(data: &Path) -> std::io::Result<Self> {
-        let (all, raft) = (bytes_below(data)?, bytes_below(&data.join("raft"))?);
-        let (store, index) = (bytes_below(&data.join("ledger"))?, bytes_below(&data.join("index"))?);
+        let all = bytes_below(data)?;
+        let raft = bytes_below(&data.join("raft"))?;
+        let store = bytes_below(&data.join("ledger"))?;
+        let index = bytes_below(&data.join("index"))?;
         let confidential = bytes_below(&data.join("ledger/confidential"))?;
         let ledger = store.saturating_sub(confidential);
         let fixed = all.saturating_sub(raft).saturating_sub(store).saturating_sub(index);

@@ -99,7 +99,8 @@ impl Permutation {
 
     fn network(&self, value: u64) -> u64 {
         let mask = (1 << self.half_bits) - 1;
-        let (mut left, mut right) = (value >> self.half_bits, value & mask);
+        let mut left = value >> self.half_bits;
+        let mut right = value & mask;
         for key in self.keys {
             (left, right) = (right, left ^ (mix(right ^ key) & mask));
         }
@@ -132,7 +133,8 @@ mod tests {
 
     #[test]
     fn the_seed_decides_and_nothing_else() {
-        let (one, two) = (Chance::new(1), Chance::new(2));
+        let one = Chance::new(1);
+        let two = Chance::new(2);
         assert_eq!(one.fact("a", 5), Chance::new(1).fact("a", 5));
         assert_ne!(one.fact("a", 5), two.fact("a", 5));
         assert_ne!(one.fact("a", 5), one.fact("b", 5));

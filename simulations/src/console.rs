@@ -87,7 +87,8 @@ impl Phase<'_> {
 
     /// The phase is over.
     pub fn finish(self, text: &str) {
-        let (done, seconds) = (self.done.load(Ordering::Relaxed), self.began.elapsed().as_secs_f64());
+        let done = self.done.load(Ordering::Relaxed);
+        let seconds = self.began.elapsed().as_secs_f64();
         match &self.bar {
             Some(bar) => bar.finish_with_message(text.to_owned()),
             None => self.console.line(&format!("{} {done}/{} in {seconds:.1} s {text}", self.name, self.total)),

@@ -61,7 +61,8 @@ impl Disk for DeviceDisk {
     }
 
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
-        let (mut names, promises) = (self.simulated.list(folder)?, self.promises());
+        let mut names = self.simulated.list(folder)?;
+        let promises = self.promises();
         let here = promises.keys().map(Path::new).filter(|path| path.parent() == Some(folder));
         names.extend(here.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())));
         names.sort_unstable();
@@ -102,7 +103,9 @@ mod tests {
 
     #[test]
     fn a_power_cut_leaves_the_same_files_as_on_the_simulated_disk() {
-        let (folder, kept, gone) = (Path::new("/d"), Path::new("/d/a.promise"), Path::new("/d/z.promise"));
+        let folder = Path::new("/d");
+        let kept = Path::new("/d/a.promise");
+        let gone = Path::new("/d/z.promise");
         let write = |disk: &dyn Disk| {
             disk.create_dir_all(folder).unwrap();
             disk.replace(kept, b"kept").unwrap();
@@ -115,7 +118,8 @@ mod tests {
             let read = |name: String| (disk.read(&folder.join(&name), 99).unwrap(), name);
             disk.list(folder).unwrap().into_iter().map(read).collect::<Vec<_>>()
         };
-        let (ours, simulated) = (DeviceDisk::default(), MemDisk::default());
+        let ours = DeviceDisk::default();
+        let simulated = MemDisk::default();
         write(&ours);
         write(&simulated);
         ours.power_loss();

@@ -41,7 +41,8 @@ impl Devices {
     /// [`DeliveryError`] from the disk.
     pub fn open(client: &DeviceClient, count: usize) -> Result<Self, DeliveryError> {
         let place = |number: usize| {
-            let (disk, client) = (Arc::default(), client.for_another_device().beginning_at(number));
+            let disk = Arc::default();
+            let client = client.for_another_device().beginning_at(number);
             let device = RwLock::new(Some(power_on(&disk, &client)?));
             Ok(DeviceSlot { disk, client, device })
         };
@@ -73,7 +74,9 @@ impl Devices {
         match answered.outcome {
             Outcome::Promised { promise, .. } => promise.judged.ok_or(NodesError::NoVerdict { what }),
             Outcome::Refused { refusal, .. } => {
-                let (node, code, text) = (answered.node, refusal.code, refusal.text);
+                let node = answered.node;
+                let code = refusal.code;
+                let text = refusal.text;
                 Err(NodesError::NotTaken { what, node, code, text })
             }
         }

@@ -212,7 +212,8 @@ impl Nodes {
     /// The latest checkpoint of each node, verified; with what went wrong where there is none.
     pub async fn checkpoints(&self) -> Vec<(u32, Result<VerifiedCheckpoint, DeviceError>)> {
         let ask = |way: &Way| {
-            let (node, client) = (way.node, way.alone.clone());
+            let node = way.node;
+            let client = way.alone.clone();
             async move { (node, client.checkpoint().await) }
         };
         futures::future::join_all(self.ways.iter().map(ask)).await

@@ -71,7 +71,8 @@ fn verification_us(cores: usize) -> f64 {
     let began = Instant::now();
     let count = || {
         let key = SigningKey::from_bytes(&[7; 32]);
-        let (public, message) = (sign::public_key(&key), [0_u8; 250]);
+        let public = sign::public_key(&key);
+        let message = [0_u8; 250];
         let signature = sign::sign(&key, Domain::Record, &message);
         let mut checks = 0_u32;
         while began.elapsed() < TIMED {

@@ -48,7 +48,8 @@ impl Schedule {
     #[must_use]
     pub fn new(size: &Size, opens_ms: u64, rate: f64, interval_ms_min: u64) -> Self {
         let mut ends_ms = [0; INTERVALS];
-        let (mut at_ms, mut before) = (opens_ms, 0);
+        let mut at_ms = opens_ms;
+        let mut before = 0;
         for (end_ms, by_then) in ends_ms.iter_mut().zip(cumulative(size)) {
             let lasts_ms = ((by_then - before) as f64 * 1_000.0 / rate).ceil() as u64;
             at_ms += lasts_ms.max(interval_ms_min);

@@ -110,7 +110,8 @@ pub(crate) fn presidential_results(state: &State) -> String {
 
 fn format_figures(row: &ConstituencyResult, constituency: &Constituency, delta: u64) -> String {
     let hand = &row.hand;
-    let (invalid, votes) = (hand.counts.last().copied().unwrap_or(0), hand.counts.iter().sum::<u64>());
+    let invalid = hand.counts.last().copied().unwrap_or(0);
+    let votes = hand.counts.iter().sum::<u64>();
     let coverage = format!("{} of {}", hand.coverage.n, hand.coverage.of);
     let remote = if hand.remote_opened { "in" } else { "closed" };
     let title = clip(constituency.title.en.trim_start_matches("Constituency "), 26);

@@ -129,7 +129,8 @@ impl Truth {
 
     fn compare_own_openings(&self, world: &World, state: &State, found: &mut Vec<String>) {
         for desk in &world.desks {
-            let (station, unit) = (desk.unit.station, state.unit(desk.unit));
+            let station = desk.unit.station;
+            let unit = state.unit(desk.unit);
             let opened = unit.and_then(|unit| unit.own_opening.as_ref());
             let due = self.shown(station).filter(|_| desk.home.is_some() && desk.has_scanner());
             if opened != due {
@@ -159,7 +160,8 @@ fn compare_identifications(world: &World, measures: &Measures, state: &State, fo
             found.push(format!("{what}: {ledger} in the ledger, {due} in the simulation"));
         }
     };
-    let (counts, size) = (state.counts(), world.population.size());
+    let counts = state.counts();
+    let size = world.population.size();
     differ("voters on the roll", counts.roll, size.roll);
     let unscanned: u64 = world.desks.iter().filter(|desk| !desk.has_scanner()).map(|desk| desk.admitted()).sum();
     differ("ballots in batches", counts.papers + unscanned, size.voting);

@@ -124,7 +124,8 @@ fn all(day: &Day, with_bodies: bool) -> Report {
 
 fn nothing_is_gained(seed: u64, scale: f64) {
     let day = Day::of(seed, scale);
-    let (mut seen, mut read) = (day.nothing_seen(), 0);
+    let mut seen = day.nothing_seen();
+    let mut read = 0;
     println!("{} checkpoints", day.sizes.len());
     for size in &day.sizes {
         day.read(&mut seen, read..*size, false);

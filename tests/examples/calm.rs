@@ -59,7 +59,9 @@ async fn main() -> ExitCode {
         });
     }
     let crowd = Crowd::gather(&rehearsal, 1);
-    let (began, mut term, mut elections) = (Instant::now(), term(&rehearsal).await, 0);
+    let began = Instant::now();
+    let mut term = term(&rehearsal).await;
+    let mut elections = 0;
     while began.elapsed() < Duration::from_secs(60 * minutes) {
         sleep(Duration::from_secs(1)).await;
         let now = self::term(&rehearsal).await;

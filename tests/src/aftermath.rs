@@ -27,7 +27,8 @@ pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged
         assert!(entries.as_ref().is_none_or(|entries| *entries == copy.entries), "node {node}");
         entries = Some(copy.entries);
     }
-    let (url, genesis) = (format!("http://{}", rehearsal.public(1)), *rehearsal.world.trust.election_id());
+    let url = format!("http://{}", rehearsal.public(1));
+    let genesis = *rehearsal.world.trust.election_id();
     let report = tokio::task::spawn_blocking(move || {
         let source = HttpSource::new(&url).unwrap();
         audit(&Opened::open(&source, &genesis).unwrap(), |_, _| ()).unwrap().report

@@ -167,7 +167,8 @@ async fn custody(rehearsal: &Rehearsal, station: u32, body: Custody) {
 /// results end up unchanged.
 async fn court(rehearsal: &Rehearsal) {
     let world = &rehearsal.world;
-    let (scribe, commission) = (&world.scribe, sign::public_key(&world.commission));
+    let scribe = &world.scribe;
+    let commission = sign::public_key(&world.commission);
     let act = |number: &str, issuer: Issuer, effect: ActEffect| LegalAct {
         number: number.to_owned(),
         date: "2025-12-03".to_owned(),

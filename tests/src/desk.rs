@@ -98,7 +98,8 @@ impl<'a> Desk<'a> {
     pub async fn registered(&self, people: &[(&Person, &str, &[&str])]) {
         let mut requests = Vec::new();
         for (number, (person, class, about)) in people.iter().enumerate() {
-            let (key, out) = (person.key(), self.path(&format!("request-{number}.cbor")));
+            let key = person.key();
+            let out = self.path(&format!("request-{number}.cbor"));
             let ask = ["key", "request", "--key", &key, "--genesis", &self.genesis, "--class", class, "--out", &out];
             self.tamga(&[&ask[..], about].concat()).await.ended_with(0);
             requests.push(out);

@@ -40,11 +40,14 @@ impl Load {
     /// Starts the load on all stations, spread across the nodes.
     #[must_use]
     pub fn begin(rehearsal: &Rehearsal) -> Self {
-        let (kept, stop) = (Kept::default(), Arc::new(AtomicBool::new(false)));
+        let kept = Kept::default();
+        let stop = Arc::new(AtomicBool::new(false));
         let mut stations = JoinSet::new();
         for (station, _) in STATIONS {
             let client = rehearsal.client(station % rehearsal.world.plan.nodes + 1);
-            let (world, kept, stop) = (Arc::clone(&rehearsal.world), Arc::clone(&kept), Arc::clone(&stop));
+            let world = Arc::clone(&rehearsal.world);
+            let kept = Arc::clone(&kept);
+            let stop = Arc::clone(&stop);
             stations.spawn(async move { identify_all(&world, station, &client, &kept, &stop).await });
         }
         Self { kept, stop, stations }

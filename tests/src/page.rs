@@ -65,7 +65,8 @@ pub fn steps(page: &str, text: &str, heading: &str) -> Vec<Step> {
         (Vec::new(), None, None);
     // How deep the heading is; none before it and after its section.
     let mut within = heading.is_empty().then_some(0);
-    let (mut found, mut after_commands) = (within.is_some(), false);
+    let mut found = within.is_some();
+    let mut after_commands = false;
     for (number, line) in (1..).zip(text.lines()) {
         if let Some(mark) = line.trim_start().strip_prefix("```") {
             assert!(begun.is_none(), "{page}:{number}: the command before is not finished");
@@ -154,7 +155,8 @@ impl Reader {
     #[must_use]
     pub fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let (desk, programs) = (folder.path().join("desk"), folder.path().join("programs"));
+        let desk = folder.path().join("desk");
+        let programs = folder.path().join("programs");
         std::fs::create_dir(&desk).unwrap();
         std::fs::create_dir(&programs).unwrap();
         let path = std::env::var("PATH").unwrap_or_default();
@@ -436,9 +438,11 @@ fn repository() -> PathBuf {
 /// The text with the value in place of the word, where the word stands alone.
 fn written(text: &str, word: &str, value: &str) -> String {
     let part = |letter: char| letter.is_alphanumeric() || letter == '_';
-    let (mut whole, mut rest) = (String::new(), text);
+    let mut whole = String::new();
+    let mut rest = text;
     while let Some(at) = rest.find(word) {
-        let (before, after) = (&rest[..at], &rest[at + word.len()..]);
+        let before = &rest[..at];
+        let after = &rest[at + word.len()..];
         let alone = !before.ends_with(part) && !after.starts_with(part);
         whole += before;
         whole += if alone { value } else { word };

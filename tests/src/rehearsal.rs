@@ -475,8 +475,10 @@ impl Rehearsal {
         until("all nodes to publish the same", async || {
             let mut found = Vec::new();
             for id in &among {
-                let (checkpoint, status) = (self.checkpoint(*id).await?, self.status(*id).await?);
-                let (size, applied) = (checkpoint.checkpoint().size.get(), status["applied_size"].as_u64());
+                let checkpoint = self.checkpoint(*id).await?;
+                let status = self.status(*id).await?;
+                let size = checkpoint.checkpoint().size.get();
+                let applied = status["applied_size"].as_u64();
                 if applied != Some(size) {
                     return Err(format!("node {id} has applied {applied:?} and published {size}"));
                 }

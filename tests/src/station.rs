@@ -119,7 +119,8 @@ impl World {
         let cells = self.hand_cells(desk, &boxes, own.is_some(), sums);
         let hand = self.protocol(desk, &boxes, Basis::Hand, own.clone(), cells);
         let opening = own.as_ref().and_then(|_| boxes.builder.opening(desk.home?));
-        let (unit, form) = (unit(station), form());
+        let unit = unit(station);
+        let form = form();
         Closing {
             batch: self.scribe.ballot_batch(&self.keys.scanner(station), unit, &batch).unwrap(),
             report: self.scribe.phase(&members, unit, &report).unwrap(),

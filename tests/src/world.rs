@@ -117,7 +117,9 @@ impl World {
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let now_ms = SystemClock.now_ms();
         let (parts, definition) = definition_plan(now_ms).into_parts().unwrap();
-        let (mut nodes, mut organisations, mut listed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut organisations = Vec::new();
+        let mut listed = Vec::new();
         for id in 1..=plan.nodes {
             let name = format!("org-{id}");
             let organisation = provision::generate_organisation(&*entropy, &name, title(&name));
@@ -253,7 +255,9 @@ impl World {
     #[must_use]
     pub fn facts(&self, station: u32, voter: Voter) -> IdentificationFacts {
         let device = sign::public_key(&self.keys.device(station)).id();
-        let (unit, tag, method) = (unit(station), self.tag(voter), 1);
+        let unit = unit(station);
+        let tag = self.tag(voter);
+        let method = 1;
         let attested = AttestedVoter { unit, device, tag, home_station: voter.home, method };
         IdentificationFacts {
             unit,

@@ -68,7 +68,8 @@ async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
         let second = http::found(address, path).await;
         assert_eq!(first.body, second.body, "{path}");
         assert_eq!(fields(&long), fields(&second), "{path}");
-        let (one, next) = (first.header("x-request-id").unwrap(), second.header("x-request-id").unwrap());
+        let one = first.header("x-request-id").unwrap();
+        let next = second.header("x-request-id").unwrap();
         assert!(one < next, "{path}: {one} {next}");
     }
     for (path, status) in [("/tile/0/999", 404), ("/tile/0/zzz", 400), ("/blake3/tile/entries/000.p/3", 400)] {
@@ -300,7 +301,8 @@ async fn the_definition_is_there(address: SocketAddr, rehearsal: &Rehearsal) {
 }
 
 async fn whole_list(address: SocketAddr, path: &str, limit: u64) -> Vec<Value> {
-    let (mut items, mut from) = (Vec::new(), 0);
+    let mut items = Vec::new();
+    let mut from = 0;
     loop {
         let page = http::found(address, &format!("{path}from={from}&limit={limit}")).await.json();
         let here = page["items"].as_array().unwrap();
@@ -320,7 +322,8 @@ async fn lists_are_paged_without_gap(address: SocketAddr) {
         "/api/v1/stations/1/records?",
         "/api/v1/records?kind=protocol&",
     ] {
-        let (small, large) = (whole_list(address, path, 2).await, whole_list(address, path, 200).await);
+        let small = whole_list(address, path, 2).await;
+        let large = whole_list(address, path, 200).await;
         assert_eq!(small, large, "{path}");
         assert!(small.len() > 1, "{path}: {small:?}");
     }

@@ -68,7 +68,8 @@ async fn people_read_and_verify_in_a_browser() {
     let mut tags: Vec<_> = day.voters.iter().map(|(_, voter)| rehearsal.world.tag(*voter)).collect();
     tags.sort_by_key(|tag| tag.roll_leaf());
     let middle = &tags[tags.len() / 2];
-    let (first, last) = (&tags[0], &tags[tags.len() - 1]);
+    let first = &tags[0];
+    let last = &tags[tags.len() - 1];
     let absent: Vec<String> =
         (40..46).map(|number| rehearsal.world.tag(Voter { home: 1, number }).to_string()).collect();
     let code = http::found(rehearsal.public(1), "/api/v1/stations/1").await.json()["units"][0]["hand"]["code"].clone();
@@ -91,7 +92,8 @@ async fn people_read_and_verify_in_a_browser() {
         "older": older.text(),
         "waiting": rehearsal.folder().join("waiting"),
     });
-    let (waiting, plan_file) = (rehearsal.folder().join("waiting"), rehearsal.folder().join("plan.json"));
+    let waiting = rehearsal.folder().join("waiting");
+    let plan_file = rehearsal.folder().join("plan.json");
     std::fs::write(&plan_file, plan.to_string()).unwrap();
     if let Some(held) = std::env::var_os("TAMGA_BROWSER_HOLD") {
         // For whoever writes the pages: the cluster stays until this file is gone.
@@ -194,7 +196,8 @@ async fn a_station_goes_through_its_day_with_the_keyboard_while_everything_fails
 
 /// Courts' bundles as `tamga bundle` writes them, and files that must not pass for one; a file each, in the rehearsal's folder.
 async fn court_files(rehearsal: &Rehearsal, receipt: &[u8]) -> Value {
-    let (url, id) = (format!("http://{}", rehearsal.public(1)), rehearsal.world.trust.election_id().to_string());
+    let url = format!("http://{}", rehearsal.public(1));
+    let id = rehearsal.world.trust.election_id().to_string();
     let entry = tamga_ledger::receipt::Receipt::from_bytes(receipt).unwrap().entry;
     let record = tamga_ledger::entry::Entry::from_bytes(&entry).unwrap().record_id().to_string();
     let mut files = Map::new();

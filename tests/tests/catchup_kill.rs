@@ -60,14 +60,17 @@ async fn a_node_that_is_killed_again_and_again_while_it_catches_up_ends_with_the
     for id in [1, 2, 3] {
         until("the log to be purged", async || {
             let status = rehearsal.status(id).await?;
-            let (purged, snapshot) = (status["log_purged"].as_u64(), status["snapshot_index"].as_u64());
+            let purged = status["log_purged"].as_u64();
+            let snapshot = status["snapshot_index"].as_u64();
             if purged > Some(20) && purged == snapshot { Ok(()) } else { Err(status) }
         })
         .await;
     }
 
-    let (mark, data) = (rehearsal.data(VICTIM).join("catchup"), rehearsal.data(VICTIM));
-    let (mut deaths, mut reached) = (Vec::new(), had);
+    let mark = rehearsal.data(VICTIM).join("catchup");
+    let data = rehearsal.data(VICTIM);
+    let mut deaths = Vec::new();
+    let mut reached = had;
     loop {
         rehearsal.node_mut(VICTIM).restart().unwrap();
         // At first as soon as it has begun; then further than ever before, or at the end. What it took before a crash is not

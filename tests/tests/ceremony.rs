@@ -54,7 +54,8 @@ struct Organisation {
 impl Organisation {
     fn new(root: &Path, id: u32) -> Self {
         let own = root.join(format!("machine-{id}"));
-        let (secret, desk) = (own.join("secret"), own.join("desk"));
+        let secret = own.join("secret");
+        let desk = own.join("desk");
         std::fs::create_dir_all(&secret).unwrap();
         std::fs::create_dir_all(&desk).unwrap();
         let passphrase = secret.join("passphrase");
@@ -89,9 +90,10 @@ impl Organisation {
         assert!(again.err.contains("node.toml is there already"), "{again:?}");
         self.node(&["keygen-organisation", "--out", &self.secret("organisation")]).await.ended_with(0);
         std::fs::copy(format!("{folder}/node-{id}.card.json"), self.desk("node.card.json")).unwrap();
-        let (titles, own) =
-            (["--title-ky", "Уюм", "--title-ru", "Организация", "--title-en", "Organisation"], self.own_card());
-        let (keys, node) = (self.secret("organisation"), self.desk("node.card.json"));
+        let titles = ["--title-ky", "Уюм", "--title-ru", "Организация", "--title-en", "Organisation"];
+        let own = self.own_card();
+        let keys = self.secret("organisation");
+        let node = self.desk("node.card.json");
         let made =
             ["ceremony", "card", "--name", &self.name, "--keys", &keys, "--node", &node, "--out", &own, "--json"];
         let made = [&made[..], &titles].concat();
@@ -190,7 +192,8 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
             let english = ["organisation", "record key", "quorum", "stations", "checkpoints", "cards", "rules"];
             assert_eq!(english.iter().any(|word| read.contains(word)), lang == "en", "{read}");
         }
-        let (key, share) = (one.secret("organisation/record.key"), format!("{}.share.json", one.name));
+        let key = one.secret("organisation/record.key");
+        let share = format!("{}.share.json", one.name);
         let more = ["--id", &id, "--key", &key, "--passphrase-file", &one.passphrase, "--out", &one.desk(&share)];
         one.ceremony("sign", &papers, &more).await.ended_with(0);
         hand_out(one, &all, &share);
@@ -219,7 +222,8 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
 
 /// What each of these looks like to whoever reads before signing.
 async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
-    let (victim, liar) = (&all[2], &all[4]);
+    let victim = &all[2];
+    let liar = &all[4];
     let papers = victim.papers(all, parts);
     let card = victim.desk(&format!("{}.card.json", liar.name));
     let honest = std::fs::read_to_string(&card).unwrap();
@@ -245,7 +249,8 @@ async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
         assert!(refuted.out.starts_with(stop), "{refuted:?}");
     }
     // Another id than the one that was read aloud: nothing is signed.
-    let (key, out) = (victim.secret("organisation/record.key"), victim.desk("never.json"));
+    let key = victim.secret("organisation/record.key");
+    let out = victim.desk("never.json");
     let wrong = id.chars().rev().collect::<String>();
     let more = ["--id", &wrong, "--key", &key, "--passphrase-file", &victim.passphrase, "--out", &out];
     victim.ceremony("sign", &papers, &more).await.ended_with(2);
@@ -261,7 +266,8 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
     let mut running: Vec<(Child, PathBuf)> = Vec::new();
     for one in all {
         // Every organisation checks the record with its own program, and its own keys in it.
-        let (genesis, file) = (one.desk("genesis.cbor"), one.secret("node/node.toml"));
+        let genesis = one.desk("genesis.cbor");
+        let file = one.secret("node/node.toml");
         run(tamga(), &["ceremony", "check", &genesis, "--id", id]).await.ended_with(0);
         let join = ["join", &genesis, "--config", &file, "--id", id];
         let alone = one.node(&join).await.ended_with(2);

@@ -31,7 +31,8 @@ const SIGNERS: [&str; 4] = ["org-1", "org-2", "org-3", "org-4"];
 
 /// The decision to go on with nodes, signed by four organisations, in a file.
 async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, serde_json::Value) {
-    let (draft, record) = (desk.path(&format!("{name}.cbor")), desk.path(&format!("{name}.record")));
+    let draft = desk.path(&format!("{name}.cbor"));
+    let record = desk.path(&format!("{name}.record"));
     let by: Vec<&str> = SIGNERS.iter().flat_map(|name| ["--by", *name]).collect();
     let voters: Vec<&str> = voters.iter().flat_map(|id| ["--voter", *id]).collect();
     let place = ["governance", "draft", &desk.url, "--genesis", &desk.genesis];
@@ -171,7 +172,8 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     until("both nodes to have everything again", async || {
         for node in LEFT {
             let status = rehearsal.status(node).await?;
-            let (applied, outbox) = (status["applied_size"].as_u64(), status["outbox_records"].as_u64());
+            let applied = status["applied_size"].as_u64();
+            let outbox = status["outbox_records"].as_u64();
             if applied < Some(published.size.get() + 11) || outbox != Some(0) {
                 return Err(format!("node {node}: {status}"));
             }
@@ -235,6 +237,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     rehearsal.node_mut(4).kill().await;
 
     // And a court needs nothing but the election id.
-    let (url, genesis) = (format!("http://{}", rehearsal.public(7)), Desk::of(&rehearsal).genesis);
+    let url = format!("http://{}", rehearsal.public(7));
+    let genesis = Desk::of(&rehearsal).genesis;
     run(tamga(), &["--json", "audit", &url, "--genesis", &genesis]).await.ended_with(0);
 }

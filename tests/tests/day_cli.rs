@@ -24,8 +24,11 @@ use tamga_tests::{Plan, Rehearsal, http};
 async fn a_commission_does_its_whole_day_with_the_programs() {
     let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
     let desk = Desk::of(&rehearsal);
-    let (a, b, c) = (desk.person("chair").await, desk.person("secretary").await, desk.person("member").await);
-    let (keeper, observer) = (desk.person("keeper").await, desk.person("observer").await);
+    let a = desk.person("chair").await;
+    let b = desk.person("secretary").await;
+    let c = desk.person("member").await;
+    let keeper = desk.person("keeper").await;
+    let observer = desk.person("observer").await;
     let station: &[&str] = &["--station", "1"];
     desk.registered(&[
         (&a, "member", station),
@@ -222,7 +225,9 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
         desk.tamga(&["day", "seed", "--out", &desk.path(&format!("{station}.seed"))]).await.ended_with(0);
     }
     desk.tamga(&["day", "seed", "--out", &desk.path("1.seed")]).await.ended_with(2);
-    let (a, b, c) = (desk.person("chair").await, desk.person("secretary").await, desk.person("member").await);
+    let a = desk.person("chair").await;
+    let b = desk.person("secretary").await;
+    let c = desk.person("member").await;
     let places: Vec<String> = (1..=5).map(|station| station.to_string()).collect();
     let units: Vec<[&str; 4]> = places.iter().map(|place| ["--station", place, "--unit", "1"]).collect();
     let mut people: Vec<(&Person, &str, &[&str])> =
@@ -291,14 +296,16 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
 
 /// Drafts a stage's seal; what the program said.
 async fn seal(desk: &Desk<'_>, stage: &str, more: &[&str]) -> Ran {
-    let (key, out) = (desk.path("organisations/org-1/record.key"), desk.path("seal.cbor"));
+    let key = desk.path("organisations/org-1/record.key");
+    let out = desk.path("seal.cbor");
     let draft = ["record", "draft", "seal", stage, &desk.url, "--genesis", &desk.genesis, "--out", &out];
     desk.tamga(&[&draft[..], &["--reserve-with", &key], more].concat()).await
 }
 
 /// Signs and submits the seal in one step: its only key is at hand. It has to be confirmed.
 async fn seal_submitted(desk: &Desk<'_>, verdict: &str) {
-    let (key, draft) = (desk.path("organisations/org-1/record.key"), desk.path("seal.cbor"));
+    let key = desk.path("organisations/org-1/record.key");
+    let draft = desk.path("seal.cbor");
     let submit = ["record", "submit", &draft, &desk.url, "--genesis", &desk.genesis, "--key", &key];
     let asked = desk.tamga(&submit).await.ended_with(2).json();
     assert!(asked["error"].as_str().unwrap().contains("give --yes"), "{asked:#}");
@@ -358,7 +365,8 @@ async fn stages_sealed(desk: &Desk<'_>) {
 
 /// As docs/HOLDERS.md says: a drill, each unit's part checked and sealed, two holders who open them.
 async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader {
-    let (page, mut reader) = ("docs/HOLDERS.md", Reader::new());
+    let page = "docs/HOLDERS.md";
+    let mut reader = Reader::new();
     reader.writes("DIGEST", &desk.genesis);
     reader.writes("http://HOST:PORT", &desk.url);
     let file = |name: &str| reader.desk().join(name).to_str().unwrap().to_owned();
@@ -412,7 +420,8 @@ async fn by_hand(desk: &Desk<'_>, commission: &Person, units: &[[&str; 4]]) {
         let (invalid, valid) = if place == 0 { (1, 3) } else { (0, 0) };
         let figures = [list, own, other, own, other, 0, own, other, invalid, valid];
         let lines = (1..).zip(figures).flat_map(|(code, figure)| ["--line".to_owned(), format!("{code}={figure}")]);
-        let (seed, part) = (desk.path(&format!("{}.seed", place + 1)), desk.path(&format!("{}.hand", place + 1)));
+        let seed = desk.path(&format!("{}.seed", place + 1));
+        let part = desk.path(&format!("{}.hand", place + 1));
         let head = ["protocol", "--form", "kg-2025-rehearsal", "--basis", "transcribed", "--scan", &scan];
         let files = ["--seed", &seed, "--part", &part];
         let all = [&head[..], &files, papers].concat();
@@ -479,7 +488,8 @@ fn batch(desk: &Desk<'_>, station: usize, number: u32, last: bool) -> Vec<String
 /// Station 1: two windows, a file with faults, a change behind the scanner's back, the opening.
 async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     let counts = |text: &str| std::fs::write(desk.path("1.counts"), text).unwrap();
-    let (one, two) = (batch(desk, 1, 1, false), batch(desk, 1, 2, true));
+    let one = batch(desk, 1, 1, false);
+    let two = batch(desk, 1, 2, true);
     let one: Vec<&str> = one.iter().map(String::as_str).collect();
     let two: Vec<&str> = two.iter().map(String::as_str).collect();
     counts("# window 1\n1,1,2,1,0\n1,9,0,0,0,0,0\n1,1,two,0,0,0,0\n");
@@ -518,14 +528,15 @@ async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
     let commission = desk.path("organisations/org-1/record.key");
     let mut requests = Vec::new();
     for number in 0..8 {
-        let (person, out) = (desk.person(&format!("observer-{number}")).await, desk.path(&format!("{number}.request")));
+        let person = desk.person(&format!("observer-{number}")).await;
+        let out = desk.path(&format!("{number}.request"));
         let ask = ["key", "request", "--key", &person.key(), "--genesis", &desk.genesis, "--class", "observer"];
         desk.tamga(&[&ask[..], &["--out", &out]].concat()).await.ended_with(0);
         requests.push(out);
     }
     let draft = async |number: usize, more: &[&str]| {
-        let (url, out) =
-            (format!("http://{}", rehearsal.public(1 + number as u32 % 3)), desk.path(&format!("{number}.cbor")));
+        let url = format!("http://{}", rehearsal.public(1 + number as u32 % 3));
+        let out = desk.path(&format!("{number}.cbor"));
         let place = ["key", "draft", &url, &requests[number], "--genesis", &desk.genesis, "--out", &out];
         let drafted = desk.tamga(&[&place[..], more].concat()).await.ended_with(0).json();
         assert_eq!(drafted["expected"], "accepted", "{drafted:#}");
@@ -568,7 +579,8 @@ async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
 async fn a_bad_key_is_named_before_anybody_signs() {
     let rehearsal = Rehearsal::ready(Plan::of(3)).await;
     let desk = Desk::of(&rehearsal);
-    let (good, known) = (desk.person("good").await, desk.person("known").await);
+    let good = desk.person("good").await;
+    let known = desk.person("known").await;
     desk.registered(&[(&known, "observer", &[])]).await;
     let request = async |person: &Person, genesis: &str, class: &str, name: &str| {
         let out = desk.path(name);
@@ -607,7 +619,8 @@ async fn a_commission_does_its_day_from_the_manual() {
     reader.writes("HOST:PORT", &rehearsal.public(1).to_string());
     reader.writes("LEAF", "9");
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
-    let (desk, key) = (reader.desk(), rehearsal.folder().join("organisations/org-1/record.key"));
+    let desk = reader.desk();
+    let key = rehearsal.folder().join("organisations/org-1/record.key");
     std::fs::create_dir(desk.join("commission")).unwrap();
     std::fs::copy(key, desk.join("commission/record.key")).unwrap();
     for (file, text) in [("counts.csv", "1,1,3,1,1,0,0\n"), ("act.pdf", "an act"), ("complaint.pdf", "a complaint")] {

@@ -244,7 +244,8 @@ async fn browse(rehearsal: &Rehearsal, shell: &Shell, early: &TreeSize) {
     assert!(shown["checkpoint"]["size"].as_u64().unwrap() >= early.get(), "{shown}");
     shell.tamga(&["checkpoint", &url, "--at", "1970-01-02T00:00Z"]).await.ended_with(2);
     // Page by page, without a gap.
-    let (mut from, mut sizes) = (Some(0), Vec::new());
+    let mut from = Some(0);
+    let mut sizes = Vec::new();
     while let Some(next) = from {
         let page = http::found(rehearsal.public(1), &format!("/api/v1/checkpoints?from={next}&limit=7")).await.json();
         let page_sizes = page["checkpoints"].as_array().unwrap().iter().map(|one| one["size"].as_u64().unwrap());

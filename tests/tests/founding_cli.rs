@@ -35,7 +35,8 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     }
     let key = desk.path("organisations/org-1/record.key");
     let submit = async |parts: &[String], records: &str| {
-        let (node, records) = (format!("1={}", desk.rehearsal.public(1)), desk.path(records));
+        let node = format!("1={}", desk.rehearsal.public(1));
+        let records = desk.path(records);
         let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
         let place = ["election", "submit", &desk.url, "--genesis", &desk.genesis, "--node", &node];
         desk.tamga(&[&place[..], &["--key", &key, "--records", &records], &parts].concat()).await
@@ -52,7 +53,8 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     reader.writes("http://HOST:PORT election", &format!("{} {}", desk.url, parts.join(" ")));
     reader.follows(PAGE, "Into the ledger").await;
     // As after an interruption: the same records, and nothing is recorded twice.
-    let (applied, records) = (desk.rehearsal.applied(1).await, reader.desk().join("definition.records"));
+    let applied = desk.rehearsal.applied(1).await;
+    let records = reader.desk().join("definition.records");
     let again = submit(&parts, records.to_str().unwrap()).await.ended_with(0).json();
     assert_eq!((&again["records"], &again["accepted"]), (&json!(parts.len()), &json!(parts.len())), "{again:#}");
     assert_eq!(desk.rehearsal.applied(1).await, applied);
@@ -71,18 +73,22 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     for (name, byte) in [("registry.hex", "5a"), ("commission.hex", "c3")] {
         std::fs::write(desk.path(name), byte.repeat(32)).unwrap();
     }
-    let (own, commission) = (desk.path("registry.hex"), desk.path("commission.hex"));
+    let own = desk.path("registry.hex");
+    let commission = desk.path("commission.hex");
     let keys = ["--genesis", &desk.genesis, "--registry-key", &own, "--commission-key", &commission];
     let import = async |name: &str, voters: &[(u32, u32)]| {
         let rows: String = voters.iter().map(|(one, station)| format!("{},{station}\n", number(*one))).collect();
-        let (table, out) = (desk.path(&format!("{name}.csv")), desk.path(name));
+        let table = desk.path(&format!("{name}.csv"));
+        let out = desk.path(name);
         std::fs::write(&table, format!("pin,station\n{rows}")).unwrap();
         desk.tamga(&[&["roll", "import", &table, "--out", &out][..], &keys].concat()).await.ended_with(0);
         out
     };
-    let (key, node) = (registry.key(), format!("1={}", desk.rehearsal.public(1)));
+    let key = registry.key();
+    let node = format!("1={}", desk.rehearsal.public(1));
     let submit = async |roll: &str, records: &str| {
-        let (records, place) = (desk.path(records), [roll, &desk.url, "--genesis", &desk.genesis, "--node", &node]);
+        let records = desk.path(records);
+        let place = [roll, &desk.url, "--genesis", &desk.genesis, "--node", &node];
         desk.tamga(&[&["roll", "submit"][..], &place, &["--key", &key, "--records", &records]].concat()).await
     };
     let voters: Vec<(u32, u32)> = (0..40).map(|one| (one, 1 + one % 2)).collect();
@@ -167,8 +173,9 @@ async fn listed(desk: &Desk<'_>, registry: &Person, keys: &[&str], roll: &str) {
 }
 
 async fn amend(desk: &Desk<'_>, registry: &Person, roll: &str, name: &str) -> Ran {
-    let (key, node, records) =
-        (registry.key(), format!("1={}", desk.rehearsal.public(1)), desk.path(&format!("{name}.amendments")));
+    let key = registry.key();
+    let node = format!("1={}", desk.rehearsal.public(1));
+    let records = desk.path(&format!("{name}.amendments"));
     let place = ["roll", "amend", roll, &desk.url, "--genesis", &desk.genesis, "--node", &node];
     desk.tamga(&[&place[..], &["--key", &key, "--records", &records, "--basis", "moved"]].concat()).await
 }

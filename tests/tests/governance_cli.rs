@@ -45,13 +45,15 @@ impl Desk {
     }
 
     async fn sign(&self, draft: &str, organisation: &str) -> (Ran, String) {
-        let (key, out) = (self.record_key(organisation), self.path(&format!("{organisation}.json")));
+        let key = self.record_key(organisation);
+        let out = self.path(&format!("{organisation}.json"));
         (self.governance(&["sign", draft, "--key", &key, "--out", &out]).await, out)
     }
 
     async fn submit(&self, record: &str, rehearsal: &Rehearsal) -> Ran {
         let node = |id: u32| format!("{id}={}", rehearsal.public(id));
-        let (first, second) = (node(1), node(2));
+        let first = node(1);
+        let second = node(2);
         let place = ["submit", record, &self.url, "--genesis", &self.genesis];
         self.governance(&[&place[..], &["--node", &first, "--node", &second]].concat()).await
     }
@@ -117,7 +119,8 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     let (node, public) = keys(&desk, &rehearsal).await;
 
     // What cannot be is said before anybody signs.
-    let (draft, share) = (desk.path("refused.cbor"), desk.path("org-4.json"));
+    let draft = desk.path("refused.cbor");
+    let share = desk.path("org-4.json");
     let add = ["add", "--organisation", "org-5", "--role", "learner", "--keys", &public];
     let few = desk.draft(&SIGNERS[..3], &draft, &add).await.ended_with(2);
     assert!(few.out.contains("name more with --by"), "{few:?}");
@@ -225,7 +228,8 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
             run(tamga_node(), &[&keygen[..], &[keys.to_str().unwrap()]].concat()).await.ended_with(0);
             // The keys that stay are repeated: batches are verified before their place in the ledger is known.
             let read = |path: &Path| serde_json::from_slice::<Value>(&std::fs::read(path).unwrap()).unwrap();
-            let (mut next, new) = (read(&public[0]), read(&keys.join("public.json")));
+            let mut next = read(&public[0]);
+            let new = read(&keys.join("public.json"));
             for key in ["cosigner_key", "log_key", "promise_key"] {
                 next[key] = new[key].clone();
             }

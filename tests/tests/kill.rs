@@ -50,7 +50,8 @@ async fn leader_and_follower_are_killed_under_load_and_nothing_acknowledged_is_l
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_power_cut_of_all_nodes_loses_nothing_and_the_tree_goes_on() {
     let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
-    let (mut acknowledged, mut before) = (Vec::new(), Vec::new());
+    let mut acknowledged = Vec::new();
+    let mut before = Vec::new();
     for _ in 0..2 {
         let load = Load::begin(&rehearsal);
         load.more(SOME).await;
@@ -92,7 +93,8 @@ async fn extends(rehearsal: &Rehearsal, old: &Copy, new: &Copy) {
                 .map(|hash| serde_json::from_value(hash.clone()).unwrap())
                 .collect()
         };
-        let (sha256, blake3) = (hashes("sha256"), hashes("blake3"));
+        let sha256 = hashes("sha256");
+        let blake3 = hashes("blake3");
         tamga_ledger::receipt::verify_extends(
             &old.checkpoint,
             &new.checkpoint,

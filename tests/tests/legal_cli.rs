@@ -14,7 +14,9 @@ use tamga_tests::{Plan, Rehearsal};
 
 /// Draft, signature, record, verdict: what `submit` said. `what` is the end of the draft's command line.
 async fn recorded(desk: &Desk<'_>, command: &str, by: &str, what: &[&str]) -> Value {
-    let (draft, share, record) = (desk.path("a.cbor"), desk.path("a.json"), desk.path("a.record"));
+    let draft = desk.path("a.cbor");
+    let share = desk.path("a.json");
+    let record = desk.path("a.record");
     let key = desk.path(&format!("organisations/{by}/record.key"));
     let document = desk.path("document.pdf");
     std::fs::write(&document, by).unwrap();
@@ -108,7 +110,8 @@ async fn moments_outlast_a_start(rehearsal: &mut Rehearsal) {
 /// is no such time.
 async fn extended(desk: &Desk<'_>, court: &[&str]) {
     let now_ms = SystemClock.now_ms();
-    let (document, out) = (desk.path("document.pdf"), desk.path("extended.cbor"));
+    let document = desk.path("document.pdf");
+    let out = desk.path("extended.cbor");
     let place = ["act", "draft", &desk.url, "--genesis", &desk.genesis, "--by", "org-1", "--document", &document];
     let before = time_in_words(now_ms + 3_600_000);
     for (until, why) in

@@ -61,7 +61,8 @@ fn pages() -> Vec<PathBuf> {
 
 /// Every command of the two programs in a page: in blocks marked `sh`, and between backticks elsewhere.
 fn commands(page: &str, text: &str) -> Vec<Command> {
-    let (mut found, mut block) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut block = None;
     let mut begun: Option<(usize, String)> = None;
     for (number, line) in (1..).zip(text.lines()) {
         if let Some(mark) = line.trim_start().strip_prefix("```") {
@@ -96,7 +97,8 @@ fn commands(page: &str, text: &str) -> Vec<Command> {
 
 /// The commands of one line, without what the shell does with files.
 fn parted(words: Vec<String>) -> Vec<Vec<String>> {
-    let (mut all, mut words) = (vec![Vec::new()], words.into_iter());
+    let mut all = vec![Vec::new()];
+    let mut words = words.into_iter();
     while let Some(word) = words.next() {
         match word.as_str() {
             "|" | "&&" | ";" | "&" => all.push(Vec::new()),
@@ -158,7 +160,8 @@ fn fault(command: &Command) -> Option<String> {
 
 #[test]
 fn every_command_of_the_manual_is_one_that_the_programs_take() {
-    let (mut whole, mut faults) = (0, Vec::new());
+    let mut whole = 0;
+    let mut faults = Vec::new();
     for page in pages() {
         let name = page.file_name().unwrap().to_str().unwrap();
         let commands = commands(name, &std::fs::read_to_string(&page).unwrap());
@@ -211,7 +214,8 @@ fn run_by_stories(page: &str, text: &str) -> Vec<Step> {
 
 #[test]
 fn a_story_runs_every_command_of_the_manual() {
-    let (mut missing, mut excused) = (Vec::new(), Vec::new());
+    let mut missing = Vec::new();
+    let mut excused = Vec::new();
     for path in pages() {
         let page = path.strip_prefix(Path::new(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap().display().to_string();
         let text = std::fs::read_to_string(&path).unwrap();

@@ -73,7 +73,8 @@ fn client_of_new(rehearsal: &Rehearsal, joined: &VerifiedBytes) -> DeviceClient 
 
 /// The same question in the body of a POST, as CBOR and as JSON; who may not ask is told why, and nothing else.
 async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<LeafIndex>) {
-    let (world, address) = (&rehearsal.world, rehearsal.public(1));
+    let world = &rehearsal.world;
+    let address = rehearsal.public(1);
     let key = world.keys.registry();
     let inquiry = Inquiry {
         version: 1,
@@ -118,7 +119,8 @@ async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<
 
 /// What a node answers about a voter, to the registry and to the device before which the voter stands.
 async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) -> Option<LeafIndex> {
-    let (world, now_ms) = (&rehearsal.world, SystemClock.now_ms());
+    let world = &rehearsal.world;
+    let now_ms = SystemClock.now_ms();
     let of_registry = Question { home_station: voter.home, tag: world.tag(voter), standing: None };
     let answer = client.inquire(&of_registry, &world.keys.registry(), now_ms).await.unwrap().answer;
     assert!(answer.listed);

@@ -39,11 +39,15 @@ impl Relay {
     async fn before(node: SocketAddr, change: Change) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (change, asked, stalled) = (Arc::new(change), Arc::new(AtomicU32::new(0)), Arc::new(Notify::new()));
+        let change = Arc::new(change);
+        let asked = Arc::new(AtomicU32::new(0));
+        let stalled = Arc::new(Notify::new());
         let told = Arc::clone(&stalled);
         let task = tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
-                let (change, asked, told) = (Arc::clone(&change), Arc::clone(&asked), Arc::clone(&told));
+                let change = Arc::clone(&change);
+                let asked = Arc::clone(&asked);
+                let told = Arc::clone(&told);
                 tokio::spawn(async move {
                     let mut request = Vec::new();
                     while !request.ends_with(b"\r\n\r\n") {
@@ -244,7 +248,8 @@ fn without_first_note(page: &str) -> String {
 
 /// A new mirror beside the node that it was made from: the same pages, and no link that leads nowhere.
 async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
-    let (node, folder) = (story.node(1), story.rehearsal.folder().join("new"));
+    let node = story.node(1);
+    let folder = story.rehearsal.folder().join("new");
     let url = format!("http://{node}");
     story.tamga(&["mirror", &url, folder.to_str().unwrap(), "--address", &url]).await.ended_with(0);
     let (_server, server) = serve(python, &folder).await;
@@ -256,7 +261,8 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
             let address = format!("/{lang}/{section}");
             // Python's server leads on from a folder's name to the folder.
             let lies = format!("{}/", address.trim_end_matches('/'));
-            let (there, here) = (http::found(node, &address).await, http::found(server, &lies).await);
+            let there = http::found(node, &address).await;
+            let here = http::found(server, &lies).await;
             assert_eq!(alike(here.text()), alike(there.text()), "{address}");
         }
         // Programs find the list of addresses, and voters their own identification.
@@ -268,7 +274,8 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
             assert!(http::found(node, &address).await.body == http::found(server, &address).await.body, "{address}");
         }
         let feed = format!("/{lang}/feed.xml");
-        let (there, here) = (http::found(node, &feed).await, http::found(server, &feed).await);
+        let there = http::found(node, &feed).await;
+        let here = http::found(server, &feed).await;
         // Single records have no pages in a mirror: its browsers read them out of the tiles.
         assert_eq!(here.text(), there.text().replace("/records/", "/verify#"), "{feed}");
     }

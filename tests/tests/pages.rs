@@ -81,7 +81,8 @@ async fn somebody_tests_an_auditor_with_planted_errors() {
 /// and the id typed once.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
-    let (page, mut reader) = ("docs/CEREMONY.md", Reader::new());
+    let page = "docs/CEREMONY.md";
+    let mut reader = Reader::new();
     reader.has_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
     let steps = reader.steps(page, "A rehearsal on one machine");
     let by_hand = steps.iter().filter(|step| step.command.contains("<<") || step.command.contains("$EDITOR")).count();

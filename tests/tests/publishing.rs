@@ -49,10 +49,11 @@ async fn after_a_pause_the_last_record_is_published_without_another_one() {
     let record = rehearsal.folder().join("record");
     std::fs::write(&record, rehearsal.world.identification(1, Voter { home: 1, number: 0 }).to_bytes()).unwrap();
     let id = rehearsal.world.trust.election_id().to_string();
-    let (url, node) =
-        (format!("http://{}", rehearsal.public(awake[0])), format!("{}={}", awake[0], rehearsal.public(awake[0])));
+    let url = format!("http://{}", rehearsal.public(awake[0]));
+    let node = format!("{}={}", awake[0], rehearsal.public(awake[0]));
     let arguments = ["day", "submit", record.to_str().unwrap(), &url, "--genesis", &id, "--node", &node];
-    let (out, err) = (rehearsal.folder().join("out"), rehearsal.folder().join("err"));
+    let out = rehearsal.folder().join("out");
+    let err = rehearsal.folder().join("err");
     let file = |path: &Path| Stdio::from(std::fs::File::create(path).unwrap());
     let mut submitting = Command::new(tamga());
     submitting.args(arguments).stdout(file(&out)).stderr(file(&err)).kill_on_drop(true);
@@ -132,8 +133,10 @@ async fn any_one_key_of_the_log_verifies_what_any_node_shows() {
         assert!(keys.iter().all(|key| page.text().contains(&key.to_string())));
     }
     // A policy for other tools, and one of them.
-    let (policy, note) = (rehearsal.folder().join("policy"), rehearsal.folder().join("checkpoint"));
-    let (url, id) = (format!("http://{}", rehearsal.public(2)), rehearsal.world.trust.election_id().to_string());
+    let policy = rehearsal.folder().join("policy");
+    let note = rehearsal.folder().join("checkpoint");
+    let url = format!("http://{}", rehearsal.public(2));
+    let id = rehearsal.world.trust.election_id().to_string();
     let arguments = ["checkpoint", &url, "--genesis", &id, "--policy", policy.to_str().unwrap()];
     run(tamga(), &arguments).await.ended_with(0);
     let text = std::fs::read_to_string(&policy).unwrap();
@@ -148,7 +151,8 @@ async fn any_one_key_of_the_log_verifies_what_any_node_shows() {
 
 /// `tests/checker/go`, built; none, loudly, where there is no Go or its modules cannot be had.
 async fn interop(folder: &Path) -> Option<PathBuf> {
-    let (source, program) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("checker/go"), folder.join("interop"));
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("checker/go");
+    let program = folder.join("interop");
     let built = Command::new("go").args(["build", "-o"]).arg(&program).arg(".").current_dir(source).output().await;
     match built {
         Ok(built) if built.status.success() => Some(program),

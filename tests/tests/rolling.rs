@@ -67,13 +67,16 @@ impl Stations {
         for (station, _) in STATIONS {
             let mut endpoints = endpoints.clone();
             endpoints.rotate_left(station as usize % rehearsal.world.plan.nodes as usize);
-            let (trust, dial) = (Arc::clone(&rehearsal.world.trust), Arc::new(TcpDial));
+            let trust = Arc::clone(&rehearsal.world.trust);
+            let dial = Arc::new(TcpDial);
             let client =
                 DeviceClient::new(trust, &endpoints, DeviceOptions::default(), dial, Arc::new(OsEntropy)).unwrap();
             let line = if station % 2 == 1 { Line::Stream(client.stream(0)) } else { Line::Calls(client) };
             let world = Arc::clone(&rehearsal.world);
-            let (answered, failed) = (Arc::clone(&stations.answered), Arc::clone(&stations.failed));
-            let (promises, stop) = (Arc::clone(&stations.promises), Arc::clone(&stations.stop));
+            let answered = Arc::clone(&stations.answered);
+            let failed = Arc::clone(&stations.failed);
+            let promises = Arc::clone(&stations.promises);
+            let stop = Arc::clone(&stations.stop);
             stations.tasks.spawn(async move {
                 for voter in voters(&world, station).into_iter().cycle() {
                     if stop.load(Ordering::Relaxed) {

@@ -81,7 +81,8 @@ impl Story {
 
     async fn results(&mut self) {
         let head = self.head().await;
-        let (address, genesis) = (self.url(1), *self.rehearsal.world.trust.election_id());
+        let address = self.url(1);
+        let genesis = *self.rehearsal.world.trust.election_id();
         let digest = tokio::task::spawn_blocking(move || {
             let source = HttpSource::new(&address).unwrap();
             let audited = audit(&Opened::open(&source, &genesis).unwrap(), |_, _| ()).unwrap();
@@ -206,7 +207,8 @@ async fn the_program_shows_results(story: &Story, own: &[Vec<u64>]) {
 async fn the_program_proves_offline(story: &Story) {
     let (record, judged) = &story.records[5];
     let file = story.rehearsal.folder().join("proof");
-    let (path, id) = (file.to_str().unwrap(), record.signed.id().to_string());
+    let path = file.to_str().unwrap();
+    let id = record.signed.id().to_string();
     let proved = story.tamga(&["prove", &story.url(2), "--record", &id, "--out", path]).await.ended_with(0).json();
     assert_eq!(proved["leaf"], json!(judged.leaf.get()), "{proved}");
     let verified = story.tamga(&["verify", path]).await.ended_with(0).json();
@@ -215,7 +217,8 @@ async fn the_program_proves_offline(story: &Story) {
     let bare = http::found(story.rehearsal.public(1), &format!("/api/v1/receipts/{}?format=cbor", judged.leaf)).await;
     Receipt::from_bytes(&bare.body).unwrap().verify(&story.rehearsal.world.trust).unwrap();
     let entry = http::found(story.rehearsal.public(1), "/api/v1/genesis").await.body;
-    let (receipt, genesis) = (story.rehearsal.folder().join("receipt"), story.rehearsal.folder().join("entry0"));
+    let receipt = story.rehearsal.folder().join("receipt");
+    let genesis = story.rehearsal.folder().join("entry0");
     std::fs::write(&receipt, &bare.body).unwrap();
     std::fs::write(&genesis, entry).unwrap();
     let arguments = ["verify", receipt.to_str().unwrap(), "--genesis-file", genesis.to_str().unwrap()];
@@ -251,7 +254,8 @@ async fn the_program_finds_one_changed_byte(story: &Story) {
     let bundle = find_bundle(&folder);
     let good = std::fs::read(&bundle).unwrap();
     // Walk to the middle entry: two bytes of length before each.
-    let (mut at, mut leaf) = (0, 0);
+    let mut at = 0;
+    let mut leaf = 0;
     while at < good.len() / 2 {
         at += 2 + usize::from(u16::from_be_bytes([good[at], good[at + 1]]));
         leaf += 1;

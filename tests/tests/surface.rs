@@ -144,7 +144,8 @@ async fn tlog_tiles_reads_the_log(address: SocketAddr, copy: &Copy) {
     let head = tlog_tiles::Checkpoint::from_bytes(note.text()).unwrap();
     assert_eq!(head.size(), copy.size());
     let mut tiles = Tiles::default();
-    let (size, root) = (head.size(), *head.hash());
+    let size = head.size();
+    let root = *head.hash();
     for leaf in [0, 200, size - 1] {
         // Asks, fetches what was missing, asks again: at most once a level.
         let proof = loop {

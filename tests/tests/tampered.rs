@@ -71,9 +71,12 @@ const TAMPERINGS: [Tampering; 5] = [
 /// Changes the last entry of a segment and repairs the checksum of its frame, as somebody who knows the format would.
 fn forge_entry(segment: &mut [u8], change: impl Fn(&mut Vec<u8>)) {
     let number = |bytes: &[u8], at: usize| u32::from_le_bytes(bytes[at..at + 4].try_into().unwrap()) as usize;
-    let (mut at, mut last) = (128, None);
+    let mut at = 128;
+    let mut last = None;
     while at < segment.len() && &segment[at..at + 4] == b"TFR1" {
-        let (payload, count, section) = (number(segment, at + 4), number(segment, at + 40), number(segment, at + 44));
+        let payload = number(segment, at + 4);
+        let count = number(segment, at + 40);
+        let section = number(segment, at + 44);
         if count > 0 {
             last = Some((at, payload, section));
         }

@@ -19,7 +19,8 @@ type Posted = Arc<Mutex<Vec<serde_json::Value>>>;
 /// A webhook: keeps the bodies of what is posted.
 async fn webhook() -> (SocketAddr, Posted) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (address, posted) = (listener.local_addr().unwrap(), Posted::default());
+    let address = listener.local_addr().unwrap();
+    let posted = Posted::default();
     let kept = Arc::clone(&posted);
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
@@ -52,7 +53,9 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     let (hook, posted) = webhook().await;
     let genesis = rehearsal.world.trust.election_id().to_string();
-    let (state, told, url) = (path("state"), path("told.json"), format!("http://{hook}"));
+    let state = path("state");
+    let told = path("told.json");
+    let url = format!("http://{hook}");
     let command = format!("cat >> {told}");
     let options = [
         "watch",
@@ -98,7 +101,8 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
 async fn people_see_who_shows_what_and_end_it_with_a_key() {
     let rehearsal = Rehearsal::open(Plan::of(3)).await;
     let folder = tempfile::tempdir().unwrap();
-    let (screen, state) = (folder.path().join("screen"), folder.path().join("state"));
+    let screen = folder.path().join("screen");
+    let state = folder.path().join("state");
     let genesis = rehearsal.world.trust.election_id().to_string();
     let watch = format!(
         "stty cols 120 rows 40; {} watch --interval 1 --genesis {genesis} --state {} {}",

@@ -76,9 +76,11 @@ impl NodeChannel {
         if uri.port().is_none() {
             return Err(bad_address());
         }
-        let (address, dial) = (endpoint.address.clone(), Arc::clone(dial));
+        let address = endpoint.address.clone();
+        let dial = Arc::clone(dial);
         let connector = tower::service_fn(move |_: Uri| {
-            let (tls, dialing) = (tls.clone(), dial.dial(address.clone()));
+            let tls = tls.clone();
+            let dialing = dial.dial(address.clone());
             async move { Ok::<_, io::Error>(TokioIo::new(connect(dialing.await?, tls).await?)) }
         });
         let channel = Endpoint::from(uri)

@@ -138,7 +138,8 @@ pub struct Delivered {
 
 impl Delivered {
     fn of(receipt: VerifiedBytes) -> Self {
-        let (leaf, entry) = (receipt.receipt.leaf(), receipt.receipt.entry());
+        let leaf = receipt.receipt.leaf();
+        let entry = receipt.receipt.entry();
         Self { judged: Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict.clone() }, receipt }
     }
 }

@@ -203,7 +203,8 @@ impl Inner {
 
     fn check_receipts(&self, receipts: &[Bytes], wanted: &[RecordId]) -> Result<Vec<VerifiedBytes>, String> {
         let (trust, history) = self.learned();
-        let (mut verifier, mut missing) = (ReceiptVerifier::new(&trust), wanted.iter().collect::<BTreeSet<_>>());
+        let mut verifier = ReceiptVerifier::new(&trust);
+        let mut missing = wanted.iter().collect::<BTreeSet<_>>();
         let checked = receipts.iter().map(|bytes| {
             let receipt = Receipt::from_bytes(bytes).and_then(|receipt| verifier.verify(&receipt));
             let receipt = receipt.map_err(|error| format!("a receipt that does not hold: {error}"))?;

@@ -193,7 +193,8 @@ impl Driver {
         answers: &mut Streaming<SubmitReply>,
     ) -> Left {
         let silence_max = self.silence_max();
-        let (mut heard, mut busy) = (Instant::now(), 0);
+        let mut heard = Instant::now();
+        let mut busy = 0;
         let mut tick = interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -247,7 +248,8 @@ impl Driver {
 
     /// Handles one answer, and returns the number of consecutive unusable answers.
     fn answered(&mut self, reply: SubmitReply, asked: &Answering, busy: u32) -> u32 {
-        let (correlation, node) = (reply.correlation, asked.node);
+        let correlation = reply.correlation;
+        let node = asked.node;
         // Ignore an answer to a job that has expired or was already answered.
         let Some(job) = self.pending.get_mut(&correlation) else { return busy };
         match read(reply.answer, &job.progress.outgoing, asked, &self.inner.learned().0) {

@@ -290,7 +290,8 @@ async fn a_device_keeps_a_record_until_its_receipt_also_over_a_restart() {
     world.accept(record.clone());
     let leaf = world.ids.len() as u64 - 1;
     let [a, ..] = nodes(&world, [Manner::Hangs, Manner::Honest, Manner::Honest]).await;
-    let (disk, folder) = (MemDisk::default(), Path::new("/station"));
+    let disk = MemDisk::default();
+    let folder = Path::new("/station");
     let open = || Device::open(Arc::new(disk.clone()), folder, client(&world.trust, &[&a], Transport::Plaintext));
 
     let (device, _) = open().unwrap();
@@ -319,7 +320,8 @@ async fn what_was_kept_without_a_line_arrives_in_its_order_and_what_nodes_refuse
     let kept = records(&world, 3);
     let ids: Vec<_> = kept.iter().map(|record| record.signed.id()).collect();
     let [a, b, _] = nodes(&world, [Manner::Hangs, Manner::Fails, Manner::Honest]).await;
-    let (disk, folder) = (MemDisk::default(), Path::new("/station"));
+    let disk = MemDisk::default();
+    let folder = Path::new("/station");
     let open = || Device::open(Arc::new(disk.clone()), folder, client(&world.trust, &[&a, &b], Transport::Plaintext));
     let (device, _) = open().unwrap();
     assert!(matches!(open(), Err(DeliveryError::InUse(_))), "one program at a time");

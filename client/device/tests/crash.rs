@@ -150,7 +150,8 @@ async fn a_device_that_restarts_fetches_receipts_and_submits_nothing_twice() {
         node.place(*id, leaf);
     }
     let endpoint = NodeEndpoint { node: 1, address: node.address.to_string(), transport: Transport::Plaintext };
-    let (trust, entropy) = (Arc::new(world.trust.clone()), Arc::new(SeededEntropy::new(3)));
+    let trust = Arc::new(world.trust.clone());
+    let entropy = Arc::new(SeededEntropy::new(3));
     let client = DeviceClient::new(trust, &[endpoint], DeviceOptions::default(), Arc::new(TcpDial), entropy).unwrap();
     let disk = MemDisk::default();
     let device = open(&disk, &client);

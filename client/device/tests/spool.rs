@@ -54,7 +54,8 @@ fn only_a_cell_proof_may_be_large_and_it_survives_a_power_cut() {
 
 #[test]
 fn what_was_reported_as_kept_survives_a_power_cut() {
-    let (world, disk) = (World::prepared(), MemDisk::default());
+    let world = World::prepared();
+    let disk = MemDisk::default();
     let records = records(&world, 5);
     let mut spool = open(&disk, world.scribe.election());
     let ids: Vec<_> = records.iter().map(|record| spool.keep(record).unwrap()).collect();
@@ -69,7 +70,8 @@ fn what_was_reported_as_kept_survives_a_power_cut() {
 
 #[test]
 fn a_verified_receipt_forgets_and_nothing_else_comes_back() {
-    let (mut world, disk) = (World::prepared(), MemDisk::default());
+    let mut world = World::prepared();
+    let disk = MemDisk::default();
     world.seal_roll();
     world.open_all();
     let kept = records(&world, 3);
@@ -93,7 +95,8 @@ fn a_verified_receipt_forgets_and_nothing_else_comes_back() {
 
 #[test]
 fn a_torn_last_append_is_cut_wherever_it_was_torn() {
-    let (world, disk) = (World::prepared(), MemDisk::default());
+    let world = World::prepared();
+    let disk = MemDisk::default();
     let records = records(&world, 2);
     let mut spool = open(&disk, world.scribe.election());
     spool.keep(&records[0]).unwrap();
@@ -114,7 +117,8 @@ fn a_torn_last_append_is_cut_wherever_it_was_torn() {
 
 #[test]
 fn damage_before_the_end_is_reported_and_nothing_is_cut() {
-    let (world, disk) = (World::prepared(), MemDisk::default());
+    let world = World::prepared();
+    let disk = MemDisk::default();
     let mut spool = open(&disk, world.scribe.election());
     for record in records(&world, 3) {
         spool.keep(&record).unwrap();
@@ -132,7 +136,8 @@ fn damage_before_the_end_is_reported_and_nothing_is_cut() {
 
 #[test]
 fn another_elections_spool_and_foreign_files_are_refused() {
-    let (world, disk) = (World::prepared(), MemDisk::default());
+    let world = World::prepared();
+    let disk = MemDisk::default();
     drop(open(&disk, world.scribe.election()));
     let other = Spool::open(Arc::new(disk.clone()), Path::new(PATH), ElectionId([1; 32]));
     assert!(matches!(other, Err(SpoolError::OtherElection { .. })));
@@ -143,7 +148,8 @@ fn another_elections_spool_and_foreign_files_are_refused() {
 
 #[test]
 fn a_long_day_does_not_fill_the_disk() {
-    let (world, disk) = (World::prepared(), MemDisk::default());
+    let world = World::prepared();
+    let disk = MemDisk::default();
     let mut spool = open(&disk, world.scribe.election());
     let last = records(&world, 1).remove(0);
     spool.keep(&last).unwrap();
@@ -165,7 +171,8 @@ fn a_long_day_does_not_fill_the_disk() {
 
 #[test]
 fn after_a_failed_write_nothing_more_is_taken() {
-    let (world, disk) = (World::prepared(), MemDisk::default());
+    let world = World::prepared();
+    let disk = MemDisk::default();
     let mut spool = open(&disk, world.scribe.election());
     let records = records(&world, 2);
     disk.break_down();

@@ -221,7 +221,9 @@ async fn the_registry_answers_known_devices_about_voters_before_them() {
     let town = Town::new().await;
     let folder = tempfile::tempdir().unwrap();
     let identity = |name: &str| TlsIdentity::open(&OsDisk, &folder.path().join(name)).unwrap();
-    let (registry, device, stranger) = (identity("registry"), identity("device"), identity("stranger"));
+    let registry = identity("registry");
+    let device = identity("device");
+    let stranger = identity("stranger");
     assert_eq!(identity("device").spki_sha256(), device.spki_sha256(), "the key stays");
     let card = StationCard::make(unit(1), &key("device 1"), device.spki_sha256());
     let card = StationCard::from_json(&serde_json::to_vec(&card).unwrap()).unwrap();
@@ -241,7 +243,8 @@ async fn the_registry_answers_known_devices_about_voters_before_them() {
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     assert_eq!(ask(&desk, "99999999999999").await, Answer::NotListed);
 
-    let (number, other) = ("10000000000002".parse().unwrap(), tamga_ledger::sign::public_key(&key("device 2")).id());
+    let number = "10000000000002".parse().unwrap();
+    let other = tamga_ledger::sign::public_key(&key("device 2")).id();
     let asking = Asking { unit: unit(1), device: other, method: 4 };
     let right = line(&device, registry.spki_sha256());
     assert!(right.attest(&number, asking).await.is_err(), "a device asks for itself only");

@@ -92,7 +92,9 @@ fn split<T: Encode<()> + for<'b> Decode<'b, ()>>(
 ) -> Result<Vec<Vec<u8>>, AuthorError> {
     // A CBOR array header takes at most 9 bytes.
     const HEAD: usize = 9;
-    let (mut lists, mut list, mut bytes) = (Vec::new(), Vec::new(), HEAD);
+    let mut lists = Vec::new();
+    let mut list = Vec::new();
+    let mut bytes = HEAD;
     for item in items {
         let size = codec::encode(&item).len();
         if HEAD + size > PART_CONTENT_BYTES_MAX {

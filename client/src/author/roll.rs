@@ -52,7 +52,8 @@ impl Scribe {
                     let total = total.map_err(|_| AuthorError::RollTooLong { station: *station, voters })?;
                     let bytes: Vec<u8> = part.iter().flat_map(|leaf| leaf.0).collect();
                     let (removed, added) = if coming { (Vec::new(), bytes) } else { (bytes, Vec::new()) };
-                    let (list_version, document) = (change.list_version, Maybe(document));
+                    let list_version = change.list_version;
+                    let document = Maybe(document);
                     let body = RollAmendment { list_version, basis: basis as u8, document, removed, added, total };
                     drafts.push(self.draft(Scope::Station(*station), &[registry], &body)?);
                 }

@@ -187,8 +187,10 @@ fn lacking_rolls(state: &State) -> Vec<Lack> {
 }
 
 fn lacking_units(state: &State, now_ms: u64) -> Vec<Lack> {
-    let (rules_2, legal) = (state.rules() >= 2, state.legal_at(now_ms));
-    let (mut open, mut batch) = (Vec::new(), Vec::new());
+    let rules_2 = state.rules() >= 2;
+    let legal = state.legal_at(now_ms);
+    let mut open = Vec::new();
+    let mut batch = Vec::new();
     for (id, unit) in state.units() {
         match unit.status {
             // Rules version 1 also waits for a unit that never opened, if any record gave it a state.
@@ -217,7 +219,8 @@ fn lacking_units(state: &State, now_ms: u64) -> Vec<Lack> {
 }
 
 fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
-    let (tally, legal) = (tally_at(state, now_ms), state.legal_at(now_ms));
+    let tally = tally_at(state, now_ms);
+    let legal = state.legal_at(now_ms);
     let counted = |unit: &UnitId| {
         let protocol = state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand));
         protocol.is_some_and(|protocol| !protocol.blocked)

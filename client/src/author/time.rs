@@ -124,7 +124,8 @@ fn offset(text: &str) -> Option<i64> {
 /// Parses a time of day such as `20:45` or `20:45:30`.
 fn of_day(text: &str) -> Option<(u16, u16, u16)> {
     let mut parts = text.split(':');
-    let (hour, minute) = (digits(parts.next()?, 2)?, digits(parts.next()?, 2)?);
+    let hour = digits(parts.next()?, 2)?;
+    let minute = digits(parts.next()?, 2)?;
     let second = parts.next().map_or(Some(0), |second| digits(second, 2))?;
     (parts.next().is_none() && hour < 24 && minute < 60 && second < 60).then_some((hour, minute, second))
 }

@@ -105,7 +105,8 @@ impl BatchBuilder {
             return Err(CountingError::UnknownConstituency(*unknown));
         }
         let number = self.number + 1;
-        let (mut cells, mut sums) = (Vec::with_capacity(self.sums.len()), Vec::with_capacity(self.sums.len()));
+        let mut cells = Vec::with_capacity(self.sums.len());
+        let mut sums = Vec::with_capacity(self.sums.len());
         for sum in &self.sums {
             let positions = sum.counts.as_slice().len();
             let purpose = (BlindingPurpose::BallotBatch, u64::from(number));

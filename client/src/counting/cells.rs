@@ -26,9 +26,11 @@ pub fn commit_cells(
     if let Some(unknown) = counts.keys().find(|number| definition.constituency(**number).is_none()) {
         return Err(CountingError::UnknownConstituency(*unknown));
     }
-    let (mut cells, mut openings) = (Vec::new(), Vec::new());
+    let mut cells = Vec::new();
+    let mut openings = Vec::new();
     for constituency in definition.constituencies().iter().filter(|one| Some(one.number) != shown) {
-        let (purpose, number) = ((BlindingPurpose::Protocol, number), constituency.number);
+        let purpose = (BlindingPurpose::Protocol, number);
+        let number = constituency.number;
         let given = counts.get(&number);
         let (cell, counts, blinding) = commit_cell(seed, purpose, number, constituency.positions(), given)?;
         openings.push(Opening { basis: Basis::Hand, constituency: number, counts, blinding });

@@ -259,7 +259,8 @@ impl Holders {
     /// [`HolderError`] if the key is not a holder's, or the probe cannot be decrypted or does not match its digest.
     pub fn answer(&self, record: &SigningKey) -> Result<Answer, HolderError> {
         let place = self.place_of(&sign::public_key(record))?;
-        let (card, probe) = (&self.holders[place], &self.probes[place]);
+        let card = &self.holders[place];
+        let probe = &self.probes[place];
         let sealed = hex::decode(&probe.sealed).map_err(|_| HolderError::NotOpened)?;
         let value = OpeningKey::of(record).open(&sealed, card.text().as_bytes())?;
         let value = value.as_slice().try_into().map_err(|_| HolderError::NotOpened)?;

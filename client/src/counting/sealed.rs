@@ -329,7 +329,8 @@ mod tests {
 
     #[test]
     fn the_length_of_a_sealed_part_tells_nothing_of_its_counts() {
-        let (keys, mut long) = (keys(), part());
+        let keys = keys();
+        let mut long = part();
         let holders = holders(&keys[..3]).unwrap();
         long.openings[0].counts = Counts::new(vec![10, 0, COUNT_MAX]).unwrap();
         let opened = |sealed: &SealedPart| {

@@ -412,7 +412,9 @@ impl<'d, 't> Section<'d, 't> {
             }
             Some(text.value)
         };
-        let (ky, ru, en) = (text("ky"), text("ru"), text("en"));
+        let ky = text("ky");
+        let ru = text("ru");
+        let en = text("en");
         section.finish();
         Some(Title { ky: ky?, ru: ru?, en: en? })
     }

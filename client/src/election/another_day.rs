@@ -29,7 +29,8 @@ pub fn on_another_day(election: &ShippedElection, asked: &AnotherDay) -> Option<
     let file = |(name, bytes): &(&'static str, &'static [u8])| {
         let text = std::str::from_utf8(bytes).ok().filter(|_| name.ends_with(".toml"));
         let Some(text) = text else { return (*name, bytes.to_vec()) };
-        let (mut head, mut changed) = (*name == ELECTION_FILE, String::new());
+        let mut head = *name == ELECTION_FILE;
+        let mut changed = String::new();
         for line in text.lines() {
             head &= !line.starts_with('[');
             let key = line.split('=').next().unwrap_or_default().trim();
@@ -98,7 +99,8 @@ mod tests {
                     let stations = plan.definition().stations().values();
                     stations.map(|station| station.closes_ms).max().unwrap()
                 };
-                let (moved, embargo) = (closes(&plan), plan.file().embargo_ms);
+                let moved = closes(&plan);
+                let embargo = plan.file().embargo_ms;
                 if hours.is_some() {
                     // 23:59 in Bishkek.
                     assert_eq!(

@@ -57,7 +57,8 @@ pub(super) fn notices(lists: &Lists) -> Vec<Problem> {
                 (&other.name_ky, &other.name_ru) == (&candidate.name_ky, &candidate.name_ru)
             };
             if let Some(first) = candidates.iter().take(place).find(same) {
-                let (first, second) = (first.position, candidate.position);
+                let first = first.position;
+                let second = candidate.position;
                 let what = format!(
                     "positions {first} and {second} have the same name in both languages: {}",
                     candidate.name_ru

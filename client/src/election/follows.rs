@@ -39,7 +39,9 @@ impl Follows {
             let read = text.value.parse::<Digest>();
             read.map_err(|error| section.problem(&text.span, error.to_string())).ok()
         };
-        let (election, sha256, tally) = (digest("election"), digest("sha256"), digest("tally"));
+        let election = digest("election");
+        let sha256 = digest("sha256");
+        let tally = digest("tally");
         let size = section.number_due("size", 1..=INTEGER_MAX);
         section.finish();
         let read = Self { election: ElectionId(election?.0), size: size?.value, sha256: sha256?, tally: tally? };

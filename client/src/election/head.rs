@@ -167,7 +167,8 @@ fn read_origin(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<String
 
 /// Reads the decree and hashes its text, which is either in a separate file or inline.
 fn read_decree(section: &Section<'_, '_>, files: &dyn Files) -> Option<Decree> {
-    let (number, date) = (section.text_due("number"), section.text_due("date"));
+    let number = section.text_due("number");
+    let date = section.text_due("date");
     let text = match (section.text("file"), section.text("text")) {
         (Some(file), None) => match files.read(&file.value) {
             Ok(bytes) => Some(bytes),

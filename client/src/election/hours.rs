@@ -78,7 +78,8 @@ impl Hours {
         let closes = if section.has("closes") { own.closes } else { self.closes }?;
         let offset = if section.has("utc_offset") { own.offset_minutes } else { self.offset_minutes }?;
         let day = self.day?;
-        let (opens_ms, closes_ms) = (instant_ms(day, opens, offset)?, instant_ms(day, closes, offset)?);
+        let opens_ms = instant_ms(day, opens, offset)?;
+        let closes_ms = instant_ms(day, closes, offset)?;
         if opens_ms >= closes_ms {
             section.problem(&section.span(), "closes before it opens");
             return None;

@@ -125,7 +125,8 @@ impl Lists {
                 // Trim the name and collapse repeated spaces.
                 Some(text.value.split_whitespace().collect::<Vec<_>>().join(" "))
             };
-            let (ky, ru) = (text("ky"), text("ru"));
+            let ky = text("ky");
+            let ru = text("ru");
             name.finish();
             Some((ky?, ru?))
         });

@@ -136,7 +136,8 @@ fn marks<R: Read>(table: &mut Table<R>, mapping: &Mapping, columns: &Columns) ->
                 return None;
             };
             let mark = text.chars().find(|letter| matches!(letter, '.' | ','))?;
-            let (line, column) = (row.line, columns.name(*place));
+            let line = row.line;
+            let column = columns.name(*place);
             Some(heading::Unfit::Mark { line, column, text: text.into_owned(), small, large, mark, same: mark })
         });
         question.is_none()
@@ -190,7 +191,10 @@ impl<'a> Checker<'a> {
         };
         let papers = disclosing(true).zip(disclosing(false));
         let report = Report { relations, unused_columns: columns.unused(), ..Report::default() };
-        let (seen, sums, figures, mapped) = (HashMap::new(), Sums::default(), Vec::new(), Vec::new());
+        let seen = HashMap::new();
+        let sums = Sums::default();
+        let figures = Vec::new();
+        let mapped = Vec::new();
         Self {
             form,
             mapping,
@@ -369,12 +373,14 @@ impl<'a> Checker<'a> {
             let what = Malformed::Undecodable { byte, encoding: row.encoding().name() };
             faults.push(self.fault(row, Some(place), what));
         }
-        let (mut figures, mut mapped) = (std::mem::take(&mut self.figures), std::mem::take(&mut self.mapped));
+        let mut figures = std::mem::take(&mut self.figures);
+        let mut mapped = std::mem::take(&mut self.mapped);
         figures.clear();
         mapped.clear();
         let lines = self.columns.lines.len();
         let candidates = lines..lines + self.columns.candidates.as_ref().map_or(0, Vec::len);
-        let (mut missing, mut there) = (0, 0);
+        let mut missing = 0;
+        let mut there = 0;
         for (number, column) in self.columns.figures().enumerate() {
             let Some(column) = column else {
                 // The table has no column for this line. That is not an error, but relations that use it are skipped.
@@ -464,7 +470,8 @@ impl<'a> Checker<'a> {
         accepted: bool,
         sink: &mut impl FnMut(Finding) -> io::Result<()>,
     ) -> io::Result<()> {
-        let (mut hard, mut soft) = (false, false);
+        let mut hard = false;
+        let mut soft = false;
         for (number, relation) in self.form.form.relations.iter().enumerate() {
             let Some(figures) = self.sides(number, relation, &self.figures) else { continue };
             let broken = !holds(relation, figures);

@@ -123,8 +123,11 @@ fn cause<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[Above]) -> Optio
     if let Some(better) = table.better_separator() {
         let name =
             |separator: u8| if separator == b'\t' { "tab".to_owned() } else { char::from(separator).to_string() };
-        let (said, other) = (name(mapping.format.separator?), name(better.separator));
-        let (said_cells, cells, right) = (better.said_cells, better.cells, other.clone());
+        let said = name(mapping.format.separator?);
+        let other = name(better.separator);
+        let said_cells = better.said_cells;
+        let cells = better.cells;
+        let right = other.clone();
         return Some(Unfit::Separator { said, said_cells, other, cells, right });
     }
     let named = mapping.named_columns().len() as u64;

@@ -237,8 +237,9 @@ impl Mapping {
     }
 
     fn read_range(&self, range: &Section<'_, '_>) -> Option<Candidates> {
-        let (from, to, matching) =
-            (self.column(range, "from"), self.column(range, "to"), self.column(range, "matching"));
+        let from = self.column(range, "from");
+        let to = self.column(range, "to");
+        let matching = self.column(range, "matching");
         range.finish();
         match (from, matching) {
             (Some(from), None) => Some(Candidates::Range { from, to }),

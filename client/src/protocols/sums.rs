@@ -22,7 +22,8 @@ impl Sum {
     /// zero.
     fn is(&self, figures: &[Option<u64>]) -> bool {
         let mut known = self.figures.iter().zip(figures).filter_map(|(sum, figure)| sum.zip(*figure));
-        let (count, above_zero) = (known.clone().count(), known.clone().any(|(sum, _)| sum > 0));
+        let count = known.clone().count();
+        let above_zero = known.clone().any(|(sum, _)| sum > 0);
         count * 2 > figures.len() && above_zero && known.all(|(sum, figure)| sum == figure)
     }
 }

@@ -176,7 +176,8 @@ impl ImportedRoll {
         if voters > VOTERS_MAX as u64 || u64::from(count) > voters {
             return damaged("it claims more voters or stations than are possible");
         }
-        let (mut stations, mut read) = (BTreeMap::new(), 0_u64);
+        let mut stations = BTreeMap::new();
+        let mut read = 0_u64;
         for _ in 0..count {
             let station = u32::from_be_bytes(input.take()?);
             let here = u32::from_be_bytes(input.take()?);

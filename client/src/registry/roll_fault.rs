@@ -127,7 +127,8 @@ impl RollFault {
     /// Returns the error message with its line number, in the given language.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
-        let (line, what) = (self.line, self.what.in_words(language));
+        let line = self.line;
+        let what = self.what.in_words(language);
         say!(language, "line {line}: {what}", line, what)
     }
 }

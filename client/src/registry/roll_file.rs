@@ -319,7 +319,8 @@ pub(crate) fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<u
         found => found?,
     };
     let mut places = heading.places.into_iter();
-    let (pin, whole) = (places.next().flatten(), places.next().flatten());
+    let pin = places.next().flatten();
+    let whole = places.next().flatten();
     let names = whole.map_or_else(|| places.flatten().collect(), |whole| vec![whole]);
     Ok((pin.unwrap_or_default(), names))
 }

@@ -447,7 +447,8 @@ impl Book {
         key: OpeningKey,
         election: &ElectionId,
     ) -> io::Result<Self> {
-        let (path, about) = (folder.join("book"), [HEADER, election.as_ref()].concat());
+        let path = folder.join("book");
+        let about = [HEADER, election.as_ref()].concat();
         let damaged = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
         let day = match disk.read(&path, BYTES_MAX as u64) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Day::default(),
@@ -490,9 +491,12 @@ mod tests {
 
     #[test]
     fn a_voter_of_another_station_is_remembered_for_hours_without_a_line() {
-        let (voter, record) = (RollLeaf([1; 16]), RecordId([2; 32]));
+        let voter = RollLeaf([1; 16]);
+        let record = RecordId([2; 32]);
         let after = |refusal| {
-            let (records, leaves, progress) = (vec![record], Vec::new(), Progress::Asked as u8);
+            let records = vec![record];
+            let leaves = Vec::new();
+            let progress = Progress::Asked as u8;
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
             let mut day = Day { visits: BTreeMap::from([(voter, visit)]), ..Day::default() };
             let verdict = Verdict::Refused(refusal);
@@ -508,7 +512,9 @@ mod tests {
     #[test]
     fn a_refusal_that_no_fact_can_follow_is_a_conflict() {
         let record = RecordId([2; 32]);
-        let (records, leaves, progress) = (vec![record], Vec::new(), Progress::Given as u8);
+        let records = vec![record];
+        let leaves = Vec::new();
+        let progress = Progress::Given as u8;
         let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
         let visits = BTreeMap::from([(RollLeaf([1; 16]), visit)]);
         let mut day = Day { visits, unanswered: Some(vec![record]), ..Day::default() };

@@ -214,7 +214,8 @@ impl Desk {
     /// ballots were handed out, and those in `also`.
     #[must_use]
     pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
-        let (day, forms) = (self.day(), self.forms());
+        let day = self.day();
+        let forms = self.forms();
         let typed = day.count.as_ref();
         let code = typed.filter(|count| !count.typed.is_empty()).map(|count| count.form.as_str()).or(form);
         let form = *forms.iter().find(|form| code == Some(form.code.as_str())).or_else(|| forms.first())?;
@@ -232,7 +233,8 @@ impl Desk {
     /// Returns the figures that the station already knows, which need not be typed.
     #[must_use]
     pub fn known_figures(&self, sheet: &Sheet<'_>) -> Figures {
-        let (day, listed) = (self.day(), self.listed().and_then(|listed| u32::try_from(listed).ok()));
+        let day = self.day();
+        let listed = self.listed().and_then(|listed| u32::try_from(listed).ok());
         let lines = (0..).zip(&sheet.form.lines);
         lines.filter_map(|(place, line)| Some((Field { constituency: 0, place }, known(&day, listed, line)?))).collect()
     }
@@ -342,7 +344,9 @@ mod tests {
     #[test]
     fn who_left_without_a_ballot_is_not_in_the_lines_that_have_to_add_up_with_ballots() {
         let visit = |id: u8, progress: Progress| {
-            let (records, leaves, progress) = (vec![RecordId([id; 32])], Vec::new(), progress as u8);
+            let records = vec![RecordId([id; 32])];
+            let leaves = Vec::new();
+            let progress = progress as u8;
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
             (RollLeaf([id; 16]), visit)
         };
@@ -352,8 +356,11 @@ mod tests {
         let mut day = Day { visits: [visit(1, Progress::Given), visit(2, Progress::Due)].into(), ..Day::default() };
         assert_eq!((known(&day, None, &line), day.due().len()), (Some(2), 1));
 
-        let (record, about) = (RecordId([3; 32]), Some(RecordId([2; 32])));
-        let (leaf, elsewhere, named) = (None, None, None);
+        let record = RecordId([3; 32]);
+        let about = Some(RecordId([2; 32]));
+        let leaf = None;
+        let elsewhere = None;
+        let named = None;
         day.reports.push(Report { record, phase: 0, at_ms: 2, leaf, refusal: 0, elsewhere, about, named });
         assert_eq!((known(&day, None, &line), day.due().len()), (Some(1), 0));
         assert_eq!(day.admitted(), [2, 0], "nothing undoes that");

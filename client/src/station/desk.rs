@@ -131,11 +131,12 @@ impl Desk {
         let DeskPlan { unit, definition, key, client, attestor, pack, disk, clock, entropy } = plan;
         let station = definition.station(unit.station).filter(|_| definition.has_unit(unit)).cloned();
         let station = station.ok_or(DeskError::UnknownUnit(unit))?;
-        let (election, offline_max) =
-            (*client.trust().election_id(), client.trust().election().offline_identifications_max);
+        let election = *client.trust().election_id();
+        let offline_max = client.trust().election().offline_identifications_max;
         let (device, _) = Device::open(Arc::clone(&disk), folder, client)?;
         let book = Book::open(Arc::clone(&disk), Arc::clone(&entropy), folder, OpeningKey::of(&key), &election)?;
-        let (scribe, author) = (Scribe::new(election, Arc::clone(&entropy)), sign::public_key(&key).id());
+        let scribe = Scribe::new(election, Arc::clone(&entropy));
+        let author = sign::public_key(&key).id();
         scribe.resume(author, device.used_numbers(&author)?.sequence);
         Ok(Self {
             unit,

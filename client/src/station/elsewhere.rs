@@ -127,7 +127,8 @@ impl Desk {
             return Ok(false);
         }
         let Attested { voter: RollEntry { tag, home_station }, attestation } = attested;
-        let (unit, client) = (self.unit(), self.device().client());
+        let unit = self.unit();
+        let client = self.device().client();
         let question = Question { home_station, tag, standing: Some(VoterPresence { unit, method, attestation }) };
         let Ok(answer) = client.inquire(&question, &self.key, self.nodes_ms()).await else { return Ok(false) };
         let Some(leaf) = answer.answer.admitted else { return Ok(false) };
@@ -185,10 +186,12 @@ impl Day {
         if !here || self.reports.iter().any(|report| report.record == record) {
             return;
         }
-        let (at_ms, leaf) = (entry.time_ms, Some(leaf.get()));
+        let at_ms = entry.time_ms;
+        let leaf = Some(leaf.get());
         if parsed.kind == Kind::IdentificationVoid as u16 {
             let about = IdentificationVoid::from_bytes(&parsed.body).ok().map(|left| left.target);
-            let (elsewhere, named) = (Some(true), None);
+            let elsewhere = Some(true);
+            let named = None;
             self.reports.push(Report { record, phase: 0, at_ms, leaf, refusal: 0, elsewhere, about, named });
             return;
         }
@@ -208,7 +211,9 @@ impl Day {
         } else if phase.phase == Phase::Balance as u8 || phase.phase == Phase::Close as u8 {
             self.counters = Some(phase.counters);
         }
-        let (elsewhere, about, named) = (Some(true), None, named(&phase));
+        let elsewhere = Some(true);
+        let about = None;
+        let named = named(&phase);
         self.reports.push(Report { record, phase: phase.phase, at_ms, leaf, refusal: 0, elsewhere, about, named });
         // Sort in ledger order, with unrecorded reports last.
         self.reports.sort_by_key(|report| report.leaf.unwrap_or(u64::MAX));
@@ -254,7 +259,8 @@ mod tests {
         let chair = SigningKey::from_bytes(&[2; 32]);
         let mut day = Day::default();
         let learn = |day: &mut Day, leaf: u64, signed: SignedRecord| {
-            let (record, payload) = (signed.id(), Payload::Full(signed));
+            let record = signed.id();
+            let payload = Payload::Full(signed);
             let entry = Entry { time_ms: leaf, verdict: Verdict::Accepted(Vec::new()), payload };
             for _ in 0..2 {
                 day.learn(record, &entry, LeafIndex::new(leaf).unwrap(), UNIT);
@@ -275,7 +281,9 @@ mod tests {
 
         // This machine admitted one of the ledger's five voters, plus another who is not published yet.
         for (voter, leaf) in [(1, 10), (2, 30)] {
-            let (records, leaves, progress) = (Vec::new(), vec![leaf], Progress::Given as u8);
+            let records = Vec::new();
+            let leaves = vec![leaf];
+            let progress = Progress::Given as u8;
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
             day.visits.insert(RollLeaf([voter; 16]), visit);
         }

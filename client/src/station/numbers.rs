@@ -37,7 +37,8 @@ pub(super) struct Lane {
 impl Lane {
     /// Returns the author's next number in this lane. `used` is the highest known number, locally or in the ledger.
     pub(super) fn next(&self, used: u64, now_ms: u64) -> u64 {
-        let (unit, device) = (u64::from(self.unit.is_multiple_of(2)), u64::from(self.device.0[0] % 2));
+        let unit = u64::from(self.unit.is_multiple_of(2));
+        let device = u64::from(self.device.0[0] % 2);
         let lane = unit + 2 * u64::from(self.takes_over) + 4 * device;
         // Start far above the numbers used on the command line before election day, and above those of a failed
         // machine.
@@ -54,7 +55,8 @@ mod tests {
 
     /// Returns whether the ledger would accept all these numbers in this order.
     fn taken(numbers: &[u64]) -> bool {
-        let (mut used, mut highest) = (Vec::new(), 0);
+        let mut used = Vec::new();
+        let mut highest = 0;
         numbers.iter().all(|number| {
             let good = !used.contains(number) && number + 255 >= highest;
             used.push(*number);
@@ -67,7 +69,8 @@ mod tests {
     fn machines_of_a_station_never_choose_one_number_in_whatever_order_their_reports_come() {
         let opens_ms = 1_764_468_000_000;
         let day = |unit, takes_over, byte: u8, hours: std::ops::Range<u64>| {
-            let (lane, mut used) = (Lane { unit, takes_over, device: KeyId([byte; 16]), opens_ms }, 0);
+            let lane = Lane { unit, takes_over, device: KeyId([byte; 16]), opens_ms };
+            let mut used = 0;
             let signed = hours.map(|hour| {
                 used = lane.next(used, opens_ms + hour * HOUR_MS);
                 used

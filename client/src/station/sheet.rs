@@ -162,7 +162,8 @@ impl Remark<'_> {
             let terms: Vec<String> = terms.iter().map(|term| in_words(term, language)).collect();
             if terms.is_empty() { sum.to_string() } else { format!("{} = {sum}", terms.join(" + ")) }
         };
-        let (left, right) = (side(&self.relation.left, self.sides.left), side(&self.relation.right, self.sides.right));
+        let left = side(&self.relation.left, self.sides.left);
+        let right = side(&self.relation.right, self.sides.right);
         match Comparator::from_number(self.relation.comparator) {
             Some(Comparator::AtLeast) => {
                 say!(language, "{left}; {right}. The first must not be less than the second.", left, right)

@@ -102,9 +102,11 @@ impl Counting {
         std::fs::write(self.path("counts.csv"), counts).unwrap();
         let node = node(self.folder.path().join("copy"), self.world.state.clone(), self.world.time_ms);
         let scanner = public_key(&key(&format!("scanner {station}"))).to_string();
-        let (genesis, number) = (self.world.scribe.election().to_string(), number.to_string());
+        let genesis = self.world.scribe.election().to_string();
+        let number = number.to_string();
         let [counts, seed, out] = ["counts.csv", "unit.seed", "batch.cbor"].map(|name| self.path(name));
-        let (part, station) = (self.path(&format!("{station}.part")), station.to_string());
+        let part = self.path(&format!("{station}.part"));
+        let station = station.to_string();
         let batch =
             ["--json", "record", "draft", "batch", &node, "--genesis", &genesis, "--by", &scanner, "--out", &out];
         let place = ["--station", &station, "--unit", "1", "--number", &number];
@@ -204,7 +206,8 @@ fn serves_one_unit_as_it_is(counting: &Counting) {
         assert!(!std::fs::exists(counting.path("4.part")).unwrap());
     }
     // An earlier program has begun the other unit with it, too: there it is the only one that opens what is committed.
-    let (election, openings) = (counting.world.state.election_id(), builder.openings());
+    let election = counting.world.state.election_id();
+    let openings = builder.openings();
     let begun = Part { election, unit: unit(4), basis: Basis::Machine, batches: 1, complete: false, openings };
     std::fs::write(counting.path("4.part"), begun.to_json().as_bytes()).unwrap();
     assert_eq!(counting.drafts(4, (2, true), "").0, 0);
@@ -216,7 +219,8 @@ fn a_unit_that_was_closed_by_mistake_goes_on_counting() {
     let mut counting = Counting::begin(3);
     assert_eq!(counting.drafts(1, (1, true), "1,1,2,0,0,0,0\n").0, 0);
     assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
-    let (part, both) = (counting.part(1), "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n");
+    let part = counting.part(1);
+    let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
     let (code, told) = counting.drafts(1, (2, true), both);
     assert!(code == 2 && told["error"].as_str().unwrap().contains("last batch has been made already"), "{told:#}");
     assert_eq!(counting.part(1), part);

@@ -78,7 +78,8 @@ fn missing_files_are_unchecked_not_refuted() {
 /// A script that looks once has the exit code only. A server that goes back to an old state has not lied, and something is wrong.
 #[test]
 fn a_look_at_a_server_that_goes_back_does_not_end_as_if_nothing_were_wrong() {
-    let (mut world, folder) = (World::prepared(), tempfile::tempdir().unwrap());
+    let mut world = World::prepared();
+    let folder = tempfile::tempdir().unwrap();
     let place = |name: &str| folder.path().join(name);
     let publish = |world: &World, name: &str| {
         let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));

@@ -26,8 +26,11 @@ fn counts_leave_the_machine_only_after_the_embargo() {
     download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
     std::fs::write(file("unit.seed"), "07".repeat(32)).unwrap();
     let node = node(folder.path().join("copy"), world.state.clone(), world.time_ms);
-    let (genesis, chair) = (world.scribe.election().to_string(), key("chair 1"));
-    let (by, seed, out) = (public_key(&chair).to_string(), file("unit.seed"), file("protocol.cbor"));
+    let genesis = world.scribe.election().to_string();
+    let chair = key("chair 1");
+    let by = public_key(&chair).to_string();
+    let seed = file("unit.seed");
+    let out = file("protocol.cbor");
     let draft = ["--json", "record", "draft", "protocol", &node, "--genesis", &genesis, "--seed", &seed, "--out", &out];
     let place = ["--station", "1", "--unit", "1", "--by", &by, "--lines", "4,3,3,0,3", "--counts", "2,1,0,0,0"];
     let drafted = tamga(&[&draft[..], &place].concat());

@@ -160,14 +160,16 @@ fn what_is_waited_for_is_said_beside_the_json_document() {
 
 #[test]
 fn results_tables_and_anomalies_open_by_a_double_click() {
-    let (folder, files) = (ledger().folder.path(), tempfile::tempdir().unwrap());
+    let folder = ledger().folder.path();
+    let files = tempfile::tempdir().unwrap();
     let file = |name: &str| files.path().join(name).display().to_string();
     for (command, heading, row) in [
         ("results", "Название округа;ФИО по-кыргызски;", "\r\nNo 1;К1;К1;1;1;3;"),
         ("anomalies", "Название участка;Что;Участок;Единица;Время;Код;", ""),
         ("tables", "Округ;Что не сходится;В таблице;По её источникам;Запись\r\n", ""),
     ] {
-        let (csv, book) = (file("table.csv"), file("table.xlsx"));
+        let csv = file("table.csv");
+        let book = file("table.xlsx");
         assert_eq!(run(command, folder, &["--lang", "ru", "--out", &csv]).0, 0);
         let table = std::fs::read_to_string(&csv).unwrap();
         assert!(table.starts_with(&format!("\u{feff}{heading}")) && table.contains(row), "{command}: {table}");
@@ -179,7 +181,8 @@ fn results_tables_and_anomalies_open_by_a_double_click() {
 
 #[test]
 fn an_audit_leaves_a_memory_and_a_page() {
-    let (folder, files) = (ledger().folder.path(), tempfile::tempdir().unwrap());
+    let folder = ledger().folder.path();
+    let files = tempfile::tempdir().unwrap();
     let [memory, html] = ["memory", "report.html"].map(|name| files.path().join(name).display().to_string());
     let entries = ledger().world.entries.len();
     for before in [0, entries] {
@@ -212,7 +215,8 @@ fn an_audit_leaves_a_memory_and_a_page() {
 
 #[test]
 fn a_courts_bundle_is_made_and_verified_offline() {
-    let (folder, files) = (ledger().folder.path(), tempfile::tempdir().unwrap());
+    let folder = ledger().folder.path();
+    let files = tempfile::tempdir().unwrap();
     let [out, html] = ["court", "court.html"].map(|name| files.path().join(name).display().to_string());
     let record = ledger().world.ids[30].to_string();
     for subject in [["--station", "1"], ["--constituency", "1"], ["--record", &record]] {
@@ -400,7 +404,8 @@ fn a_copy_is_copied_again_and_keeps_full_tiles() {
 #[test]
 fn evidence_convinces_offline_in_three_languages_and_what_proves_nothing_is_refused() {
     let ledger = ledger();
-    let (world, election) = (&ledger.world, *ledger.world.scribe.election());
+    let world = &ledger.world;
+    let election = *ledger.world.scribe.election();
     let folder = tempfile::tempdir().unwrap();
     let genesis = world.genesis.signed.to_bytes();
     let write = |name: &str, claim: Claim| {
@@ -489,7 +494,8 @@ fn nothing_but_names_is_english_where_another_language_is_asked_for() {
     {
         let court = file(&format!("court.{lang}"));
         let copy = file(&format!("copy.{lang}"));
-        let (copied, proof) = (if lang == "ky" { "КӨЧҮРҮЛДҮ" } else { "СКОПИРОВАНО" }, file("again"));
+        let copied = if lang == "ky" { "КӨЧҮРҮЛДҮ" } else { "СКОПИРОВАНО" };
+        let proof = file("again");
         let asked: [(&[&str], &str); 14] = [
             (&["custody", &folder], first[0]),
             (&["custody", &folder, "--serial", "KEG-1"], first[0]),

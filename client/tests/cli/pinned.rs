@@ -32,7 +32,8 @@ impl Home {
 
 #[test]
 fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
-    let (home, copy) = (Home(tempfile::tempdir().unwrap()), ledger().folder.path().display().to_string());
+    let home = Home(tempfile::tempdir().unwrap());
+    let copy = ledger().folder.path().display().to_string();
     let genesis = ledger().world.scribe.election().to_string();
     // As the gazette has it: sixteen words, in capitals.
     let groups: Vec<String> = (0..64).step_by(4).map(|at| genesis[at..at + 4].to_uppercase()).collect();
@@ -75,8 +76,8 @@ fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
     let tables = home.0.path().join("tables");
     asked(&["export", "kg-2025", "--out", tables.to_str().unwrap(), "--spreadsheet"]);
     let table = std::fs::read_to_string(tables.join("candidates.csv")).unwrap();
-    let (names, proofs) =
-        ("\u{feff}Title of the constituency;Name in Kyrgyz;Name in Russian;", ";Root of the checkpoint;Rehearsal\r\n");
+    let names = "\u{feff}Title of the constituency;Name in Kyrgyz;Name in Russian;";
+    let proofs = ";Root of the checkpoint;Rehearsal\r\n";
     assert!(table.starts_with(names) && table.contains(proofs), "{table}");
 }
 

@@ -15,7 +15,9 @@ use tamga_words::Language;
 
 /// Runs `tamga protocols`; exit code and JSON.
 fn protocols(world: &World, what: &str, copy: &Path, table: &Path, more: &[&str]) -> (i32, Value) {
-    let (genesis, copy, table) = (world.scribe.election().to_string(), copy.to_str().unwrap(), table.to_str().unwrap());
+    let genesis = world.scribe.election().to_string();
+    let copy = copy.to_str().unwrap();
+    let table = table.to_str().unwrap();
     let output = tamga(&[&["--json", "protocols", what, copy, table, "--genesis", &genesis], more].concat());
     let text = String::from_utf8(output.stdout).unwrap();
     let told =
@@ -119,7 +121,8 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     assert!(String::from_utf8(said.stdout).unwrap().contains("NO VOTES were read"));
 
     // What the ledger flags, and which units have no protocol yet, as a table.
-    let (genesis, list) = (world.scribe.election().to_string(), path("anomalies.csv"));
+    let genesis = world.scribe.election().to_string();
+    let list = path("anomalies.csv");
     let arguments = ["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--listed", "0", "--out"];
     assert!(tamga(&[&arguments[..], &[list.to_str().unwrap()]].concat()).status.success());
     let list = std::fs::read_to_string(list).unwrap();
@@ -154,7 +157,8 @@ fn a_copy_that_differs_leads_to_the_entry_that_has_its_figures() {
     record(&mut world, &hand, Some(first));
 
     let folder = tempfile::tempdir().unwrap();
-    let (copy, table) = (folder.path().join("copy"), folder.path().join("copies.csv"));
+    let copy = folder.path().join("copy");
+    let table = folder.path().join("copies.csv");
     download(&StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
         .unwrap();
     let same_as = |votes: &str| {
@@ -203,7 +207,8 @@ fn a_broken_relation_is_called_as_on_the_form() {
     let [copy, list] = ["copy", "list.csv"].map(|name| folder.path().join(name));
     download(&StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
         .unwrap();
-    let (genesis, file) = (world.scribe.election().to_string(), list.to_str().unwrap());
+    let genesis = world.scribe.election().to_string();
+    let file = list.to_str().unwrap();
     let said = tamga(&["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--out", file]);
     for text in [String::from_utf8(said.stdout).unwrap(), std::fs::read_to_string(&list).unwrap()] {
         assert!(text.contains("soft-relation-broken (R1)") && text.contains("hard-relation-broken (R4)"), "{text}");
@@ -216,7 +221,8 @@ fn a_protocol_by_hand_replaces_no_votes_and_no_other_part() {
     let folder = tempfile::tempdir().unwrap();
     let [seed, part, out] = ["unit.seed", "unit.hand", "protocol.cbor"].map(|name| folder.path().join(name));
     std::fs::write(&seed, "07".repeat(32)).unwrap();
-    let (copy, genesis) = (ledger().folder.path().to_str().unwrap(), ledger().world.scribe.election().to_string());
+    let copy = ledger().folder.path().to_str().unwrap();
+    let genesis = ledger().world.scribe.election().to_string();
     let draft = |station: &str, remote: &[&str]| {
         let chair = public_key(&key(&format!("chair {station}"))).to_string();
         let place = ["--json", "record", "draft", "protocol", copy, "--genesis", &genesis, "--station", station];

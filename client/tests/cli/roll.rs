@@ -7,8 +7,12 @@ use super::{ledger, tamga};
 fn stations_without_voters_are_named_before_their_rolls_are_submitted() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
-    let (genesis, copy) = (ledger().world.scribe.election().to_string(), ledger().folder.path().display().to_string());
-    let (registry, commission, table, roll) = (path("registry"), path("commission"), path("voters.csv"), path("roll"));
+    let genesis = ledger().world.scribe.election().to_string();
+    let copy = ledger().folder.path().display().to_string();
+    let registry = path("registry");
+    let commission = path("commission");
+    let table = path("voters.csv");
+    let roll = path("roll");
     for (file, text) in [(&registry, "11".repeat(32)), (&commission, "22".repeat(32))] {
         std::fs::write(file, text).unwrap();
     }
@@ -18,7 +22,8 @@ fn stations_without_voters_are_named_before_their_rolls_are_submitted() {
         let imported = tamga(&[&["roll", "import", &table, "--out", &roll], &keys[..]].concat());
         assert!(imported.status.success(), "{imported:?}");
         // There is no such key: nothing is submitted.
-        let (key, records) = (path("record.key"), path("records"));
+        let key = path("record.key");
+        let records = path("records");
         let place = ["roll", "submit", &roll, &copy, "--genesis", &genesis, "--key", &key, "--records", &records];
         String::from_utf8(tamga(&place).stderr).unwrap()
     };

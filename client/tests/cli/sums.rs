@@ -29,7 +29,8 @@ fn without_two_machines() -> (World, Vec<Part>) {
         let batch = builder.batch(&counted(station), complete).unwrap();
         let batch = world.scribe.ballot_batch(&key(&format!("scanner {station}")), unit(station), &batch).unwrap();
         world.accept(batch);
-        let (election, openings) = (world.state.election_id(), builder.openings());
+        let election = world.state.election_id();
+        let openings = builder.openings();
         parts.push(Part { election, unit: unit(station), basis: Basis::Machine, batches: 1, complete, openings });
     }
     world.time_ms = CLOSES_MS;
@@ -54,7 +55,8 @@ struct Desk {
 
 impl Desk {
     fn new(world: &World, parts: &[Part]) -> Self {
-        let (folder, genesis) = (tempfile::tempdir().unwrap(), world.scribe.election().to_string());
+        let folder = tempfile::tempdir().unwrap();
+        let genesis = world.scribe.election().to_string();
         let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
         let desk = Self { folder, genesis };
@@ -93,9 +95,11 @@ impl Desk {
 fn units_that_lost_their_machine_keep_no_sum_shut() {
     let (mut world, parts) = without_two_machines();
     assert_eq!(parts[0].check(&world.state), Ok(2), "holders take the part");
-    let (desk, members) = (Desk::new(&world, &parts), World::members(1));
+    let desk = Desk::new(&world, &parts);
+    let members = World::members(1);
     let [chair, secretary] = [&members[0], &members[1]].map(|member| public_key(member).to_string());
-    let (copy, part) = (desk.file("copy"), desk.file("1.part"));
+    let copy = desk.file("copy");
+    let part = desk.file("1.part");
     let own = ["opening", &copy, "--part", &part, "--station", "1", "--unit", "1", "--by", &chair, "--by", &secretary];
     let own = desk.drafts(&own).0.sign(&[&members[0], &members[1]]).unwrap();
     assert_eq!(world.submit(own), Verdict::Accepted(Vec::new()));

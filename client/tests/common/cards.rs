@@ -70,7 +70,10 @@ fn key(name: &str) -> SigningKey {
 
 fn card(name: &str, id: u32) -> OrganisationCard {
     let of = |role: &str| key(&format!("{name}/{role}"));
-    let (cosigner, log, promise, batch) = (of("cosigner"), of("log"), of("promise"), of("batch"));
+    let cosigner = of("cosigner");
+    let log = of("log");
+    let promise = of("promise");
+    let batch = of("batch");
     let tls = KeyPair::generate().unwrap();
     let node = NodeCard::make(
         id,

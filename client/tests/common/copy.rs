@@ -106,7 +106,8 @@ impl Copy {
 
     /// Where item `place` begins in its bundle file, its length prefix left out.
     pub fn offset(&self, kind: &str, leaf: u64) -> (String, usize, usize) {
-        let (path, items) = (self.bundle_path(kind, leaf / 256), self.items(kind));
+        let path = self.bundle_path(kind, leaf / 256);
+        let items = self.items(kind);
         let first = (leaf / 256 * 256) as usize;
         let before: usize = items[first..leaf as usize].iter().map(|item| item.len() + 2).sum();
         (path, before + 2, items[leaf as usize].len())
@@ -135,7 +136,8 @@ pub fn publish(world: &World, published: &mut Published) {
 
 /// A short day: definition, keys, roll, opening.
 pub fn small() -> Copy {
-    let (mut world, mut published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let mut published = Published::new();
     publish(&world, &mut published);
     world.seal_roll();
     publish(&world, &mut published);
@@ -145,7 +147,8 @@ pub fn small() -> Copy {
 
 /// A short day on which the organisations decide something: a copy with every file that a copy can have.
 pub fn governed() -> Copy {
-    let (mut world, mut published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let mut published = Published::new();
     let keys: Vec<_> = ["university", "observers", "cec"].iter().map(|name| key(&format!("{name}/record"))).collect();
     let keys: Vec<_> = keys.iter().collect();
     let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner as u8 };
@@ -162,7 +165,8 @@ pub fn governed() -> Copy {
 
 /// A whole election of more than two bundles.
 pub fn large() -> Copy {
-    let (mut world, mut published) = (World::prepared(), Published::new());
+    let mut world = World::prepared();
+    let mut published = Published::new();
     world.seal_roll();
     publish(&world, &mut published);
     world.open_all();

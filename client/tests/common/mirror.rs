@@ -56,7 +56,8 @@ impl StoreSource {
 
     /// The receipt of a leaf under the checkpoint that this source serves.
     pub fn receipt(&self, leaf: u64) -> Receipt {
-        let (leaf, size) = (LeafIndex::new(leaf).unwrap(), self.store.size());
+        let leaf = LeafIndex::new(leaf).unwrap();
+        let size = self.store.size();
         let proof = TwinInclusionProof {
             sha256: self.store.inclusion_proof(leaf, size).unwrap(),
             blake3: self.store.inclusion_proof(leaf, size).unwrap(),

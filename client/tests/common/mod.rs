@@ -478,7 +478,8 @@ impl World {
         self.time_ms = self.base_ms + CLOSES_MS;
         for station in 1..=4 {
             let state = self.state.unit(unit(station)).unwrap();
-            let (local, remote) = (state.identified_local, state.identified_remote);
+            let local = state.identified_local;
+            let remote = state.identified_remote;
             let counters = Counters {
                 identified_local: local,
                 identified_remote: remote,

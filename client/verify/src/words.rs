@@ -58,7 +58,8 @@ pub fn record_in_words(record: &Record, language: Language) -> Result<Option<Str
 
 fn amendment(body: &RollAmendment, language: Language) -> String {
     let what = language.say("amendment of the voters' roll");
-    let (removed, added) = (language.say("struck"), language.say("added"));
+    let removed = language.say("struck");
+    let added = language.say("added");
     let (gone, come) = body.roll_leaves().map_or((0, 0), |(removed, added)| (removed.len(), added.len()));
     let total = language.say("on the roll");
     format!("{what}\n  {removed} {gone}\n  {added} {come}\n  {total} {}", body.total)

@@ -33,13 +33,15 @@ fn serve(body: Vec<u8>, compressed: bool) -> Server {
         .with_no_client_auth()
         .with_single_cert(vec![certified.cert.der().clone()], key)
         .unwrap();
-    let (config, listener) = (Arc::new(config), TcpListener::bind("127.0.0.1:0").unwrap());
+    let config = Arc::new(config);
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let stream = StreamOwned::new(ServerConnection::new(Arc::clone(&config)).unwrap(), stream.unwrap());
             let mut stream = BufReader::new(stream);
-            let (mut line, mut length) = (String::new(), 0);
+            let mut line = String::new();
+            let mut length = 0;
             // A handshake that the client gives up ends here.
             while stream.read_line(&mut line).is_ok_and(|read| read > 2) {
                 if let Some(bytes) = line.to_ascii_lowercase().strip_prefix("content-length:") {

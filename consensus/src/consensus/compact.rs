@@ -36,7 +36,8 @@ impl Consensus {
         }
         let snapshot = self.build_snapshot().await?;
         let status = self.status();
-        let (entries_max, bytes_max) = (self.0.config.log_entries_kept, self.0.config.log_bytes_kept);
+        let entries_max = self.0.config.log_entries_kept;
+        let bytes_max = self.0.config.log_bytes_kept;
         let upto = up_to_index.min(snapshot.index);
         let kept = self.0.wal.with_view(|view| view.entries_within(upto, entries_max, bytes_max));
         let purging = upto.checked_sub(kept);

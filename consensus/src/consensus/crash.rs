@@ -172,7 +172,8 @@ impl Alone {
 
     async fn propose(&mut self, consensus: &Consensus, count: usize) {
         for _ in 0..count {
-            let (asked, number) = (self.disk.recorded(), self.told.last().unwrap().payloads);
+            let asked = self.disk.recorded();
+            let number = self.told.last().unwrap().payloads;
             consensus.propose(payload(number)).await.unwrap();
             self.tell(asked, |told| told.payloads += 1);
         }

@@ -125,7 +125,8 @@ impl Consensus {
 
     /// Starts the task that keeps this replica from leading while it is unfit or short of disk space.
     pub(super) fn tend(&self) {
-        let (consensus, status) = (self.clone(), self.watch_status());
+        let consensus = self.clone();
+        let status = self.watch_status();
         // The task ends when the status shows that openraft has stopped.
         tokio::spawn(consensus.keep_away(status));
     }
@@ -133,7 +134,8 @@ impl Consensus {
     async fn keep_away(self, mut status: watch::Receiver<Status>) {
         let mut unfit = self.0.unfit.subscribe();
         loop {
-            let (now, is_unfit) = (status.borrow_and_update().clone(), *unfit.borrow_and_update());
+            let now = status.borrow_and_update().clone();
+            let is_unfit = *unfit.borrow_and_update();
             if now.role == Role::Stopped {
                 return;
             }
@@ -141,7 +143,8 @@ impl Consensus {
             self.0.raft.runtime_config().elect(!avoids);
             let hands_on = now.role == Role::Leader && (now.disk_low || is_unfit);
             if hands_on && let Some(successor) = self.relief(&now).await {
-                let (disk_low, unfit) = (now.disk_low, is_unfit);
+                let disk_low = now.disk_low;
+                let unfit = is_unfit;
                 tracing::warn!(%successor, disk_low, unfit, "this replica should not lead: leadership is handed on");
                 if self.transfer_leadership(successor.id).await.is_err() {
                     return;
@@ -191,7 +194,8 @@ mod tests {
         let wires = Arc::new(Wires::default());
         let running = cluster(&wires, 3).await;
         let lost = leader(&running[0]).await;
-        let (full, behind) = (&running[(lost + 1) % 3], &running[(lost + 2) % 3]);
+        let full = &running[(lost + 1) % 3];
+        let behind = &running[(lost + 2) % 3];
         propose(&running[lost], b"seen by all").await;
         wires.silence(behind.status().id);
         propose(&running[lost], b"seen by two").await;

@@ -41,7 +41,8 @@ impl Application for Slow {
 
 #[tokio::test(start_paused = true)]
 async fn shutdown_waits_for_what_is_being_applied_and_nothing_is_applied_afterwards() {
-    let (let_through, calls) = (watch::Sender::new(usize::MAX), watch::Sender::new((0, 0)));
+    let let_through = watch::Sender::new(usize::MAX);
+    let calls = watch::Sender::new((0, 0));
     let application = Slow { let_through: let_through.subscribe(), calls: calls.clone() };
     let me = NodeId(1);
     let config = Config::new(me, ClusterId([8; 32]), "/node");

@@ -41,7 +41,8 @@ impl Consensus {
         };
         // `unanswered` is when health checks began to fail. `tried` is the leader and term that this replica has
         // already tried to replace.
-        let (mut unanswered, mut tried) = (None, None);
+        let mut unanswered = None;
+        let mut tried = None;
         loop {
             let Ok(now) = status.wait_for(follows).await.map(|status| status.clone()) else { return };
             let Some(leader) = now.leader.clone().filter(|_| now.role == Role::Follower) else { return };

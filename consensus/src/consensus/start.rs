@@ -62,7 +62,8 @@ impl Consensus {
             }
         };
 
-        let (held, unfit) = (watch::Sender::new(false), watch::Sender::new(false));
+        let held = watch::Sender::new(false);
+        let unfit = watch::Sender::new(false);
         let newest_leader = watch::Sender::new(None);
         let local = Local {
             space: wal.watch_space(),

@@ -52,7 +52,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_replica_that_goes_and_comes_is_reported_once_each_time() {
-        let (contact, node) = (Contact::default(), NodeId(3));
+        let contact = Contact::default();
+        let node = NodeId(3);
         let fails = || contact.failed(node, &"connection refused");
         assert!(!contact.answered(node), "it was never away");
         assert_eq!([fails(), fails(), fails()], [true, false, false]);

@@ -47,7 +47,8 @@ struct Shared {
 
 impl Peers {
     pub(crate) fn new(cluster: ClusterId, node: NodeId, timeout: Duration, dialer: Arc<dyn Dialer>) -> Self {
-        let (channels, contact) = (Mutex::default(), Contact::default());
+        let channels = Mutex::default();
+        let contact = Contact::default();
         Self(Arc::new(Shared { cluster, node, timeout, dialer, channels, contact }))
     }
 
@@ -74,9 +75,11 @@ impl Peers {
             .keep_alive_timeout(timeout)
             .keep_alive_while_idle(true)
             .tcp_nodelay(true);
-        let (dialer, target) = (Arc::clone(&self.0.dialer), target.clone());
+        let dialer = Arc::clone(&self.0.dialer);
+        let target = target.clone();
         endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-            let (dialer, target) = (Arc::clone(&dialer), target.clone());
+            let dialer = Arc::clone(&dialer);
+            let target = target.clone();
             async move { dialer.dial(target.id, &target.address).await.map(TokioIo::new) }
         }))
     }

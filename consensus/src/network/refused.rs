@@ -28,7 +28,8 @@ impl io::Write for Lines {
 #[tokio::test(start_paused = true)]
 async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_reported_once() {
     const SECONDS: usize = 30;
-    let (lines, filter) = (Lines::default(), format!("info,{LOG_DIRECTIVES}"));
+    let lines = Lines::default();
+    let filter = format!("info,{LOG_DIRECTIVES}");
     let writer = lines.clone();
     let subscriber = tracing_subscriber::fmt().with_env_filter(filter).with_writer(move || writer.clone()).finish();
     // With only one subscriber, `tracing` disables a call site globally if another test's thread reaches it first.

@@ -141,7 +141,8 @@ struct From(NodeId, Arc<Wires>);
 impl Dialer for From {
     async fn dial(&self, node: NodeId, _address: &str) -> io::Result<Box<dyn Stream>> {
         let Self(from, wires) = self;
-        let (from, mut silent) = (*from, wires.silent.subscribe());
+        let from = *from;
+        let mut silent = wires.silent.subscribe();
         let is_silent = move |silent: &BTreeSet<NodeId>| silent.contains(&node) || silent.contains(&from);
         if is_silent(&silent.borrow()) {
             std::future::pending::<()>().await;

@@ -68,7 +68,8 @@ impl Files {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;
         let reached = |found: &Snapshot| position_of(found) <= applied.map(|applied| applied.index);
-        let (snapshot, offer) = (snapshot.filter(reached), offer.filter(reached));
+        let snapshot = snapshot.filter(reached);
+        let offer = offer.filter(reached);
         if let Some(offer) = offer
             && snapshot.as_ref().is_none_or(|snapshot| position_of(snapshot) < position_of(&offer))
         {
@@ -80,7 +81,8 @@ impl Files {
     }
 
     async fn load<T>(&self, name: &'static str, decode: fn(&[u8]) -> Result<T, Malformed>) -> Option<T> {
-        let (disk, path) = (Arc::clone(&self.disk), self.folder.join(name));
+        let disk = Arc::clone(&self.disk);
+        let path = self.folder.join(name);
         let shown = path.clone();
         let bytes = self.blocking.run(move || disk.read(&path, FILE_BYTES_MAX)).await;
         let read = match bytes {
@@ -107,7 +109,8 @@ impl Files {
     }
 
     async fn write(&self, name: &'static str, bytes: Vec<u8>) -> io::Result<()> {
-        let (disk, path) = (Arc::clone(&self.disk), self.folder.join(name));
+        let disk = Arc::clone(&self.disk);
+        let path = self.folder.join(name);
         self.blocking.run(move || disk.replace(&path, &bytes)).await
     }
 

@@ -81,7 +81,8 @@ impl Installer {
     }
 
     async fn install(&self, vote: Vote, snapshot: Snapshot) -> Offered {
-        let (position, bytes) = (snapshot.meta.last_log_id.map(position_from_raft), snapshot.clone());
+        let position = snapshot.meta.last_log_id.map(position_from_raft);
+        let bytes = snapshot.clone();
         tracing::info!(?position, "the leader's log begins behind this node's: installing its snapshot");
         let prepared =
             self.raft.with_state_machine(move |machine| Box::pin(async move { machine.prepare(&bytes).await }));

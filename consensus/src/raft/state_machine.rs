@@ -104,7 +104,8 @@ fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
 /// If the application has installed a snapshot beyond the end of the log, the log may end with uncommitted entries.
 /// Using an uncommitted membership could let this node elect a second leader.
 fn forget_uncommitted(memberships: &mut Vec<StoredMembership>, snapshot: &SnapshotMeta) {
-    let (upto, newest) = (snapshot.last_log_id.map(|id| id.index), snapshot.last_membership.log_id());
+    let upto = snapshot.last_log_id.map(|id| id.index);
+    let newest = snapshot.last_membership.log_id();
     memberships.retain(|stored| stored.log_id().map(|id| id.index) > upto || stored.log_id() <= newest);
 }
 
@@ -247,7 +248,8 @@ impl StateMachine {
     }
 
     fn builder(&self, snapshot: Snapshot) -> Builder {
-        let (current, files) = (self.snapshot.clone(), self.files.clone());
+        let current = self.snapshot.clone();
+        let files = self.files.clone();
         Builder { snapshot, current, files, _writes: self.writes.clone() }
     }
 
@@ -311,7 +313,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         let mut entries = entries.ready_chunks(APPLY_ENTRIES_MAX);
         while let Some(chunk) = entries.next().await {
-            let (mut batch, mut bytes) = (Vec::new(), 0);
+            let mut batch = Vec::new();
+            let mut bytes = 0;
             for item in chunk {
                 let (entry, responder) = item?;
                 if let EntryPayload::Normal(payload) = &entry.payload {

@@ -132,7 +132,9 @@ impl fmt::Debug for Wal {
 impl Wal {
     /// Recovers the log from disk and starts its writer on the current runtime.
     pub(crate) async fn open(outside: Outside, settings: Settings) -> Result<Self, WalError> {
-        let (disk, entropy, scan) = (Arc::clone(&outside.disk), Arc::clone(&outside.entropy), settings.clone());
+        let disk = Arc::clone(&outside.disk);
+        let entropy = Arc::clone(&outside.entropy);
+        let scan = settings.clone();
         let now_ms = outside.clock.now_ms();
         let found = outside.blocking.run(move || recovery::open(&*disk, &*entropy, &scan, now_ms)).await?;
         let (queue, steps) = mpsc::unbounded_channel();

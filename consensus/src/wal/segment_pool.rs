@@ -94,7 +94,9 @@ impl SegmentPool {
         settings: Settings,
         orders: mpsc::UnboundedReceiver<PoolRequest>,
     ) -> Self {
-        let (spare, reserve, retired) = (None, None, VecDeque::new());
+        let spare = None;
+        let reserve = None;
+        let retired = VecDeque::new();
         let lacks = Lacks::default();
         Self { shared, outside, settings, orders, spare, reserve, retired, free: u64::MAX, lacks }
     }

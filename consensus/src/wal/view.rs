@@ -114,7 +114,8 @@ impl View {
     /// Returns the last position of each leader's run of entries within `range`. openraft's trait documentation still
     /// says "first", but its default implementation, its callers and its test suite all expect the last.
     pub(crate) fn key_positions(&self, range: Range<u64>) -> Vec<LogPosition> {
-        let (start, end) = (range.start.max(self.first), range.end.min(self.next));
+        let start = range.start.max(self.first);
+        let end = range.end.min(self.next);
         let ends = self.runs.iter().skip(1).map(|run| run.first).chain([self.next]).map(|next| next.min(end));
         let mut lasts: Vec<u64> = ends.filter(|next| *next > start).map(|next| next - 1).collect();
         lasts.dedup();

@@ -78,7 +78,8 @@ impl Writer {
     pub(super) async fn run(mut self) {
         while let Some(queued) = self.gather().await {
             let mut batch = self.batch(queued);
-            let (close, permits) = (batch.close, batch.permits);
+            let close = batch.close;
+            let permits = batch.permits;
             if let Err(error) = self.write(&mut batch).await {
                 let fatal = self.shared.fail(error);
                 return self.refuse(batch.done, &fatal);
@@ -205,9 +206,11 @@ impl Writer {
             places.push(Location { segment: self.active, offset, length: narrow(bytes.len() - start) });
         }
         frame::seal(seed, self.offset, self.frame, &mut bytes);
-        let (end, offset) = (self.offset + bytes.len() as u64, self.offset);
+        let end = self.offset + bytes.len() as u64;
+        let offset = self.offset;
 
-        let (file, path) = (Arc::clone(&segment.file), segment.path.clone());
+        let file = Arc::clone(&segment.file);
+        let path = segment.path.clone();
         let write = move || {
             file.write_all_at(&bytes, offset).map_err(io("writing to", &path))?;
             // A crash here may leave any part of the frame on disk. The next start discards a partial frame.
@@ -253,8 +256,10 @@ impl Writer {
     /// synced.
     async fn roll(&mut self, body: usize) -> Result<(), WalError> {
         let need = (SEGMENT_HEADER_BYTES + frame_bytes(body + HEAD_BYTES_MAX)) as u64;
-        let (spare, before) = (self.take_spare(need).await?, self.segment()?);
-        let (disk, folder) = (Arc::clone(&self.outside.disk), self.settings.folder.clone());
+        let spare = self.take_spare(need).await?;
+        let before = self.segment()?;
+        let disk = Arc::clone(&self.outside.disk);
+        let folder = self.settings.folder.clone();
         let label = Label {
             cluster: self.settings.cluster,
             node: self.settings.node,

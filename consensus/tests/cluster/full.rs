@@ -20,7 +20,8 @@ fn on(disk: &TightDisk, node: &Node) -> (Config, Seams) {
 
 /// Starts three replicas, each with its own disk.
 async fn cluster() -> (Cluster, Vec<TightDisk>) {
-    let (mut nodes, mut disks) = (Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut disks = Vec::new();
     for id in 1..=3 {
         let mut node = Node::new(id).await;
         let disk = TightDisk::default();
@@ -93,7 +94,8 @@ async fn votes_are_still_given_on_a_full_disk() {
     let before = cluster.propose("before").await;
     cluster.converge(before.position).await;
     let leader = cluster.leader().await;
-    let (voter, next) = ((leader + 1) % 3, (leader + 2) % 3);
+    let voter = (leader + 1) % 3;
+    let next = (leader + 2) % 3;
     disks[voter].has(0);
     cluster.0[voter].wait("a full disk", |status| status.disk_full).await;
     let term = cluster.0[voter].consensus().status().term;
@@ -110,7 +112,8 @@ async fn votes_are_still_given_on_a_full_disk() {
 async fn a_full_replica_that_alone_has_the_latest_entry_leads_so_that_all_can_read() {
     let (mut cluster, disks) = cluster().await;
     let leader = cluster.leader().await;
-    let (full, away) = ((leader + 1) % 3, (leader + 2) % 3);
+    let full = (leader + 1) % 3;
+    let away = (leader + 2) % 3;
     cluster.0[away].kill().await;
     let accepted = cluster.propose("seen by two").await;
     cluster.converge(accepted.position).await;

@@ -63,8 +63,10 @@ pub(crate) enum Meets {
 
 impl Default for Kept {
     fn default() -> Self {
-        let (state, sources) = (Mutex::default(), Mutex::default());
-        let (meets, installations) = (watch::Sender::new(Meets::Nothing), watch::Sender::new(0));
+        let state = Mutex::default();
+        let sources = Mutex::default();
+        let meets = watch::Sender::new(Meets::Nothing);
+        let installations = watch::Sender::new(0);
         Self(Arc::new(Inner { state, sources, meets, installations }))
     }
 }
@@ -196,7 +198,8 @@ impl Node {
     pub(crate) async fn new(id: u64) -> Self {
         let socket = reserve("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = socket.local_addr().unwrap().to_string();
-        let (member, reserved) = (Member { id: NodeId(id), address }, Some(socket));
+        let member = Member { id: NodeId(id), address };
+        let reserved = Some(socket);
         Self { member, kept: Kept::default(), folder: tempfile::tempdir().unwrap(), reserved, running: None }
     }
 

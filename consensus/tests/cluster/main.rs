@@ -156,7 +156,8 @@ async fn an_application_that_fails_stops_its_replica() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_that_fails_stops_its_replica_and_nothing_is_acknowledged_afterwards() {
-    let (disk, kept) = (MemDisk::default(), Kept::default());
+    let disk = MemDisk::default();
+    let kept = Kept::default();
     let consensus = alone(&disk, &kept).await;
     consensus.propose(Bytes::from_static(b"durable")).await.unwrap();
     disk.break_down();
@@ -174,7 +175,8 @@ async fn a_disk_that_fails_stops_its_replica_and_nothing_is_acknowledged_afterwa
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn power_loss_keeps_what_was_acknowledged() {
-    let (disk, kept) = (MemDisk::default(), Kept::default());
+    let disk = MemDisk::default();
+    let kept = Kept::default();
     let consensus = alone(&disk, &kept).await;
     for i in 0..50 {
         consensus.propose(Bytes::from(i.to_string())).await.unwrap();
@@ -192,7 +194,8 @@ async fn power_loss_keeps_what_was_acknowledged() {
 /// A leader that is deposed and immediately re-elected may still hold a payload from its previous term.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_made_for_one_term_is_committed_in_no_other() {
-    let (disk, kept) = (MemDisk::default(), Kept::default());
+    let disk = MemDisk::default();
+    let kept = Kept::default();
     let consensus = alone(&disk, &kept).await;
     let term = consensus.status().term;
     let error = consensus.propose_in(term - 1, Bytes::from_static(b"of the last term")).await.unwrap_err();
@@ -227,7 +230,8 @@ impl Observer for Seen {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_observer_sees_payloads_on_leader_and_followers() {
-    let (mut nodes, mut observers) = (Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut observers = Vec::new();
     for id in 1..=3 {
         let mut node = Node::new(id).await;
         let seen = Arc::new(Seen::default());

@@ -172,7 +172,8 @@ impl Passphrases {
     /// Returns a [`PassphraseError`] if the passphrase cannot be read, is too short or was not repeated correctly.
     pub fn get_new(&self) -> Result<Passphrase, PassphraseError> {
         let found = if matches!(self.source, Source::Terminal) {
-            let (first, again) = (self.ask("New passphrase: ")?, self.ask("Once more: ")?);
+            let first = self.ask("New passphrase: ")?;
+            let again = self.ask("Once more: ")?;
             if first.as_str() != again.as_str() {
                 return Err(PassphraseError::Different);
             }

@@ -36,7 +36,9 @@ impl FromStr for TokenUri {
         }
         let rest = text.strip_prefix("pkcs11:").ok_or(UriError("it does not begin with pkcs11:"))?;
         let (path, query) = rest.split_once('?').ok_or(UriError("module-path is missing"))?;
-        let (mut token, mut object, mut module) = (None, None, None);
+        let mut token = None;
+        let mut object = None;
+        let mut module = None;
         for attribute in path.split(';').chain(query.split('&')) {
             let (name, value) = attribute.split_once('=').ok_or(UriError("an attribute without a value"))?;
             let place = match name {

@@ -29,7 +29,8 @@ fn folder() -> &'static Path {
 
 fn sealed(disk: &MemDisk) {
     disk.create_dir_all(folder()).unwrap();
-    let (passphrase, entropy) = (Passphrase::new(PHRASE), SeededEntropy::new(1));
+    let passphrase = Passphrase::new(PHRASE);
+    let entropy = SeededEntropy::new(1);
     write_key(disk, folder(), Purpose::Cosigner, &key(), Some((&passphrase, &entropy))).unwrap();
 }
 
@@ -55,7 +56,8 @@ fn an_encrypted_key_opens_with_its_passphrase_and_with_no_other() {
 fn a_passphrase_is_changed_and_the_key_stays() {
     let disk = MemDisk::default();
     sealed(&disk);
-    let (other, entropy) = (Passphrase::new("another passphrase"), SeededEntropy::new(2));
+    let other = Passphrase::new("another passphrase");
+    let entropy = SeededEntropy::new(2);
     rewrite_key(&disk, folder(), Purpose::Cosigner, &key(), (&other, &entropy)).unwrap();
     read_key(&disk, folder(), Purpose::Cosigner, &Passphrases::fixed(PHRASE)).unwrap_err();
     let opened = read_key(&disk, folder(), Purpose::Cosigner, &Passphrases::fixed(other.as_str())).unwrap();
@@ -78,7 +80,8 @@ fn a_file_whose_secret_is_not_that_of_its_public_key_is_refused() {
 #[test]
 fn a_file_that_would_cost_too_much_to_open_is_refused_at_once() {
     // N = 2^30 with r = 8 would need a tebibyte of memory.
-    let (passphrase, entropy) = (Passphrase::new(PHRASE), SeededEntropy::new(1));
+    let passphrase = Passphrase::new(PHRASE);
+    let entropy = SeededEntropy::new(1);
     let disk = MemDisk::default();
     sealed(&disk);
     let text = String::from_utf8(disk.read(&folder().join("cosigner.key"), 65_536).unwrap()).unwrap();
@@ -192,7 +195,11 @@ fn a_credential_that_systemd_lends_to_this_user_is_taken() {
     std::fs::write(&path, PHRASE).unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o400)).unwrap();
     let lend = |user: u32, other: u16| {
-        let (owner, named, group, mask, others) = (0x01_u16, 0x02, 0x04, 0x10, 0x20);
+        let owner = 0x01_u16;
+        let named = 0x02;
+        let group = 0x04;
+        let mask = 0x10;
+        let others = 0x20;
         let entries = [(owner, 4, u32::MAX), (named, 4, user), (group, 0, u32::MAX), (mask, 4, u32::MAX)];
         let mut list = 2_u32.to_le_bytes().to_vec();
         for (tag, permissions, id) in entries.into_iter().chain([(others, other, u32::MAX)]) {

@@ -40,7 +40,8 @@ fn a_key_that_never_leaves_its_device_signs() {
     }
     // Use a child process, because the environment variable must be set before the process starts.
     let folder = tempfile::tempdir().unwrap();
-    let (tokens, conf) = (folder.path().join("tokens"), folder.path().join("softhsm2.conf"));
+    let tokens = folder.path().join("tokens");
+    let conf = folder.path().join("softhsm2.conf");
     std::fs::create_dir(&tokens).unwrap();
     std::fs::write(&conf, format!("directories.tokendir = {}\nobjectstore.backend = file\n", tokens.display()))
         .unwrap();

@@ -25,9 +25,12 @@ pub fn parse_utc(text: &str) -> Option<u64> {
     }
     let (date, time) = text.strip_suffix('Z')?.split_once('T')?;
     let mut date = date.split('-');
-    let (year, month, day) = (number(date.next()?, 4)?, number(date.next()?, 2)?, number(date.next()?, 2)?);
+    let year = number(date.next()?, 4)?;
+    let month = number(date.next()?, 2)?;
+    let day = number(date.next()?, 2)?;
     let mut time = time.split(':');
-    let (hour, minute) = (number(time.next()?, 2)?, number(time.next()?, 2)?);
+    let hour = number(time.next()?, 2)?;
+    let minute = number(time.next()?, 2)?;
     let second = time.next().map_or(Some(0), |second| number(second, 2))?;
     let whole = date.next().is_none() && time.next().is_none();
     whole.then_some((year, month, day, hour, minute, second)).and_then(|at| instant(at, 0))

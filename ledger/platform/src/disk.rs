@@ -358,7 +358,9 @@ mod tests {
     #[test]
     fn power_loss_drops_unsynced_bytes_and_names() {
         let disk = MemDisk::default();
-        let (folder, kept, lost) = (Path::new("/d"), Path::new("/d/kept"), Path::new("/d/lost"));
+        let folder = Path::new("/d");
+        let kept = Path::new("/d/kept");
+        let lost = Path::new("/d/lost");
         let file = disk.open(kept, Open::CreateNew).unwrap();
         file.write_all_at(b"abc", 0).unwrap();
         file.sync_data().unwrap();

@@ -105,7 +105,8 @@ pub fn check(bytes: &[u8]) -> Result<(), CodecError> {
     // Items still to be read at each open level; level 0 is the single outermost item.
     let mut pending = [0_u64; NESTING_MAX + 1];
     pending[0] = 1;
-    let (mut depth, mut at) = (0, 0);
+    let mut depth = 0;
+    let mut at = 0;
     loop {
         while pending[depth] == 0 {
             if depth == 0 {
@@ -147,7 +148,8 @@ struct Head {
 
 fn read_head(bytes: &[u8], at: usize) -> Result<Head, CodecError> {
     let initial = *bytes.get(at).ok_or(CodecError::Truncated(at))?;
-    let (major, info) = (initial >> 5, initial & 0x1f);
+    let major = initial >> 5;
+    let info = initial & 0x1f;
     if !matches!(major, 0 | 2 | 3 | 4) {
         return Err(CodecError::Type(at));
     }

@@ -262,7 +262,9 @@ fn check_organisations(organisations: &[Organisation]) -> Result<(), GenesisErro
     if organisations.is_empty() || organisations.len() > 16 || organisations.iter().any(|one| one.nodes.is_empty()) {
         return Err(GenesisError::Organisations);
     }
-    let (mut names, mut keys, mut ids) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut names = BTreeSet::new();
+    let mut keys = BTreeSet::new();
+    let mut ids = BTreeSet::new();
     for organisation in organisations {
         let simple = |c: char| c.is_ascii_alphanumeric() || c == '-';
         let name = &organisation.name;

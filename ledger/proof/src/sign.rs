@@ -340,7 +340,8 @@ mod tests {
     #[test]
     fn made_up_signatures_are_judged_as_by_the_librarys_strict_rule() {
         let secret = Scalar::from_bytes_mod_order([7; 32]);
-        let (mut loosely, mut strictly) = (0, 0);
+        let mut loosely = 0;
+        let mut strictly = 0;
         for (of_key, of_nonce) in (0..8).flat_map(|key| (0..8).map(move |nonce| (key, nonce))) {
             let key = (ED25519_BASEPOINT_POINT * secret + EIGHT_TORSION[of_key]).compress().to_bytes();
             let key = VerifyingKey::from_bytes(&key).unwrap();
@@ -381,7 +382,8 @@ mod tests {
         let key = public_key(&SigningKey::from_bytes(&[7; 32]));
         assert!(is_acceptable(&key));
         // y = 3 is a point of large order; y = p + 3 encodes it a second time.
-        let (mut once, mut twice) = ([0; 32], [0xff; 32]);
+        let mut once = [0; 32];
+        let mut twice = [0xff; 32];
         once[0] = 3;
         (twice[0], twice[31]) = (0xf0, 0x7f);
         assert_eq!(

@@ -254,7 +254,8 @@ fn authentic_genesis(genesis: &Submission) -> Result<(Election, Record), TrustEr
     if record.election != ElectionId::ZERO {
         return Err(Rejection::WrongElection(record.election).into());
     }
-    let (kind, version) = (record.kind, record.kind_version);
+    let kind = record.kind;
+    let version = record.kind_version;
     if kind != Kind::Election as u16 {
         return Err(TrustError::NotGenesis);
     }

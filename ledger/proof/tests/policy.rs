@@ -119,7 +119,8 @@ fn policy_members() -> Vec<(Name, Vec<Witness>)> {
 #[test]
 fn refusals_name_the_line_and_the_rule() {
     let w = |name: &str, number: u16| format!("witness {name} {}\n", cosigner(number));
-    let (w1, w2) = (w("w1", 1), w("w2", 2));
+    let w1 = w("w1", 1);
+    let w2 = w("w2", 2);
     let shape = |problem: &PolicyProblem| matches!(problem, PolicyProblem::Shape(_));
     let name = |text: &str| Name::new(text).unwrap();
 
@@ -171,7 +172,8 @@ fn the_smallest_quorum_by_number_of_organisations() {
     assert_eq!(table, [1, 2, 3, 3, 4, 4, 5, 6, 6, 7, 8, 8, 9, 10, 10, 11]);
     assert_eq!((smallest_intersecting_k(0), smallest_intersecting_k(usize::MAX) > usize::MAX / 2), (0, true));
     for n in 1..=16_u16 {
-        let (k, f) = (smallest_intersecting_k(usize::from(n)), tolerated_liars(usize::from(n)));
+        let k = smallest_intersecting_k(usize::from(n));
+        let f = tolerated_liars(usize::from(n));
         assert_eq!(k_of_n(k, n).check_quorum(), Ok(()), "{k} of {n}");
         // Any two quorums share at least 2k - n members. The check must agree with this formula for every k.
         for k in 1..=if n <= 9 { usize::from(n) } else { 0 } {
@@ -262,7 +264,8 @@ fn ml_dsa(name: &str, fill: u8) -> String {
 
 #[test]
 fn lines_with_ml_dsa_keys_load_and_never_count() {
-    let (one, other) = (ml_dsa("later.example", 1), ml_dsa("other.example", 2));
+    let one = ml_dsa("later.example", 1);
+    let other = ml_dsa("other.example", 2);
     let text = format!(
         "log {}\nlog {} https://example.com/log\nwitness a {}\nwitness b {one} https://example.com/b\nwitness c {}\n\
          group any-of any a b\ngroup both all any-of c\nquorum both\n",

@@ -388,7 +388,8 @@ impl Auditor {
         mut heard: impl FnMut(u64) + Send,
     ) -> Result<(), E> {
         let rules = self.trust.election().rules_version;
-        let (mut ring, mut start) = (KeyRing::of_rules(rules), self.state.size().get());
+        let mut ring = KeyRing::of_rules(rules);
+        let mut start = self.state.size().get();
         ring.extend(self.state.keys());
         let mut ahead = next()?.map(|chunk| chunk.check(self.trust.election_id(), &ring, start));
         while let Some(current) = ahead {
@@ -606,7 +607,8 @@ impl Auditor {
         let of = |nodes: &crate::nodes::Nodes| {
             nodes.epochs().iter().filter(|epoch| epoch.leaf < covered).cloned().collect::<Vec<_>>()
         };
-        let (known, ledger) = (of(self.trust.registry()), of(self.state.nodes()));
+        let known = of(self.trust.registry());
+        let ledger = of(self.state.nodes());
         if known != ledger {
             let differing = known.iter().zip(&ledger).take_while(|(known, ledger)| known == ledger).count();
             let leaf = [&ledger, &known].iter().find_map(|epochs| epochs.get(differing)).map(|epoch| epoch.leaf);

@@ -125,7 +125,8 @@ impl Report {
     pub(super) fn of(mut progress: Progress, state: &State) -> Self {
         // A stable sort keeps the order of discovery within a leaf; findings without one come last.
         progress.findings.sort_by_key(|finding| finding.leaf.unwrap_or(u64::MAX));
-        let (entries, total) = (state.size().get(), progress.findings_total());
+        let entries = state.size().get();
+        let total = progress.findings_total();
         let count = |check: &Check| CheckCount {
             number: check.number(),
             check: *check,

@@ -84,7 +84,8 @@ impl Counts {
     /// [`CountsError::DifferentPositions`] if the lengths differ, or [`CountsError::TooLarge`] if a sum exceeds the
     /// limit.
     pub fn add(&self, other: &Self) -> Result<Self, CountsError> {
-        let (left, right) = (self.0.len(), other.0.len());
+        let left = self.0.len();
+        let right = other.0.len();
         if left != right {
             return Err(CountsError::DifferentPositions { left, right });
         }

@@ -163,7 +163,9 @@ impl CourtBundle {
         trust: &Trust,
         checkpoints: &[VerifiedCheckpoint],
     ) -> Result<(Vec<VerifiedItem>, Definition), CourtError> {
-        let (mut keys, mut definition, mut items) = (known_keys(trust), Definition::default(), Vec::new());
+        let mut keys = known_keys(trust);
+        let mut definition = Definition::default();
+        let mut items = Vec::new();
         for item in &self.items {
             let leaf = item.leaf.get();
             let entry = Entry::from_bytes(&item.entry).map_err(|error| CourtError::Entry { leaf, error })?;
@@ -199,7 +201,8 @@ impl CourtBundle {
                     _ => {}
                 }
             }
-            let (id, record) = (entry.record_id(), authentic.as_ref().map(Authentic::record));
+            let id = entry.record_id();
+            let record = authentic.as_ref().map(Authentic::record);
             let about = match record {
                 Some(record) => concerns(&self.subject, record, &id, &definition),
                 // A stub does not reveal the refused record's scope, so it can only be matched by id.

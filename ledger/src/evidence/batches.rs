@@ -51,8 +51,10 @@ pub(super) fn verify_two(
     second: &[u8],
 ) -> Result<VerifiedEvidence, EvidenceError> {
     let [first, second] = [first, second].map(|bytes| Proposed::read(trust, holders, bytes));
-    let (first, second) = (first?, second?);
-    let (one, other) = (first.batch.batch(), second.batch.batch());
+    let first = first?;
+    let second = second?;
+    let one = first.batch.batch();
+    let other = second.batch.batch();
     if one.proposer != other.proposer {
         return Err(EvidenceError::NoContradiction("the batches have different proposers"));
     }

@@ -19,7 +19,8 @@ pub(super) fn verify_sequence(
     records: [&Vec<u8>; 2],
 ) -> Result<VerifiedEvidence, EvidenceError> {
     let [first, second] = records.map(|bytes| Numbered::read(trust, author, bytes));
-    let (first, second) = (first?, second?);
+    let first = first?;
+    let second = second?;
     if first.record.sequence != second.record.sequence {
         return Err(EvidenceError::NoContradiction("the records have different numbers"));
     }

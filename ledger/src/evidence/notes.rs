@@ -34,7 +34,8 @@ impl Side {
         let read = UnverifiedCheckpoint::from_bytes(note.as_bytes())?;
         let claimed = read.claimed();
         if claimed.origin != *trust.origin() {
-            let (expected, found) = (trust.origin().clone(), claimed.origin.clone());
+            let expected = trust.origin().clone();
+            let found = claimed.origin.clone();
             return Err(CheckpointVerifyError::OtherOrigin { expected, found }.into());
         }
         let signed = signers_of(trust, read.note());
@@ -81,7 +82,8 @@ pub(super) fn verify(
         }
         None => {}
         Some(link) => {
-            let (old, new) = (first.roots, second.roots);
+            let old = first.roots;
+            let new = second.roots;
             let contradicts = match link.tree {
                 WhichTree::Sha256 => differs::<Sha256Tree>(link, &first, &old.sha256, &second, &new.sha256)?,
                 WhichTree::Blake3 => differs::<Blake3Tree>(link, &first, &old.blake3, &second, &new.blake3)?,
@@ -111,7 +113,8 @@ fn differs<H: TreeHash>(
 }
 
 fn consequence(first: &Side, second: &Side) -> Consequence {
-    let (one, other) = (first.holders(), second.holders());
+    let one = first.holders();
+    let other = second.holders();
     let both: Vec<Holder> = one.intersection(&other).map(|holder| (*holder).clone()).collect();
     let organisations = |side: &BTreeSet<&Holder>| -> BTreeSet<String> {
         side.iter().filter_map(|holder| holder.organisation.clone()).collect()

@@ -84,7 +84,8 @@ pub(super) fn verify_broken(
     let promised = Promised::read(trust, holders, promise)?;
     let checkpoint = trust.verify_checkpoint(checkpoint.as_bytes())?;
     if !is_due(trust, &promised, &checkpoint) {
-        let (organisation, deadline_ms) = (promised.organisation, promised.promise.deadline_ms);
+        let organisation = promised.organisation;
+        let deadline_ms = promised.promise.deadline_ms;
         return Err(EvidenceError::NotDue { organisation, deadline_ms });
     }
     let size = checkpoint.checkpoint().size.get();
@@ -113,7 +114,8 @@ pub(super) fn verify_broken(
     }
     let absent = Statement { what: What::Absent { record: promised.promise.record, size }, signers: Vec::new() };
     let statements = vec![promised.statement(), published(&checkpoint, holders), absent];
-    let (kind, consequence) = (EvidenceKind::BrokenPromise, promised.convicts());
+    let kind = EvidenceKind::BrokenPromise;
+    let consequence = promised.convicts();
     Ok(VerifiedEvidence::new(kind, statements, consequence, false))
 }
 
@@ -166,6 +168,7 @@ pub(super) fn verify_leaf(
         published(receipt.checkpoint(), holders),
         Statement { what: there, signers: Vec::new() },
     ];
-    let (kind, consequence) = (EvidenceKind::FalsePromise, promised.convicts());
+    let kind = EvidenceKind::FalsePromise;
+    let consequence = promised.convicts();
     Ok(VerifiedEvidence::new(kind, statements, consequence, false))
 }

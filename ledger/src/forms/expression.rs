@@ -119,7 +119,8 @@ impl Parser<'_> {
 
     /// Parses one side, and returns its added terms and its subtracted terms.
     fn side(&mut self) -> Parsed<(Vec<Term>, Vec<Term>)> {
-        let (mut plus, mut minus) = (Vec::new(), Vec::new());
+        let mut plus = Vec::new();
+        let mut minus = Vec::new();
         if self.zero() {
             return Ok((plus, minus));
         }

@@ -562,7 +562,9 @@ pub(super) fn is_name(number: &str, bytes_max: usize) -> bool {
 fn is_date(date: &str) -> bool {
     let digits = |part: &str, len: usize| part.len() == len && part.bytes().all(|byte| byte.is_ascii_digit());
     let mut parts = date.split('-');
-    let (year, month, day) = (parts.next(), parts.next(), parts.next());
+    let year = parts.next();
+    let month = parts.next();
+    let day = parts.next();
     let within = |part: &str, most: u32| part.parse::<u32>().is_ok_and(|number| (1..=most).contains(&number));
     parts.next().is_none()
         && year.is_some_and(|year| digits(year, 4))

@@ -302,7 +302,8 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
         flags.push(Flag::with(FlagCode::PapersAboveIdentified, unit.with_ballot()));
     }
     let cells: Vec<(u32, Commitment)> = body.cells.iter().map(|cell| (cell.papers, cell.commitment)).collect();
-    let (number, last) = (body.number, body.last == 1);
+    let number = body.number;
+    let last = body.last == 1;
     accept(flags, move |state, _| add_batch(state, unit_id, number, last, cells))
 }
 
@@ -374,7 +375,8 @@ fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, ba
         _ => BTreeMap::new(),
     };
     let without = legal.annulled_units.into_keys().collect();
-    let (place, counts) = ((basis, body.constituency), body.counts.clone());
+    let place = (basis, body.constituency);
+    let counts = body.counts.clone();
     accept(flags.into_iter().collect(), move |state, leaf| {
         state.remote_openings.entry(place).or_default().push(RemoteOpening { leaf, counts, without, own });
     })

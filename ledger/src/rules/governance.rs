@@ -164,7 +164,8 @@ fn check_organisation_keys(
     possession: &Signature,
 ) -> Result<(), Refusal> {
     let own = state.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
-    let (other_record, other_standby) = (own.record_key != *record_key, own.standby_cosigner_key != *standby);
+    let other_record = own.record_key != *record_key;
+    let other_standby = own.standby_cosigner_key != *standby;
     if !other_record && !other_standby {
         return Err(Refusal::KeysUnchanged);
     }
@@ -279,7 +280,8 @@ impl State {
     /// Updates the key table after the node registry has changed. The current promise keys of member nodes may sign
     /// records, and all other promise keys are revoked.
     pub(super) fn update_node_keys(&mut self, leaf: u64) {
-        let (nodes, rules) = (Arc::clone(&self.nodes), self.rules());
+        let nodes = Arc::clone(&self.nodes);
+        let rules = self.rules();
         for (_, node) in nodes.iter() {
             let in_force = node.removed.is_none().then_some(node.keys.promise_key);
             for key in node.all_keys().map(|keys| keys.promise_key).filter(|key| Some(*key) != in_force) {

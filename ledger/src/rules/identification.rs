@@ -425,7 +425,8 @@ fn check_attestation(
 
 /// Returns the voter's position on their station's roll, and the leaf that admitted them, if any.
 fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
-    let (voters, leaf) = (&state.rolls.get(&secret.home_station)?.voters, secret.tag.roll_leaf());
+    let voters = &state.rolls.get(&secret.home_station)?.voters;
+    let leaf = secret.tag.roll_leaf();
     let position = voters.find(&leaf)?;
     Some((position, voters.admission(position, &leaf)))
 }

@@ -269,7 +269,8 @@ impl State {
 
 impl State {
     pub(crate) fn check_authority(&self, time_ms: u64, authentic: &Authentic) -> Result<(), Refusal> {
-        let (record, kind) = (authentic.record(), authentic.content().kind());
+        let record = authentic.record();
+        let kind = authentic.content().kind();
         self.check_keys(time_ms, &record.signers, Some(&record.scope), kind)?;
         self.check_sequence(record.author_key(), record.sequence)?;
         if record.not_after_ms != 0 && time_ms > record.not_after_ms {

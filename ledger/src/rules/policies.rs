@@ -92,7 +92,8 @@ pub fn check_epoch(nodes: &Nodes, election: &Election, number: u32, text: &str) 
                     && node.keys.cosigner_name == witness.key.name().as_str()
             });
             if !of_node && known.standby_cosigner_key.0 != *key {
-                let (organisation, witness) = (name.to_owned(), witness.name.to_string());
+                let organisation = name.to_owned();
+                let witness = witness.name.to_string();
                 return Err(EpochObjection::Witness { organisation, witness });
             }
         }

@@ -276,7 +276,9 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
     let count = roll.voters.len() + leaves.len();
     let last = chunk.number + 1 == chunk.chunks;
     require(if last { count == chunk.total as usize } else { count <= chunk.total as usize }, "total")?;
-    let (list_version, chunks, total) = (chunk.list_version, chunk.chunks, chunk.total);
+    let list_version = chunk.list_version;
+    let chunks = chunk.chunks;
+    let total = chunk.total;
     accept(Vec::new(), move |state, _| {
         let roll = state.rolls.entry(station).or_default();
         state.counts.roll += leaves.len() as u64;

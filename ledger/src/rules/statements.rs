@@ -118,7 +118,8 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
     };
     require(readable, "text")?;
     require(fits, "topic")?;
-    let (key, scope) = (record.author_key().ok_or(Refusal::KeyNotAuthorised)?, record.scope);
+    let key = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
+    let scope = record.scope;
     let statement = statement.clone();
     accept(Vec::new(), move |state, leaf| {
         let place = (key, statement.topic);
@@ -136,6 +137,7 @@ pub(super) fn decide_release(state: &State, version: &str, digests: &[Digest]) -
     if state.releases.len() >= RELEASES_MAX {
         return Err(Refusal::TooManyActs.into());
     }
-    let (version, digests) = (version.to_owned(), digests.to_vec());
+    let version = version.to_owned();
+    let digests = digests.to_vec();
     accept(Vec::new(), move |state, leaf| state.releases.push(RecordedRelease { leaf, version, digests }))
 }

@@ -66,7 +66,8 @@ impl State {
     /// Returns `None` until then. This reads no files. Rolls beyond that number of voters are left for the next flush.
     #[must_use]
     pub fn packing(&self, entries: u32) -> Option<Packing> {
-        let (first, size) = (self.ids.first(), u32::try_from(self.ids.len()).ok()?);
+        let first = self.ids.first();
+        let size = u32::try_from(self.ids.len()).ok()?;
         let (entries, most) = (entries.max(1), entries.max(1) as usize * PER_ENTRY);
         let voters: usize = self.rolls.values().filter_map(whole_in_memory).map(<[_]>::len).sum();
         if size - first < entries && voters < most {

@@ -42,7 +42,8 @@ impl<const WIDTH: usize> Runs<WIDTH> {
 
     /// Plans the insertion of `new` rows. Returns how many runs stay unchanged, and the number of rows in the new run.
     fn plan(&self, new: usize) -> (usize, u64) {
-        let (mut kept, mut rows) = (self.0.as_slice(), new as u64);
+        let mut kept = self.0.as_slice();
+        let mut rows = new as u64;
         while let Some((last, before)) = kept.split_last()
             && last.label().rows < 2 * rows
         {
@@ -84,7 +85,9 @@ mod tests {
     #[test]
     fn every_row_stays_and_tables_and_writes_grow_with_the_logarithm() {
         for sizes in [[64].as_slice(), &[1, 200, 0, 37, 90, 5]] {
-            let (folder, mut runs, mut model) = (folder(), Runs::<16>::default(), BTreeSet::new());
+            let folder = folder();
+            let mut runs = Runs::<16>::default();
+            let mut model = BTreeSet::new();
             let mut written = 0;
             for (number, size) in (1..=128).zip(sizes.iter().cycle()) {
                 let rows: Vec<_> = (0..*size).map(|row| digest(number * 1_000 + row)).collect();

@@ -70,7 +70,9 @@ impl<const WIDTH: usize> Table<WIDTH> {
         let salt = crc32c::crc32c_append(crc32c::crc32c(&by.root), name.as_bytes());
         let file = by.folder.disk().open(&by.folder.path().join(&name), Open::CreateNew)?;
         let mut rows = rows.peekable();
-        let (mut bytes, mut written, mut count) = (Vec::new(), 0, 0);
+        let mut bytes = Vec::new();
+        let mut written = 0;
+        let mut count = 0;
         while rows.peek().is_some() {
             let start = bytes.len();
             for row in rows.by_ref().take(ROOM / WIDTH) {
@@ -95,7 +97,8 @@ impl<const WIDTH: usize> Table<WIDTH> {
         let name = table_name(label.number, kind);
         let unread = |error: io::Error| format!("{name} cannot be read: {error}");
         let file = folder.disk().open(&folder.path().join(&name), Open::Read).map_err(unread)?;
-        let (bytes, due) = (file.len().map_err(unread)?, Self::bytes_of(label.rows));
+        let bytes = file.len().map_err(unread)?;
+        let due = Self::bytes_of(label.rows);
         if bytes != due {
             return Err(format!("{name} has {bytes} bytes instead of {due}"));
         }
@@ -174,7 +177,8 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
             self.page = Some(page);
         }
         let start = page * Table::<WIDTH>::PAGE_ROWS;
-        let (first, end) = (within.start.max(start), within.end.min(start + Table::<WIDTH>::PAGE_ROWS));
+        let first = within.start.max(start);
+        let end = within.end.min(start + Table::<WIDTH>::PAGE_ROWS);
         // Both offsets are within one page, so the casts cannot truncate.
         let rows = self.bytes.as_chunks().0.get((first - start) as usize..end.checked_sub(start)? as usize)?;
         Some((first, rows))
@@ -195,7 +199,10 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
     fn search(&mut self, key: &[u8]) -> Option<u64> {
         // Rows before `low` are less than the key, and rows from `high` on are not. `below` and `above` are the key
         // space positions of the nearest known row on each side.
-        let (mut low, mut high, mut below, mut above) = (self.places.start, self.places.end, 0, u64::MAX);
+        let mut low = self.places.start;
+        let mut high = self.places.end;
+        let mut below = 0;
+        let mut above = u64::MAX;
         let mut guesses = 0..GUESSES;
         while low < high {
             let part = u128::from(share(key).saturating_sub(below)) * u128::from(high - low);

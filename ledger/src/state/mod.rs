@@ -290,7 +290,8 @@ impl State {
         let size = u32::try_from(size.min(self.size().get()).min(other.size().get())).unwrap_or(u32::MAX);
         (self.ids.first().max(other.ids.first())..size).step_by(STEP as usize).find_map(|from| {
             let to = from.saturating_add(STEP).min(size);
-            let (ours, theirs) = (self.ids.ids(from, to), other.ids.ids(from, to));
+            let ours = self.ids.ids(from, to);
+            let theirs = other.ids.ids(from, to);
             let place = ours.iter().zip(&theirs).position(|(ours, theirs)| ours != theirs)?;
             Some(u64::from(from) + place as u64)
         })

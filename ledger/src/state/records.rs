@@ -96,7 +96,8 @@ impl RecordIndex {
     /// Returns the ids of the leaves in `from..to`, with zeros for leaves without an id. Leaves outside this index are
     /// omitted.
     pub(crate) fn ids(&self, from: u32, to: u32) -> Vec<ShortId> {
-        let (from, to) = (from.saturating_sub(self.first), to.saturating_sub(self.first).min(self.len));
+        let from = from.saturating_sub(self.first);
+        let to = to.saturating_sub(self.first).min(self.len);
         self.blocks.range(from as usize, to.max(from) as usize)
     }
 
@@ -161,7 +162,8 @@ impl Blocks {
     }
 
     fn get(&self, leaf: u32) -> ShortId {
-        let (block, offset) = (leaf as usize / BLOCK, leaf as usize % BLOCK);
+        let block = leaf as usize / BLOCK;
+        let offset = leaf as usize % BLOCK;
         match (block.checked_sub(self.spilled), &self.file) {
             (Some(block), _) => self.resident.get(block).and_then(|block| block.get(offset)).copied().unwrap_or(NONE),
             (None, Some(file)) => file.read(leaf as usize, 1).first().copied().unwrap_or(NONE),
@@ -340,7 +342,8 @@ mod tests {
         let in_order: Vec<ShortId> = (0..LEAVES).map(|leaf| record(leaf).unwrap_or(NONE)).collect();
         // Never spill, spill from the start, or start spilling at a later leaf.
         for aside in [None, Some(0), Some(BLOCK as u32 - 1), Some(BLOCK as u32), Some(LEAVES)] {
-            let (disk, mut index) = (SimDisk::new(0), RecordIndex::default());
+            let disk = SimDisk::new(0);
+            let mut index = RecordIndex::default();
             let mut clone = None;
             for leaf in 0..=LEAVES {
                 if aside == Some(leaf) {
@@ -395,7 +398,8 @@ mod tests {
         };
         let folder = tempfile::tempdir().unwrap();
         let file = tamga_platform::disk::OsDisk.open(&folder.path().join("ids"), Open::CreateNew).unwrap();
-        let (before, mut index) = (rss(), RecordIndex::default());
+        let before = rss();
+        let mut index = RecordIndex::default();
         index.spill_to(file);
         for leaf in 0..8_000_000 {
             index.push(Some(id(leaf)));
@@ -409,7 +413,8 @@ mod tests {
 
     #[test]
     fn a_full_disk_costs_memory_and_one_that_cannot_be_read_is_told() {
-        let (disk, mut index) = (SimDisk::new(0), RecordIndex::default());
+        let disk = SimDisk::new(0);
+        let mut index = RecordIndex::default();
         disk.set_capacity(Some(BLOCK as u64 * 16));
         index.spill_to(file(&disk));
         (0..LEAVES).for_each(|leaf| index.push(record(leaf)));

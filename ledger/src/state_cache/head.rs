@@ -62,7 +62,8 @@ struct HeadBytes {
 pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     let Stamp { rules, election, head, position, journal_bytes, chain, shelf } = stamp;
     let position = position.map(|position| (position.term, position.leader, position.index));
-    let (sha256, blake3) = (Digest(head.roots.sha256.to_bytes()), Digest(head.roots.blake3.to_bytes()));
+    let sha256 = Digest(head.roots.sha256.to_bytes());
+    let blake3 = Digest(head.roots.blake3.to_bytes());
     let mut bytes = Vec::with_capacity(HEAD_BYTES_USUAL);
     bytes.extend_from_slice(MAGIC);
     bytes.extend_from_slice(&VERSION.to_le_bytes());

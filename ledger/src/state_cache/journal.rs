@@ -176,7 +176,8 @@ fn chained(before: &Digest, block: &[u8]) -> Digest {
 /// on-disk index.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
-    let (mut mark, mut room) = (beginning(state), 0);
+    let mut mark = beginning(state);
+    let mut room = 0;
     let size = u32::try_from(stamp.head.size.get()).unwrap_or(u32::MAX);
     while let Some((at, tag)) = blocks.next(before(mark.chain, &stamp.election), &mut mark.chain)? {
         let payload = blocks.payload();

@@ -147,7 +147,8 @@ pub(crate) mod heads {
     ) -> Result<(), Error<W::Error>> {
         encoder.array(heads.len() as u64)?;
         for TreeHead { size, roots } in heads {
-            let (sha256, blake3) = (roots.sha256.to_bytes(), roots.blake3.to_bytes());
+            let sha256 = roots.sha256.to_bytes();
+            let blake3 = roots.blake3.to_bytes();
             (size.get(), ByteArray::from(sha256), ByteArray::from(blake3)).encode(encoder, context)?;
         }
         Ok(())

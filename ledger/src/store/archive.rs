@@ -57,8 +57,12 @@ impl Record {
             return None;
         }
         let length = fields.u32().filter(|length| *length as usize <= NOTE_BYTES_MAX)?;
-        let (size, time_ms, at, synced) = (fields.u64()?, fields.u64()?, fields.u64()?, fields.u64()?);
-        let (record, sum) = (Self { size, time_ms, offset: at, synced, length }, fields.u32()?);
+        let size = fields.u64()?;
+        let time_ms = fields.u64()?;
+        let at = fields.u64()?;
+        let synced = fields.u64()?;
+        let record = Self { size, time_ms, offset: at, synced, length };
+        let sum = fields.u32()?;
         let note = fields.bytes(length as usize)?;
         let good = at == offset && crc32c::crc32c_append(crc32c::crc32c(&record.start()), note) == sum;
         if good { Some((record, std::str::from_utf8(note).ok()?)) } else { None }
@@ -209,7 +213,8 @@ impl Archive {
     /// Opens or creates the archive and truncates any torn tail. `scan` is the result of scanning the file, or the
     /// default value if there is no file.
     pub(super) fn open(disk: &Arc<dyn Disk>, folders: &Folders, scan: ArchiveScan) -> Result<Self, StoreError> {
-        let (folder, path) = (folders.checkpoints(), folders.archive());
+        let folder = folders.checkpoints();
+        let path = folders.archive();
         disk.create_dir_all(&folder).map_err(StoreError::io("create", &folder))?;
         let file = disk.open(&path, Open::ReadWrite).map_err(StoreError::io("open", &path))?;
         let mut end = scan.end;
@@ -241,12 +246,15 @@ impl Archive {
     /// Writes and syncs the pending notes for sizes up to `durable`. The caller must already have synced that many
     /// entries, and must not run two syncs at once.
     pub(super) fn sync(&self, durable: TreeSize) -> Result<(), StoreError> {
-        let (mut records, mut bytes, start) = (Vec::new(), Vec::new(), self.index().end);
+        let mut records = Vec::new();
+        let mut bytes = Vec::new();
+        let start = self.index().end;
         {
             let index = self.index();
             for size in index.pending.range(..=durable.get()) {
                 let Some((time_ms, NotePlace::Pending(note))) = index.by_size.get(size) else { continue };
-                let (offset, length) = (start + bytes.len() as u64, note.len() as u32);
+                let offset = start + bytes.len() as u64;
+                let length = note.len() as u32;
                 let record = Record { size: *size, time_ms: *time_ms, offset, synced: index.synced, length };
                 bytes.extend_from_slice(&record.to_bytes(note));
                 records.push((record, Arc::clone(note)));

@@ -38,7 +38,8 @@ impl Bodies<'_> {
     /// [`StoreError::NoSuchLeaf`] if the leaf is out of range, or [`StoreError::Damaged`] or [`StoreError::Io`] if the
     /// read fails.
     pub fn read(&mut self, leaf: LeafIndex) -> Result<Confidential, StoreError> {
-        let (store, size) = (self.store, self.size);
+        let store = self.store;
+        let size = self.size;
         leaf.within(size).map_err(|_| StoreError::NoSuchLeaf { leaf: leaf.get(), size })?;
         let Some((segment, class, mark)) = store.heed(store.segments.body(leaf.get()))? else {
             return Ok(Confidential::None);

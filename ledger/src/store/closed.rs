@@ -50,7 +50,9 @@ impl ClosedIndexes {
     /// Loads a closed segment's index. If the index file was damaged after the ledger was opened, the index is rebuilt
     /// from the frames.
     pub(super) fn load(&self, segment: &Segment) -> Result<Arc<SegmentIndex>, StoreError> {
-        let (number, file, path) = (segment.index.number, segment.file.as_ref(), &segment.path);
+        let number = segment.index.number;
+        let file = segment.file.as_ref();
+        let path = &segment.path;
         let fits = |index: &SegmentIndex| index.outline() == segment.index;
         let bytes = self.disk.read(&self.folders.index(number), segment.index_bytes).unwrap_or_default();
         let index = match SegmentIndex::parse(&bytes).filter(fits) {

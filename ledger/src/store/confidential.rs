@@ -117,7 +117,8 @@ impl BodyWriter {
     }
 
     fn open(&self, class: u8) -> Result<BodyFile, StoreError> {
-        let (folder, path) = (self.folders.class(class), self.folders.bodies(class, self.segment));
+        let folder = self.folders.class(class);
+        let path = self.folders.bodies(class, self.segment);
         self.disk.create_dir_all(&folder).map_err(StoreError::io("create", &folder))?;
         let file = self.disk.open(&path, Open::ReadWrite).map_err(StoreError::io("open", &path))?;
         if !self.ends.contains_key(&class) {
@@ -157,7 +158,8 @@ pub(super) fn first_bad_body(
 ) -> Result<Option<(PathBuf, u64)>, StoreError> {
     let mut files: BTreeMap<u8, Box<dyn DiskFile>> = BTreeMap::new();
     for place in places {
-        let (path, offset) = (folders.bodies(place.class, segment), u64::from(place.offset));
+        let path = folders.bodies(place.class, segment);
+        let offset = u64::from(place.offset);
         let file = match files.entry(place.class) {
             Entry::Occupied(opened) => opened.into_mut(),
             Entry::Vacant(absent) => match disk.open(&path, Open::Read) {
@@ -280,7 +282,8 @@ pub(super) fn erased_mark(below: u32) -> Vec<u8> {
 
 /// Durably marks a class as erased in all segments before `below`.
 pub(super) fn write_erased(disk: &Arc<dyn Disk>, folders: &Folders, class: u8, below: u32) -> Result<(), StoreError> {
-    let (folder, path) = (folders.confidential(), folders.erased(class));
+    let folder = folders.confidential();
+    let path = folders.erased(class);
     disk.create_dir_all(&folder).map_err(StoreError::io("create", &folder))?;
     disk.sync_dir(folders.root()).map_err(StoreError::io("sync", folders.root()))?;
     disk.replace(&path, &erased_mark(below)).map_err(StoreError::io("replace", &path))

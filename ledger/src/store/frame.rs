@@ -125,7 +125,8 @@ impl<'a> Frame<'a> {
 
     /// Iterates over the entries for as long as the payload parses, yielding each with the offset of its length prefix.
     pub(super) fn walk(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
-        let (payload, start) = (self.payload, self.header.offset.saturating_add(FRAME_HEADER_BYTES as u32));
+        let payload = self.payload;
+        let start = self.header.offset.saturating_add(FRAME_HEADER_BYTES as u32);
         let mut at = 0;
         std::iter::from_fn(move || {
             let (length, after) = payload.get(at..)?.split_first_chunk::<2>()?;

@@ -227,7 +227,8 @@ impl Check {
             let Ok(Some((tile, true))) = self.sha256_files.read_raw(0, leaf / TILE_WIDTH) else { continue };
             let stored = tile.as_chunks::<32>().0.get((leaf % TILE_WIDTH) as usize).copied().map(Hash::new);
             if stored != Some(Sha256Tree::leaf(entry)) {
-                let (offset, leaf) = (u64::from(offset), LeafIndex::new(leaf).ok());
+                let offset = u64::from(offset);
+                let leaf = LeafIndex::new(leaf).ok();
                 return Fault { offset, leaf, what: "the entry does not hash to its leaf hash".to_owned(), ..fault };
             }
         }
@@ -276,7 +277,8 @@ impl Check {
         for (_, entry) in hashable {
             let leaf = LeafHashes::of(entry);
             self.frontier.push(leaf)?;
-            let (sha256, blake3) = (self.sha256.push(leaf.sha256)?, self.blake3.push(leaf.blake3)?);
+            let sha256 = self.sha256.push(leaf.sha256)?;
+            let blake3 = self.blake3.push(leaf.blake3)?;
             let faults = [self.compare(&self.sha256_files, &sha256)?, self.compare(&self.blake3_files, &blake3)?];
             faults.into_iter().flatten().for_each(|fault| self.fault(fault));
         }
@@ -301,7 +303,8 @@ impl Check {
     }
 
     fn index_file(&mut self, index: &SegmentIndex) -> Result<(), StoreError> {
-        let (path, bytes) = (self.folders.index(index.number), index.to_bytes());
+        let path = self.folders.index(index.number);
+        let bytes = index.to_bytes();
         let what = match self.disk.read(&path, bytes.len() as u64) {
             Ok(read) if read == bytes => return Ok(()),
             Err(error) if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::InvalidData) => {

@@ -102,7 +102,8 @@ impl SegmentHeader {
         if fields.array::<8>()? != *SEGMENT_MAGIC || fields.u32()? != VERSION {
             return None;
         }
-        let (number, first_leaf) = (fields.u32()?, fields.u64()?);
+        let number = fields.u32()?;
+        let first_leaf = fields.u64()?;
         let roots = Roots { sha256: Hash::new(fields.array()?), blake3: Hash::new(fields.array()?) };
         Some(Self { number, first_leaf, roots, position: fields.position()? })
     }

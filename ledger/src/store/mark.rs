@@ -57,7 +57,8 @@ pub(super) fn read_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Mark,
 /// Returns the furthest mark that can be read, and the read error if a slot is unreadable.
 pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(Mark, Option<StoreError>), StoreError> {
     let path = folders.mark();
-    let (mut furthest, mut unreadable) = (Mark::default(), None);
+    let mut furthest = Mark::default();
+    let mut unreadable = None;
     let file = match disk.open(&path, Open::Read) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((furthest, None)),

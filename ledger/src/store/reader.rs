@@ -90,7 +90,8 @@ impl Store {
     /// [`StoreError::NoSuchLeaf`] if the range extends beyond the ledger, or [`StoreError::Damaged`] or
     /// [`StoreError::Io`] if the read fails.
     pub fn entries(&self, range: Range<LeafIndex>, max_bytes: usize) -> Result<Vec<Vec<u8>>, StoreError> {
-        let (mut found, mut total) = (Vec::new(), 0_usize);
+        let mut found = Vec::new();
+        let mut total = 0_usize;
         if range.is_empty() {
             return Ok(found);
         }
@@ -327,7 +328,8 @@ impl Store {
     pub fn position_at(&self, size: TreeSize) -> Result<Option<LogPosition>, StoreError> {
         let mut found = None;
         for segment in self.segments.ending_at(size.get()) {
-            let (file, path) = (segment.file.as_ref(), &segment.path);
+            let file = segment.file.as_ref();
+            let path = &segment.path;
             let Some(header) = read_header(file, path, segment.index.number)? else { break };
             // Any torn tail after the last frame is irrelevant here.
             let _tail = scan_segment(file, path, &header, None, |frame| {

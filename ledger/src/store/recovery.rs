@@ -175,7 +175,8 @@ impl Opening {
         if let Tail::Damaged(fault) = tail {
             return Err(StoreError::Damaged(fault));
         }
-        let (path, bytes) = (self.folders.index(header.number), index.to_bytes());
+        let path = self.folders.index(header.number);
+        let bytes = index.to_bytes();
         if self.disk.read(&path, bytes.len() as u64).ok().as_ref() != Some(&bytes) {
             self.disk.replace(&path, &bytes).map_err(StoreError::io("write", &path))?;
             self.indexes_rebuilt += 1;
@@ -373,8 +374,8 @@ impl<'a> Growth<'a> {
         } else {
             growth.sha256 = restore(segments, sha256_files, durable)?;
             growth.blake3 = restore(segments, blake3_files, durable)?;
-            let (sha256, blake3) =
-                (frontier_of(&growth.sha256, sha256_files)?, frontier_of(&growth.blake3, blake3_files)?);
+            let sha256 = frontier_of(&growth.sha256, sha256_files)?;
+            let blake3 = frontier_of(&growth.blake3, blake3_files)?;
             growth.frontier = TwinFrontier::from_parts(sha256, blake3)
                 .map_err(|error| sha256_files.damaged(0, 0, error.to_string()))?;
         }
@@ -390,7 +391,8 @@ impl<'a> Growth<'a> {
         for entry in entries {
             let leaf = LeafHashes::of(entry);
             self.frontier.push(leaf)?;
-            let (sha256, blake3) = (self.sha256.push(leaf.sha256)?, self.blake3.push(leaf.blake3)?);
+            let sha256 = self.sha256.push(leaf.sha256)?;
+            let blake3 = self.blake3.push(leaf.blake3)?;
             self.rebuild_tiles(self.sha256_files, &sha256)?;
             self.rebuild_tiles(self.blake3_files, &blake3)?;
         }

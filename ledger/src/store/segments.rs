@@ -189,7 +189,8 @@ impl Run {
         let start = index.offset(from)?;
         let mut offsets = vec![start];
         for leaf in from + 1..=to {
-            let (last, next) = (offsets.last().copied()?, index.offset(leaf)?);
+            let last = offsets.last().copied()?;
+            let next = index.offset(leaf)?;
             let far = next > last + PREFIXED_ENTRY_BYTES_MAX || next - start > RUN_BYTES_MAX;
             offsets.push(next.min(last + PREFIXED_ENTRY_BYTES_MAX));
             if far {
@@ -371,15 +372,19 @@ impl SegmentIndex {
         if !is_index(&mut fields) {
             return None;
         }
-        let (number, first_leaf, end) = (fields.u32()?, fields.u64()?, fields.u32()?);
+        let number = fields.u32()?;
+        let first_leaf = fields.u64()?;
+        let end = fields.u32()?;
         let mut index = Self::new(number, first_leaf, end, fields.position()?);
         index.entry_bytes = fields.u64()?;
-        let (words, classes) = (fields.u32()?, fields.u32()?);
+        let words = fields.u32()?;
+        let classes = fields.u32()?;
         index.words = words_of(fields.bytes((words as usize).checked_mul(4)?)?);
         index.leaves = words.into();
         for _ in 0..classes {
             let class = u8::try_from(fields.u32()?).ok().filter(|class| (1..=CLASS_MAX).contains(class))?;
-            let (end, marks) = (fields.u32()?, fields.u32()?);
+            let end = fields.u32()?;
+            let marks = fields.u32()?;
             let marks = words_of(fields.bytes((marks as usize).checked_mul(8)?)?);
             let marks = marks.as_chunks::<2>().0.iter().map(|[leaf, offset]| (*leaf, *offset)).collect();
             index.bodies.insert(class, Bodies { marks, end, since_mark: 0 });

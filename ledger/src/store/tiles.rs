@@ -112,7 +112,8 @@ impl TileFiles {
             let file = self.disk.open(&path, how).map_err(StoreError::io("open", &path))?;
             Ok(Arc::new(LevelFile { path, file }))
         };
-        let (tiles, sums_file) = (open(tiles)?, open(sums)?);
+        let tiles = open(tiles)?;
+        let sums_file = open(sums)?;
         // A tile only counts if both it and its checksum are present.
         let whole = tiles.file.len().map_err(StoreError::io("read", &tiles.path))? / TILE_BYTES as u64;
         known.truncate(usize::try_from(whole).unwrap_or(usize::MAX));
@@ -318,7 +319,8 @@ pub(super) fn flatten(files: &TileFiles, error: TileReadError<StoreError>) -> St
 pub(super) fn frontier_of<H: TreeHash>(builder: &TileBuilder<H>, files: &TileFiles) -> Result<Frontier<H>, StoreError> {
     let size = builder.size();
     let mut hashes = reader(builder, files, size);
-    let (mut edge, mut at) = (Vec::new(), 0);
+    let mut edge = Vec::new();
+    let mut at = 0;
     for level in (0..u64::BITS as u8).rev().filter(|level| size.get() >> level & 1 == 1) {
         edge.push(hashes.subtree(level, at >> level).map_err(|error| flatten(files, error))?);
         at += 1 << level;

@@ -198,7 +198,8 @@ impl Writer {
         self.segment = header.number;
         self.file = Arc::clone(&segment.file);
         (self.end, self.synced) = (SEGMENT_HEADER_BYTES, SEGMENT_HEADER_BYTES);
-        let (disk, folders) = (Arc::clone(&store.disk), store.folders.clone());
+        let disk = Arc::clone(&store.disk);
+        let folders = store.folders.clone();
         self.bodies = BodyWriter::new(disk, folders, header.number, header.first_leaf, Default::default());
         store.segments.push(segment);
         Ok(())

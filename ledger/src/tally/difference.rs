@@ -29,7 +29,8 @@ pub struct Difference {
 /// because there are too few ballots cannot be compared.
 #[must_use]
 pub fn differences(state: &State) -> (Vec<Difference>, Coverage) {
-    let (mut found, mut compared) = (Vec::new(), Coverage::default());
+    let mut found = Vec::new();
+    let mut compared = Coverage::default();
     for id in state.definition().units() {
         let home = state.definition().shown_constituency(id.station);
         if home == 0 {
@@ -45,7 +46,8 @@ pub fn differences(state: &State) -> (Vec<Difference>, Coverage) {
         let votes = machine.iter().zip(&hand.counts).map(|(machine, hand)| machine.abs_diff(*hand)).sum();
         if votes > 0 {
             let swap = machine.iter().sum::<u64>() == hand.counts.iter().sum::<u64>();
-            let (machine, hand) = (machine.clone(), hand.counts.clone());
+            let machine = machine.clone();
+            let hand = hand.counts.clone();
             found.push(Difference { unit: id, constituency: home, machine, hand, votes, swap });
         }
     }

@@ -51,7 +51,9 @@ impl MajorityContest<'_> {
     #[must_use]
     pub fn outcome(&self, uncertain: u64, lots: &[Vec<u32>]) -> (Seats, Option<SecondRound>) {
         let [first, second, third] = self.largest();
-        let (twice, took_part, papers) = (2 * u128::from(first), u128::from(self.took_part), u128::from(uncertain));
+        let twice = 2 * u128::from(first);
+        let took_part = u128::from(self.took_part);
+        let papers = u128::from(uncertain);
         let elected = twice > took_part;
         let certain = match elected {
             true => twice - took_part > papers,

@@ -26,7 +26,9 @@ pub struct Margin {
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
-    let (candidates, seats, ranked) = (&constituency.candidates, constituency.seats, result.ranked());
+    let candidates = &constituency.candidates;
+    let seats = constituency.seats;
+    let ranked = result.ranked();
     let counts = &ranked[..];
     if definition.needs_majority() {
         let known = matches!(result.seats, Seats::Filled { .. } | Seats::NeedsLot { .. });

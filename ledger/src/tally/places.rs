@@ -51,7 +51,8 @@ pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
             let counts = unit.filter(|_| home != 0).and_then(|unit| own_counts(state, unit, home, basis));
             counts.map(<[u64]>::to_vec)
         };
-        let (machine, hand) = (counts(Basis::Machine), counts(Basis::Hand));
+        let machine = counts(Basis::Machine);
+        let hand = counts(Basis::Hand);
         let empty = |counts: &Option<Vec<u64>>| counts.as_ref().is_some_and(Vec::is_empty);
         let withheld = match hand_protocol {
             _ if home == 0 => Some(UnitWithheld::NoOwnConstituency),
@@ -147,7 +148,8 @@ pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<F
         let change = |sum: u64, own: u64| if annulled_now { sum.checked_add(own) } else { sum.checked_sub(own) };
         let counts: Option<Vec<u64>> = ranked.iter().zip(&part).map(|(sum, own)| change(*sum, *own)).collect();
         let Some((counts, took_part)) = counts.zip(change(result.took_part(), papers)) else { continue };
-        let (candidates, counts) = (&constituency.candidates, &counts[..]);
+        let candidates = &constituency.candidates;
+        let counts = &counts[..];
         let (seats, second_round) = if state.definition().needs_majority() {
             MajorityContest { candidates, counts, took_part }.outcome(0, lots)
         } else {

@@ -63,7 +63,8 @@ fn in_parts(part: u64, whole: u64, all: u32) -> Result<u32, Withheld> {
         _ if part > whole => Err(Withheld::PartAboveWhole),
         _ if part == whole => Ok(all),
         _ => {
-            let (part, whole) = (u128::from(part), u128::from(whole));
+            let part = u128::from(part);
+            let whole = u128::from(whole);
             let half_up = (2 * part * u128::from(all) + whole) / (2 * whole);
             // `half_up` is at most `all`, so the cast cannot truncate.
             Ok((half_up as u32).min(all - 1))

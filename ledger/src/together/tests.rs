@@ -25,7 +25,9 @@ impl Signed {
     /// nonce, and S is wrong by `off`.
     fn made_up(seed: u8, of_key: EdwardsPoint, of_nonce: EdwardsPoint, off: Scalar) -> Self {
         let scalar = |use_for: u8| Scalar::from_bytes_mod_order([seed ^ use_for; 32]);
-        let (secret, nonce, message) = (scalar(1), scalar(2), vec![seed; 20]);
+        let secret = scalar(1);
+        let nonce = scalar(2);
+        let message = vec![seed; 20];
         let key = (B * secret + of_key).compress().to_bytes();
         let point = (B * nonce + of_nonce).compress().to_bytes();
         let hash = Sha512::new().chain_update(point).chain_update(key).chain_update(Domain::Record.line());
@@ -40,7 +42,8 @@ impl Signed {
 fn honest() -> Vec<Signed> {
     let keys: Vec<SigningKey> = (1..=5).map(|seed| SigningKey::from_bytes(&[seed; 32])).collect();
     let sign = |number: usize| {
-        let (key, message) = (&keys[number % keys.len()], number.to_le_bytes().to_vec());
+        let key = &keys[number % keys.len()];
+        let message = number.to_le_bytes().to_vec();
         let signature = sign::sign(key, Domain::Record, &message);
         Signed { key: VerificationKey::new(&sign::public_key(key)), message, signature }
     };
@@ -86,8 +89,10 @@ fn an_altered_signature_never_holds_among_honest_ones() {
 /// In other libraries, batch and individual verification disagree on points with a torsion component.
 #[test]
 fn no_part_of_small_order_holds_that_is_refused_alone() {
-    let (honest, none) = (honest(), EIGHT_TORSION[0]);
-    let (mut refused, mut accepted) = (0, 0);
+    let honest = honest();
+    let none = EIGHT_TORSION[0];
+    let mut refused = 0;
+    let mut accepted = 0;
     for (at, of_nonce) in EIGHT_TORSION.into_iter().enumerate() {
         for (seed, of_key) in [none, EIGHT_TORSION[4], EIGHT_TORSION[1]].into_iter().enumerate() {
             let made = Signed::made_up((at * 3 + seed) as u8 + 40, of_key, of_nonce, Scalar::ZERO);
@@ -104,7 +109,8 @@ fn no_part_of_small_order_holds_that_is_refused_alone() {
 /// Two errors of order two cancel out in half of all sums, so the prime-order test has to catch them.
 #[test]
 fn errors_of_small_order_that_cancel_out_are_seen() {
-    let (honest, none) = (honest(), EIGHT_TORSION[0]);
+    let honest = honest();
+    let none = EIGHT_TORSION[0];
     let mut cancelled = 0;
     for seed in 10..26 {
         let pair = [seed, seed + 100].map(|seed| Signed::made_up(seed, none, EIGHT_TORSION[4], Scalar::ZERO));
@@ -119,7 +125,8 @@ fn errors_of_small_order_that_cancel_out_are_seen() {
 
 #[test]
 fn opposite_errors_do_not_cancel_out() {
-    let (honest, none) = (honest(), EIGHT_TORSION[0]);
+    let honest = honest();
+    let none = EIGHT_TORSION[0];
     let pair = [(11, Scalar::ONE), (12, -Scalar::ONE)].map(|(seed, off)| Signed::made_up(seed, none, none, off));
     assert!(pair.iter().all(|one| !one.holds_alone()));
     assert!(!hold(honest.iter().chain(&pair)));
@@ -132,7 +139,8 @@ fn other_encodings_are_refused_as_alone() {
         let signature = Signature([r, s.to_bytes()].concat().try_into().unwrap());
         Signed { key: honest[0].key, message: Vec::new(), signature }
     };
-    let (mut one_with_sign, mut above_prime) = ([0; 32], [0xff; 32]);
+    let mut one_with_sign = [0; 32];
+    let mut above_prime = [0xff; 32];
     (one_with_sign[0], one_with_sign[31]) = (1, 0x80);
     (above_prime[0], above_prime[31]) = (0xf0, 0x7f);
     for r in [one_with_sign, above_prime] {
@@ -189,8 +197,10 @@ fn a_point_of_another_order_escapes_each_choice_half_of_the_time() {
 /// R = identity satisfies the verification equation with S = k·a, but must be rejected.
 #[test]
 fn a_nonce_of_zero_is_refused() {
-    let (honest, secret) = (honest(), Scalar::from_bytes_mod_order([3; 32]));
-    let (key, point) = ((B * secret).compress().to_bytes(), EdwardsPoint::identity().compress().to_bytes());
+    let honest = honest();
+    let secret = Scalar::from_bytes_mod_order([3; 32]);
+    let key = (B * secret).compress().to_bytes();
+    let point = EdwardsPoint::identity().compress().to_bytes();
     let hash = Sha512::new().chain_update(point).chain_update(key).chain_update(Domain::Record.line());
     let s = Scalar::from_bytes_mod_order_wide(&hash.finalize().into()) * secret;
     let signature = Signature([point, s.to_bytes()].concat().try_into().unwrap());

@@ -35,7 +35,8 @@ fn case(world: &mut World, author: &SigningKey, state: CaseState, opened_by: Opt
 /// Before version 3, one key could use up all remarks before the observers had made theirs.
 #[test]
 fn an_organisation_leaves_room_for_remarks_of_others() {
-    let (one, other) = (record_key(2), record_key(3));
+    let one = record_key(2);
+    let other = record_key(3);
     for (mut world, most) in [(World::open(), 256), (World::open_2(&[1]), 256), (World::open_under(3, &[1]), 128)] {
         for number in 1..=most {
             assert_eq!(remark(&mut world, &one, 1), clean(), "remark {number}");
@@ -79,7 +80,8 @@ fn a_member_or_an_observer_of_one_station_has_less_room() {
 #[test]
 fn an_organisation_opens_half_of_all_cases() {
     let mut world = World::open_under(3, &[1]);
-    let (one, other) = (record_key(2), record_key(3));
+    let one = record_key(2);
+    let other = record_key(3);
     for number in 1..=8_192 {
         assert_eq!(case(&mut world, &one, CaseState::Filed, None), clean(), "case {number}");
     }

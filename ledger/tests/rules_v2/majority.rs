@@ -59,7 +59,8 @@ fn a_majority_is_for_one_seat_once_and_under_version_2_only() {
 /// Submits a hand protocol with these shown counts, and returns its id. It has no ballots of the other constituency.
 fn protocol(world: &mut World, station: u32, counts: [u64; 5], replaces: Option<RecordId>) -> RecordId {
     let other = 3 - STATIONS[station as usize - 1].2;
-    let (invalid, all) = (counts[4], counts.iter().sum::<u64>());
+    let invalid = counts[4];
+    let all = counts.iter().sum::<u64>();
     let line = |code: &str, value| LineValue { code: code.to_owned(), value };
     let commitment = commit(&Counts::new(vec![0; 5]).unwrap(), &blinding(station, 99, other));
     let body = Protocol {

@@ -21,7 +21,8 @@ pub(crate) fn amend(world: &mut World, basis: AmendmentBasis, removed: &[u32], a
         leaves.iter().flat_map(|leaf| leaf.0).collect()
     };
     let total = world.state.roll(1).unwrap().total() + added.len() as u32 - removed.len() as u32;
-    let (removed, added) = (leaves(removed), leaves(added));
+    let removed = leaves(removed);
+    let added = leaves(added);
     let body = RollAmendment { list_version: 1, basis: basis as u8, document: Maybe(None), removed, added, total };
     world.record(Scope::Station(1), &[&registry_key()], &body)
 }
@@ -121,7 +122,8 @@ fn a_whole_roll_loaded_twice_is_refused() {
         leaves.sort();
         for station in [1, 2] {
             let parts = leaves.chunks(ROLL_CHUNK_LEAVES_MAX);
-            let (chunks, total) = (parts.len() as u32, many as u32);
+            let chunks = parts.len() as u32;
+            let total = many as u32;
             for (number, part) in (0..).zip(parts) {
                 let body = RollChunk { number, chunks, total, ..chunk(part) };
                 assert_eq!(world.record(Scope::Station(station), &[&registry_key()], &body), clean());

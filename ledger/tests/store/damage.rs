@@ -219,7 +219,8 @@ fn a_missing_segment_is_named() {
 #[test]
 fn swapped_segments_are_found() {
     let mut all = ledger();
-    let (one, two) = (find(&all, "entries/00000001.seg"), find(&all, "entries/00000002.seg"));
+    let one = find(&all, "entries/00000001.seg");
+    let two = find(&all, "entries/00000002.seg");
     let first = std::mem::take(&mut all[one].1);
     all[one].1 = std::mem::replace(&mut all[two].1, first);
     assert!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).path.ends_with("entries/00000001.seg"));

@@ -27,7 +27,8 @@ struct Told {
 }
 
 fn story(erase: bool) -> (SimDisk, Vec<Batch>, Vec<Told>) {
-    let (disk, all) = (SimDisk::new(1), batches(BATCHES));
+    let disk = SimDisk::new(1);
+    let all = batches(BATCHES);
     disk.record();
     let (store, _) = Store::open(Arc::new(disk.clone()), folder(), SEGMENTS).unwrap();
     let mut told = vec![Told { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false }];
@@ -44,7 +45,8 @@ fn story(erase: bool) -> (SimDisk, Vec<Batch>, Vec<Told>) {
             (last.durable, last.checkpoint) = (disk.recorded(), Some(now.get()));
         }
         if erase && index == ERASE_AFTER {
-            let (begun, last) = (disk.recorded(), *told.last().unwrap());
+            let begun = disk.recorded();
+            let last = *told.last().unwrap();
             store.erase_confidential(2).unwrap();
             told.push(Told { begun, durable: disk.recorded(), erased: true, ..last });
         }
@@ -54,14 +56,19 @@ fn story(erase: bool) -> (SimDisk, Vec<Batch>, Vec<Told>) {
 
 /// Runs the scenario in one segment. Each time a file is about to be synced, the next batch is appended first.
 fn busy_story() -> (SimDisk, Vec<Batch>, Vec<Told>) {
-    let (disk, all) = (SimDisk::new(1), batches(BATCHES));
+    let disk = SimDisk::new(1);
+    let all = batches(BATCHES);
     disk.record();
     let busy = FailingDisk::after(disk.clone(), i64::MAX);
     let (store, _) = Store::open(Arc::new(busy.clone()), folder(), Options::default()).unwrap();
     let first = Told { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false };
-    let (store, told) = (Arc::new(store), Arc::new(Mutex::new(vec![first])));
+    let store = Arc::new(store);
+    let told = Arc::new(Mutex::new(vec![first]));
     let append_next: Work = {
-        let (store, told, disk, all) = (Arc::clone(&store), Arc::clone(&told), disk.clone(), all.clone());
+        let store = Arc::clone(&store);
+        let told = Arc::clone(&told);
+        let disk = disk.clone();
+        let all = all.clone();
         Arc::new(move || {
             let mut told = told.lock().unwrap();
             let last = *told.last().unwrap();

@@ -206,10 +206,12 @@ fn checkpoints_are_found_by_size_time_and_leaf_and_the_last_note_counts() {
 fn readers_see_whole_states_while_the_writer_appends() {
     let disk = MemDisk::default();
     let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
-    let (store, done) = (Arc::new(store), Arc::new(AtomicBool::new(false)));
+    let store = Arc::new(store);
+    let done = Arc::new(AtomicBool::new(false));
     std::thread::scope(|scope| {
         for reader in 0..3_u64 {
-            let (store, done) = (Arc::clone(&store), Arc::clone(&done));
+            let store = Arc::clone(&store);
+            let done = Arc::clone(&done);
             scope.spawn(move || {
                 let mut dice = super::support::Dice::new(reader + 1);
                 while !done.load(Ordering::SeqCst) {

@@ -44,7 +44,8 @@ fn ledger() -> Files {
 fn ledger_of(leaves: u64) -> Files {
     let disk = MemDisk::default();
     let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
-    let (mut first, mut index) = (0, 0);
+    let mut first = 0;
+    let mut index = 0;
     while first < leaves {
         let count = (1 + index * 17 % 60).min(if first < PUBLISHED { PUBLISHED - first } else { leaves - first });
         append(&store, LogPosition { term: 1 + index / 20, leader: 3, index: 5 + index }, first, count).unwrap();
@@ -245,7 +246,8 @@ fn segments(all: &Files) -> Vec<usize> {
 /// Returns the offset, length and first leaf of each frame in a segment.
 fn frames(segment: &[u8]) -> Vec<(usize, usize, u64)> {
     let word = |at: usize| u32::from_le_bytes(segment[at..at + 4].try_into().unwrap()) as usize;
-    let (mut found, mut at) = (Vec::new(), 128);
+    let mut found = Vec::new();
+    let mut at = 128;
     while at < segment.len() {
         let total = 64 + word(at + 4) + word(at + 44) + 4;
         found.push((at, total, u64::from_le_bytes(segment[at + 8..at + 16].try_into().unwrap())));
@@ -345,10 +347,13 @@ fn whole_files_that_are_gone_come_back() {
 fn what_cannot_be_byte_for_byte_is_the_same_ledger() {
     let sound = ledger();
     let all = segments(&sound);
-    let (first, second, third) = (all[0], all[1], all[2]);
+    let first = all[0];
+    let second = all[1];
+    let third = all[2];
     let several = frames(&sound[first].1);
     type Harm = Box<dyn Fn(&mut Files)>;
-    let (from, upto) = (several[2].0, several[6].0 + 30);
+    let from = several[2].0;
+    let upto = several[6].0 + 30;
     let swapped = move |all: &mut Files| {
         let one = std::mem::take(&mut all[first].1);
         all[first].1 = std::mem::replace(&mut all[second].1, one);
@@ -468,11 +473,9 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
     let file = segments(&damaged)[1];
     let (offset, total, _) = frames(&damaged[file].1)[3];
     damaged[file].1[offset + total / 2] ^= 1;
-    let (bodies, tiles, archive) = (
-        find(&damaged, "confidential/2/00000001.seg"),
-        find(&damaged, "tiles/sha256/0"),
-        find(&damaged, "checkpoints/archive.log"),
-    );
+    let bodies = find(&damaged, "confidential/2/00000001.seg");
+    let tiles = find(&damaged, "tiles/sha256/0");
+    let archive = find(&damaged, "checkpoints/archive.log");
     damaged[bodies].1[70] ^= 1;
     // Now nothing on this disk can prove the leaves.
     for tile in damaged[tiles].1.chunks_mut(8192) {
@@ -595,8 +598,10 @@ fn a_sound_ledger_is_left_as_it_is() {
 /// Each full scan of a large ledger takes minutes.
 #[test]
 fn a_sound_ledger_is_checked_once() {
-    let (sound, steps) = (ledger(), RefCell::new(Vec::new()));
-    let (disk, others) = (as_disk(&disk_with(&sound)), Others::of(&sound, &[Manner::Honest]));
+    let sound = ledger();
+    let steps = RefCell::new(Vec::new());
+    let disk = as_disk(&disk_with(&sound));
+    let others = Others::of(&sound, &[Manner::Honest]);
     let job = Job {
         disk: &disk,
         folder: folder(),

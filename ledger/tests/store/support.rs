@@ -70,7 +70,8 @@ pub(crate) struct Batch {
 pub(crate) fn batches(count: u64) -> Vec<Batch> {
     let mut first = 0;
     let batch = |index| {
-        let (position, count) = (LogPosition { term: index / 10, leader: 3, index }, index * 5 % 13);
+        let position = LogPosition { term: index / 10, leader: 3, index };
+        let count = index * 5 % 13;
         first += count;
         Batch { position, first: first - count, count }
     };

@@ -196,9 +196,11 @@ fn an_independent_checker_verifies_evidence_against_a_copy() {
     let what = "4: the entries are in a copy, which is not at hand";
     let case = vectors["evidence"].as_array().unwrap().iter().find(|case| case["what"] == what).unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let (file, copied) = (folder.path().join("evidence"), folder.path().join("copy"));
+    let file = folder.path().join("evidence");
+    let copied = folder.path().join("copy");
     std::fs::write(&file, hex::decode(case["evidence"].as_str().unwrap()).unwrap()).unwrap();
-    let (file, place) = (file.to_str().unwrap(), copied.to_str().unwrap());
+    let file = file.to_str().unwrap();
+    let place = copied.to_str().unwrap();
     let mut copy = copy_of(&day);
     copy.write(&copied);
     let (good, said) = check(&python, &["evidence", file, &digest, place]);

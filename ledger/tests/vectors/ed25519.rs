@@ -68,7 +68,8 @@ fn by_equation(
 
 fn plus_order(s: [u8; 32]) -> [u8; 32] {
     let order = (Scalar::ZERO - Scalar::ONE).to_bytes();
-    let (mut out, mut carry) = ([0; 32], 1_u16);
+    let mut out = [0; 32];
+    let mut carry = 1_u16;
     for at in 0..32 {
         let sum = u16::from(s[at]) + u16::from(order[at]) + carry;
         (out[at], carry) = (sum as u8, sum >> 8);

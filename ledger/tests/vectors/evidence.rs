@@ -30,7 +30,8 @@ struct Maker<'a> {
 pub fn vectors(day: &Day) -> Value {
     let mut other: Vec<Vec<u8>> = day.world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     *other[4].last_mut().unwrap() ^= 1;
-    let (honest, lying) = (Publisher::of(day), Publisher::over(day, &other));
+    let honest = Publisher::of(day);
+    let lying = Publisher::over(day, &other);
     let mut maker = Maker { day, honest, lying, cases: Vec::new() };
     maker.contradictions();
     maker.batches();
@@ -77,7 +78,8 @@ impl Maker<'_> {
 
     fn contradictions(&mut self) {
         let all: Vec<_> = (1..=3).map(cosigner).collect();
-        let (first, second) = (self.honest.note(EARLY, &all), self.lying.note(EARLY, &all[1..2]));
+        let first = self.honest.note(EARLY, &all);
+        let second = self.lying.note(EARLY, &all[1..2]);
         let notes =
             |first: &str, second: &str, link| Claim::Notes { first: first.to_owned(), second: second.to_owned(), link };
         self.say("1: two roots of one size", notes(&first, &second, None), true);
@@ -91,9 +93,11 @@ impl Maker<'_> {
         self.say("1: a stranger's note", notes(&first, &joined(&self.lying.text(EARLY), &stranger), None), false);
 
         // Both sizes include leaf 4.
-        let (old, later) = (EARLY - 2, self.lying.note(EARLY, &all[..2]));
+        let old = EARLY - 2;
+        let later = self.lying.note(EARLY, &all[..2]);
         let before = self.honest.note(old, &all);
-        let (from, to) = (TreeSize::new(old).unwrap(), TreeSize::new(EARLY).unwrap());
+        let from = TreeSize::new(old).unwrap();
+        let to = TreeSize::new(EARLY).unwrap();
         let roots = self.lying.store.roots_at(from).unwrap();
         let sha256: Vec<_> =
             self.lying.store.consistency_proof::<tamga_ledger::tree::Sha256Tree>(from, to).unwrap().path().to_vec();
@@ -181,7 +185,8 @@ impl Maker<'_> {
 
     fn promises(&mut self) {
         let all: Vec<_> = (1..=3).map(cosigner).collect();
-        let (lost, deadline_ms) = (RecordId([3; 32]), TIME_S * 1_000 + 60_000);
+        let lost = RecordId([3; 32]);
+        let deadline_ms = TIME_S * 1_000 + 60_000;
         let entries: Vec<Vec<u8>> =
             self.day.world.leaves[..EARLY as usize].iter().map(|leaf| leaf.entry.clone()).collect();
         let text = self.honest.text(EARLY);
@@ -243,7 +248,9 @@ impl Maker<'_> {
         let mut next = second.clone();
         next.sequence += 1;
         let sign_all = |record: &tamga_ledger::record::Record| record.clone().sign(&[&author]).unwrap();
-        let (first, second, next) = (sign_all(&first), sign_all(&second), sign_all(&next));
+        let first = sign_all(&first);
+        let second = sign_all(&second);
+        let next = sign_all(&next);
         let claim = |author: &SigningKey, first: &SignedRecord, second: &SignedRecord| Claim::Sequence {
             author: public(author),
             first: first.to_bytes(),
@@ -293,7 +300,8 @@ impl Maker<'_> {
     fn files(&mut self) {
         let epoch = self.day.world.state.nodes().epochs()[0].leaf;
         let all: Vec<_> = (1..=3).map(cosigner).collect();
-        let (before, size) = (self.honest.note(epoch, &all), self.day.world.state.size().get());
+        let before = self.honest.note(epoch, &all);
+        let size = self.day.world.state.size().get();
         // Node 4 joined by a decision, so it is unknown without that decision's receipt.
         let own = node_keys(4).batch_key;
         let (place, joined) = self.day.world.leaves[..epoch as usize]

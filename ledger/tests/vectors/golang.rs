@@ -114,8 +114,9 @@ fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
     let Some(program) = program(folder.path()) else { return };
     let day = crate::day::Day::whole();
-    let (copy, proofs, policy) =
-        (folder.path().join("copy"), folder.path().join("proofs"), folder.path().join("policy"));
+    let copy = folder.path().join("copy");
+    let proofs = folder.path().join("proofs");
+    let policy = folder.path().join("policy");
     let mut ledger = crate::checker::copy_of(&day);
     ledger.write(&copy);
     std::fs::create_dir(&proofs).unwrap();
@@ -136,7 +137,8 @@ fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     // Falsify an entry, but leave the checkpoint intact.
     let last = ledger.entries[90].len() - 1;
     ledger.entries[90][last] ^= 1;
-    let (tiles, bundle) = (copy.join("tile/0/000"), copy.join("tile/entries/000"));
+    let tiles = copy.join("tile/0/000");
+    let bundle = copy.join("tile/entries/000");
     let sound = std::fs::read(&tiles).unwrap();
     ledger.write(&copy);
     std::fs::write(&tiles, sound).unwrap();

@@ -36,7 +36,8 @@ pub fn vectors() -> Value {
             })
         })
         .collect();
-    let (one, two) = (&all[2], &all[3]);
+    let one = &all[2];
+    let two = &all[3];
     let opened = sum_openings(&[(one.1.clone(), one.2.clone()), (two.1.clone(), two.2.clone())]).unwrap().unwrap();
     let total = sum(&[one.0, two.0]);
     let sums = json!([

@@ -86,7 +86,8 @@ fn line_of(value: &Value) -> String {
 }
 
 fn compare(name: &str, value: &Value) {
-    let (path, due) = (file(name), text_of(value));
+    let path = file(name);
+    let due = text_of(value);
     if std::env::var("TAMGA_VECTORS").is_ok_and(|what| what == "write") {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, due).unwrap();
@@ -224,7 +225,8 @@ fn every_context_is_in_the_format() {
             }
         }
     }
-    let (format, mut files) = (format(), Vec::new());
+    let format = format();
+    let mut files = Vec::new();
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     for folder in ["ledger/src", "ledger/keys/src", "node/src", "client/src", "consensus/src"] {
         sources(&root.join(folder), &mut files);

@@ -119,14 +119,16 @@ pub fn vectors(day: &Day) -> Value {
 /// Returns the history of all the organisations' decisions.
 pub fn history(day: &Day) -> History {
     let publisher = Publisher::of(day);
-    let (epoch, size) = (day.world.state.nodes().epochs()[0].leaf, day.world.state.size().get());
+    let epoch = day.world.state.nodes().epochs()[0].leaf;
+    let size = day.world.state.size().get();
     History { steps: Steps::of(day, &publisher, epoch, size).0 }
 }
 
 /// Returns the published checkpoints by size: before the policy change, at it (satisfying both policies), and after it.
 pub fn archive(day: &Day) -> Vec<(u64, String)> {
     let publisher = Publisher::of(day);
-    let (epoch, size) = (day.world.state.nodes().epochs()[0].leaf, day.world.state.size().get());
+    let epoch = day.world.state.nodes().epochs()[0].leaf;
+    let size = day.world.state.size().get();
     let old = [cosigner(1), cosigner(2), cosigner(3)];
     let both = [&old[..], &new_cosigners()[2..]].concat();
     let note = |size, by: &[Cosigner]| (size, publisher.note(size, by));
@@ -392,7 +394,8 @@ struct Steps(Vec<Receipt>);
 impl Steps {
     fn of(day: &Day, publisher: &Publisher, epoch: u64, size: u64) -> Self {
         let both = [cosigner(1), cosigner(2), cosigner(3), new_cosigners().remove(2)];
-        let (before, joining) = (publisher.note(epoch, &both[..3]), publisher.note(epoch + 1, &both));
+        let before = publisher.note(epoch, &both[..3]);
+        let joining = publisher.note(epoch + 1, &both);
         let after = publisher.note(size, &new_cosigners());
         let receipt = |leaf: u64| match leaf.cmp(&epoch) {
             std::cmp::Ordering::Less => publisher.receipt(leaf, &before),

@@ -132,7 +132,8 @@ pub fn courts(day: &Day) -> Value {
         definition.add(&DefinitionPart::from_bytes(&record_of(day, leaf).unwrap().body).unwrap()).unwrap();
     }
     let mut maker = Maker { day, publisher: Publisher::of(day), definition, cases: vec![] };
-    let (epoch, size) = (day.world.state.nodes().epochs()[0].leaf, day.world.state.size().get());
+    let epoch = day.world.state.nodes().epochs()[0].leaf;
+    let size = day.world.state.size().get();
     let besides = foundation(day);
     let way = history(day);
     let station = maker.bundle(Subject::Station(2), "", &[epoch, size - 3, size], &besides, way.clone());
@@ -233,11 +234,13 @@ pub fn copies(day: &Day) -> Value {
     let mut rows = day.world.state.admitted();
     let small = admitted(&rows);
     // Use enough rows for three buckets and a second level.
-    let (count, step) = (600_u64, 0x0123_4567_89ab_cdef_u128);
+    let count = 600_u64;
+    let step = 0x0123_4567_89ab_cdef_u128;
     rows = (0..count)
         .map(|number| (tamga_ledger::ids::RollLeaf((u128::from(number) * step).to_be_bytes()), number))
         .collect();
-    let (epoch, size) = (day.world.state.nodes().epochs()[0].leaf, day.world.state.size().get());
+    let epoch = day.world.state.nodes().epochs()[0].leaf;
+    let size = day.world.state.size().get();
     let sizes = [1, 9, epoch, epoch + 1, size];
     let index: String = sizes.iter().map(|size| format!("{size}\n")).collect();
     let wrong = ["9\n1\n", "1\n1\n", "01\n", "1 \n", "1\n9", "1\n\n9\n", "-1\n", "9007199254740992\n", "x\n"];

@@ -95,7 +95,8 @@ impl<H: TreeHash> Tree<H> {
             }
         }
         for (place, at) in [(0, 1), (2, 3), (4, 7), (5, 8), (256, 257), (100, 300), (299, 300)] {
-            let (leaf, root) = (H::leaf(&entry(place)), self.root(at));
+            let leaf = H::leaf(&entry(place));
+            let root = self.root(at);
             let path = self.inclusion(place, at).path().to_vec();
             let mut longer = path.clone();
             longer.push(leaf);
@@ -154,7 +155,8 @@ impl<H: TreeHash> Tree<H> {
         ];
         for (old, new) in pairs {
             let path = self.consistency(old, new).path().to_vec();
-            let (from, to) = ((old, self.root(old)), (new, self.root(new)));
+            let from = (old, self.root(old));
+            let to = (new, self.root(new));
             cases.push(self.consistency_case("true", from, to, path.clone()));
             let mut longer = path.clone();
             longer.push(self.root(1));
@@ -187,7 +189,8 @@ impl<H: TreeHash> Tree<H> {
         let leaves = [0, 1, 2, 69, 70, 255, 299]
             .map(|number| json!({"entry": hex::encode(entry(number)), "hash": H::leaf(&entry(number)).to_string()}));
         let nodes = [(0, 1), (1, 0), (2, 2)].map(|(left, right)| {
-            let (left, right) = (self.root(left + 1), self.root(right + 1));
+            let left = self.root(left + 1);
+            let right = self.root(right + 1);
             json!({"left": left.to_string(), "right": right.to_string(), "hash": H::node(&left, &right).to_string()})
         });
         json!({
@@ -199,7 +202,8 @@ impl<H: TreeHash> Tree<H> {
 }
 
 pub fn vectors() -> Value {
-    let (sha256, blake3) = (Tree::<Sha256Tree>::new().vectors(), Tree::<Blake3Tree>::new().vectors());
+    let sha256 = Tree::<Sha256Tree>::new().vectors();
+    let blake3 = Tree::<Blake3Tree>::new().vectors();
     let mut sections = serde_json::Map::new();
     sections.insert("entries".into(), json!("entry i has (i mod 70) bytes: the eight big-endian bytes of i, repeated"));
     for (tree, vectors) in [("sha256", sha256), ("blake3", blake3)] {

@@ -121,8 +121,8 @@ fn told(error: &Error, language: Language) -> String {
                 Some(ContextValue::StyledStr(usage)) => framed(usage.to_string(), language) + "\n\n",
                 _ => String::new(),
             };
-            let (heading, more) =
-                (language.say_as("help", "error:"), language.say_as("help", "For more information, try '--help'."));
+            let heading = language.say_as("help", "error:");
+            let more = language.say_as("help", "For more information, try '--help'.");
             format!("{heading} {}\n\n{usage}{more}\n", wrong_use(error, language))
         }
     }
@@ -164,7 +164,8 @@ fn framed(text: String, language: Language) -> String {
 
 fn wrong_use(error: &Error, language: Language) -> String {
     let given = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
-    let (argument, value) = (given(ContextKind::InvalidArg), given(ContextKind::InvalidValue));
+    let argument = given(ContextKind::InvalidArg);
+    let value = given(ContextKind::InvalidValue);
     let text = match error.kind() {
         ErrorKind::UnknownArgument => say!(language, "there is no argument “{argument}” here", argument),
         ErrorKind::InvalidSubcommand => {

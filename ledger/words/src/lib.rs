@@ -75,7 +75,8 @@ impl Language {
     /// Looks up a translation. Returns `None` if there is none for this language.
     #[must_use]
     pub const fn translated(self, context: &str, english: &str) -> Option<&'static str> {
-        let (mut from, mut to) = (0, TABLE.len());
+        let mut from = 0;
+        let mut to = TABLE.len();
         while from < to {
             let middle = usize::midpoint(from, to);
             let entry = &TABLE[middle];
@@ -109,7 +110,8 @@ impl Language {
 /// Compares two strings bytewise, returning -1 if `left` sorts first, 1 if it sorts last, and `equal` if they are the
 /// same. `Ord` is not available in const functions.
 const fn order(left: &str, right: &str, equal: i8) -> i8 {
-    let (left, right) = (left.as_bytes(), right.as_bytes());
+    let left = left.as_bytes();
+    let right = right.as_bytes();
     let mut at = 0;
     while at < left.len() && at < right.len() {
         if left[at] != right[at] {

@@ -45,7 +45,8 @@ const fn next(text: &[u8], mut at: usize) -> Option<(usize, usize)> {
 /// Checks that a message's placeholders are exactly `names`. In a const context, a mismatch is a compile error.
 pub const fn check(english: &str, names: &[&str]) {
     let text = english.as_bytes();
-    let (mut at, mut used) = (0, 0_u64);
+    let mut at = 0;
+    let mut used = 0_u64;
     while let Some((from, to)) = next(text, at) {
         let mut name = 0;
         while name < names.len() && !is(text, from, to, names[name].as_bytes()) {
@@ -70,7 +71,8 @@ const fn is(text: &[u8], from: usize, to: usize, name: &[u8]) -> bool {
 #[must_use]
 pub fn fill(sentence: &str, values: &[(&str, &dyn Display)]) -> String {
     let mut filled = String::with_capacity(sentence.len() + 16 * values.len());
-    let (mut done, mut at) = (0, 0);
+    let mut done = 0;
+    let mut at = 0;
     while let Some((from, to)) = next(sentence.as_bytes(), at) {
         if let Some((_, value)) = values.iter().find(|(name, _)| *name == &sentence[from..to]) {
             filled.push_str(&sentence[done..from - 1]);
@@ -84,8 +86,10 @@ pub fn fill(sentence: &str, values: &[(&str, &dyn Display)]) -> String {
 
 /// Splits a message into its literal pieces and its placeholder names.
 pub(crate) fn split(sentence: &str) -> (Vec<&str>, Vec<&str>) {
-    let (mut pieces, mut names) = (Vec::new(), Vec::new());
-    let (mut done, mut at) = (0, 0);
+    let mut pieces = Vec::new();
+    let mut names = Vec::new();
+    let mut done = 0;
+    let mut at = 0;
     while let Some((from, to)) = next(sentence.as_bytes(), at) {
         pieces.push(&sentence[done..from - 1]);
         names.push(&sentence[from..to]);

@@ -88,7 +88,8 @@ fn no_sentence_stands_in_the_code_in_kyrgyz_or_russian() -> std::io::Result<()> 
     for folder in ["client", "node/site/src", "node/src", "ledger", "consensus/src"] {
         sources(&root.join(folder), &mut files)?;
     }
-    let (mut found, mut letters) = (Vec::new(), BTreeSet::new());
+    let mut found = Vec::new();
+    let mut letters = BTreeSet::new();
     for path in files {
         let name = path.strip_prefix(&root).unwrap_or(&path).display().to_string();
         let source = std::fs::read_to_string(&path)?;
@@ -232,11 +233,9 @@ fn sentences(file: &str, tokens: &[Token]) -> Vec<(String, String)> {
     let mut add = |context: &str, english: &str| found.push((context.to_owned(), english.to_owned()));
     let word = |at: usize, words: &[&str]| matches!(tokens.get(at), Some(Word(word)) if words.contains(&word.as_str()));
     let mark = |at: usize, mark: char| tokens.get(at) == Some(&Mark(mark));
-    let (options, codes, site) = (
-        file.contains("bin/tamga/args/") || file == "node/src/arguments.rs",
-        file.ends_with("proof/src/verdict.rs"),
-        file.ends_with("site/src/words.rs"),
-    );
+    let options = file.contains("bin/tamga/args/") || file == "node/src/arguments.rs";
+    let codes = file.ends_with("proof/src/verdict.rs");
+    let site = file.ends_with("site/src/words.rs");
     let errors = !file.starts_with("node/") || NODE.iter().any(|part| file.starts_with(&format!("node/src/{part}")));
     let operator = OPERATOR.iter().any(|part| file.starts_with(&format!("node/src/{part}")))
         || WRITTEN.iter().any(|part| file.starts_with(&format!("client/src/{part}")));
@@ -375,7 +374,8 @@ fn helped(text: &str) -> Vec<String> {
 
 /// `{size:?}` as `{size}`, `{}` by its number.
 fn unformatted(format: &str) -> String {
-    let (mut text, mut number) = (String::new(), 0);
+    let mut text = String::new();
+    let mut number = 0;
     let mut pieces = format.split('{');
     text += pieces.next().unwrap_or_default();
     for piece in pieces {

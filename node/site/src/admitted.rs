@@ -84,7 +84,8 @@ impl Buckets {
 
     fn over(rows: Rows) -> Option<Self> {
         let mut edge = TileBuilder::<Blake3Tree>::new();
-        let (mut index, mut tiles) = (Vec::new(), HashMap::new());
+        let mut index = Vec::new();
+        let mut tiles = HashMap::new();
         for first in (0..rows.count()).step_by(TILE_WIDTH as usize) {
             let bucket = rows.get(first..rows.count().min(first + TILE_WIDTH))?;
             index.extend_from_slice(bucket.first()?.0.as_ref());

@@ -92,7 +92,8 @@ fn as_they_were(scene: &Scene, moments: &[crate::Source]) -> Markup {
 
 /// Renders the number of protocols received, before and after.
 fn protocols(scene: &Scene, then: &Arc<crate::Published>) -> Markup {
-    let (before, after) = (&then.view.results, &scene.view().results);
+    let before = &then.view.results;
+    let after = &scene.view().results;
     let lang = scene.lang;
     let rows = [
         (scene.say("Protocols of the hand count"), before.hand_protocols.n, after.hand_protocols.n),
@@ -122,7 +123,8 @@ fn reasons(
     let other = |id: &String| scene.view().decisions.acts.iter().any(|act| act.id == *id && here(&act.about));
     let acts = changes.acts.iter().filter(|act| here(&act.about) || act.act.as_ref().is_some_and(other));
     let corrections = changes.corrections.iter().filter(|line| within(line.station));
-    let (was, is) = (before.map_or(0, |before| before.hand.coverage.n), after.hand.coverage.n);
+    let was = before.map_or(0, |before| before.hand.coverage.n);
+    let is = after.hand.coverage.n;
     let disputed = (before.map_or(0, |before| before.hand.remote_uncertain), after.hand.remote_uncertain);
     let has_total = !scene.has_rules_4() || !after.hand.remote_counts.is_empty();
     let remote = has_total && after.hand.remote_opened && before.is_none_or(|before| !before.hand.remote_opened);

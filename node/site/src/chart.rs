@@ -43,7 +43,8 @@ impl Point {
 /// Returns a point for each official hour that has passed at `now_ms`, and one for now. `counts` must have one more
 /// element than `hours`.
 pub(super) fn points(hours: &[Hour], counts: &[HourCount], now_ms: u64) -> Vec<Point> {
-    let (mut local, mut remote) = (0, 0);
+    let mut local = 0;
+    let mut remote = 0;
     let mut points = Vec::new();
     for (place, count) in counts.iter().enumerate() {
         local += u64::from(count.local);
@@ -79,14 +80,16 @@ fn part(point: &Point, roll: u64) -> Option<u32> {
 
 fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
     let lang = scene.lang;
-    let (plot, area) = (WIDTH - LEFT, HEIGHT - TOP - BOTTOM);
+    let plot = WIDTH - LEFT;
+    let area = HEIGHT - TOP - BOTTOM;
     // The axis ends at the next ten per cent, never above 100.
     let top = points.iter().filter_map(|point| part(point, roll)).max().unwrap_or(0);
     let top = (top / 1_000 + 1).saturating_mul(1_000).min(WHOLE);
     let step = plot / u32::try_from(points.len().max(1)).unwrap_or(1);
     let bar = (step * 3 / 5).clamp(4, 90);
     let y = |hundredths: u32| TOP + area - hundredths * area / top;
-    let (title, text) = (format!("{id}-title"), format!("{id}-text"));
+    let title = format!("{id}-title");
+    let text = format!("{id}-text");
     html! {
         svg.chart viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) role="img" aria-labelledby=(format!("{title} {text}")) {
             title id=(title) { (scene.t(words::TURNOUT_CHART)) }

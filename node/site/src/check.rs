@@ -76,7 +76,8 @@ pub(super) fn how(scene: Scene) -> Response {
 }
 
 fn nodes(scene: &Scene) -> Markup {
-    let (lang, nodes) = (scene.lang, scene.site.core.nodes());
+    let lang = scene.lang;
+    let nodes = scene.site.core.nodes();
     html! {
         section aria-labelledby="nodes" {
             h2 #nodes { (scene.say("Servers of the organisations")) }
@@ -135,7 +136,8 @@ pub(super) fn verify(scene: Scene) -> Response {
 
 /// Renders the verification forms, with a notice that they need JavaScript.
 fn forms(lang: Lang, node: &str) -> Markup {
-    let (t, say) = (|word| lang.of(word), |english: &'static str| lang.language().say(english));
+    let t = |word| lang.of(word);
+    let say = |english: &'static str| lang.language().say(english);
     html! {
         p { (say("Verification happens in this browser. The server sees only the addresses of the files it needs.")) }
         // The script hides this notice when it shows the form. `noscript` would not cover a script that fails to load.

@@ -106,7 +106,8 @@ pub(super) fn page(scene: Scene) -> Response {
         @if let Some(turnout) = turnout_of(&scene, number) { (turnout_section(&scene, turnout)) }
         (decisions::of_constituency(&scene, number))
     };
-    let (path, json) = (format!("constituencies/{number}"), format!("/api/v1/constituencies/{number}"));
+    let path = format!("constituencies/{number}");
+    let json = format!("/api/v1/constituencies/{number}");
     Page::new(&path, &title, main).about(about).json(&json).answer(&scene)
 }
 
@@ -187,7 +188,8 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
 
 /// Renders the stations that an act has annulled, and the figures before and after.
 fn annulled(scene: &Scene, race: &Race<'_>) -> Markup {
-    let (lang, units) = (scene.lang, &race.row.standing.annulled_units);
+    let lang = scene.lang;
+    let units = &race.row.standing.annulled_units;
     let taken = race.taken_out(scene.view());
     let most = race.constituency.candidates.iter().zip(&taken).filter(|(_, taken)| **taken > 0);
     let mut most: Vec<_> = most.map(|(one, taken)| (one, race.votes(one.position), *taken)).collect();

@@ -121,7 +121,8 @@ pub(super) fn annulling(scene: &Scene, unit: UnitId) -> Markup {
 
 /// `Decision № 12/3 of 05.12.2025, Central commission`, with a link to the record.
 pub(super) fn cited(scene: &Scene, act: &ActView) -> Markup {
-    let (number, date) = (&act.number, scene.lang.date(&act.date));
+    let number = &act.number;
+    let date = scene.lang.date(&act.date);
     html! {
         a href=(scene.link(&format!("records/{}", act.leaf))) { (say!(scene, "Decision № {number} of {date}", number, date)) }
         " (" (scene.t(issuer_word(act.issuer))) @if act.issuer_number > 0 { " " (act.issuer_number) } ")"

@@ -36,7 +36,8 @@ impl Changed {
         let before = &*drawn.shown;
         let supplement = site.supplement(now);
         let lists = site.record_index.now();
-        let (old, new) = (&*before.view, &*now.view);
+        let old = &*before.view;
+        let new = &*now.view;
         let first_new = before.checkpoint.size.get();
         let embargo_ms = site.core.trust().election().embargo_ms;
         // These can change with the passage of time alone.

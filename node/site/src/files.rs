@@ -176,7 +176,8 @@ fn write<E>(
         }
         let is_page = answer.headers().get(header::CONTENT_DISPOSITION).is_none()
             && answer.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
-        let (file, body) = (file_of(&address), answer.into_body());
+        let file = file_of(&address);
+        let body = answer.into_body();
         if !is_page {
             let says = table.unwrap_or_else(|| digest(&body));
             new(walk, file, &body, says)?;
@@ -285,7 +286,8 @@ impl Walk {
             return format!("{}/verify#{second}", lang.code());
         }
         let now: Vec<&str> = query.split('&').filter(|pair| !pair.is_empty() && !pair.starts_with("at=")).collect();
-        let (past, now) = (format!("/{}/{rest}", lang.code()), now.join("&"));
+        let past = format!("/{}/{rest}", lang.code());
+        let now = now.join("&");
         let small = first == "tables" && !second.is_empty() && !second.starts_with("stations");
         let address = match (small || CITED.contains(&first), now.as_str()) {
             (true, _) => past,
@@ -307,7 +309,8 @@ impl Walk {
     /// Rewrites a node's page for a mirror, at `depth` folders below the root.
     fn of_mirror(&mut self, page: &str, depth: usize) -> String {
         let up = if depth == 0 { "./".to_owned() } else { "../".repeat(depth) };
-        let (mut made, mut rest) = (String::with_capacity(page.len()), page);
+        let mut made = String::with_capacity(page.len());
+        let mut rest = page;
         let own =
             page.split_once("<html lang=\"").and_then(|(_, code)| Lang::parse(code.get(..2)?)).unwrap_or(Lang::Ky);
         // The HTML macro always writes attributes this way, and it escapes quotes in text.

@@ -93,7 +93,8 @@ impl<'a> Page<'a> {
             @if let Some(json) = self.json { p.aside { a href=(json) { (scene.t(words::AS_JSON)) } } }
             (checkpoint(scene))
         };
-        let (about, time_ms) = (self.about.as_deref(), Some(scene.published.sequenced_ms));
+        let about = self.about.as_deref();
+        let time_ms = Some(scene.published.sequenced_ms);
         // Links to other languages keep the selected moment.
         let path = scene.at.as_ref().map_or_else(
             || self.path.to_owned(),
@@ -110,7 +111,8 @@ impl<'a> Page<'a> {
 
 /// Renders the share text, with figures, time and URL, and a permanent link whose figures will not change.
 fn share(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
-    let (lang, own) = (scene.lang, check::own_address(scene));
+    let lang = scene.lang;
+    let own = check::own_address(scene);
     let election = lang.title(&scene.site.core.trust().election().title);
     let time = lang.clock_text(scene.published.sequenced_ms);
     let kept =
@@ -309,7 +311,8 @@ pub(super) fn organisation(site: &Site, lang: Lang, name: &str) -> String {
 
 /// Renders the checkpoint that the figures come from, and who signed it.
 fn checkpoint(scene: &Scene) -> Markup {
-    let (lang, published) = (scene.lang, &scene.published);
+    let lang = scene.lang;
+    let published = &scene.published;
     let of = scene.site.core.trust_now().policy_at(published.checkpoint.size).organisations().len() as u64;
     let signed = published.organisations.len() as u64;
     let names: Vec<String> = published.organisations.iter().map(|name| organisation(&scene.site, lang, name)).collect();

@@ -153,7 +153,8 @@ impl Lang {
     /// Renders a time in Bishkek local time, with a machine-readable UTC attribute.
     pub(super) fn time(self, ms: u64) -> Markup {
         let local = iso_utc(ms.saturating_add(BISHKEK_MS));
-        let (date, time) = (local.get(..10).unwrap_or_default(), local.get(11..19).unwrap_or_default());
+        let date = local.get(..10).unwrap_or_default();
+        let time = local.get(11..19).unwrap_or_default();
         html! { time datetime=(iso_utc(ms)) { (self.date(date)) " " (time) } }
     }
 
@@ -168,7 +169,8 @@ impl Lang {
     /// Formats the date, hours and minutes in Bishkek time as plain text.
     pub(super) fn clock_text(self, ms: u64) -> String {
         let local = iso_utc(ms.saturating_add(BISHKEK_MS));
-        let (date, time) = (local.get(..10).unwrap_or_default(), local.get(11..16).unwrap_or_default());
+        let date = local.get(..10).unwrap_or_default();
+        let time = local.get(11..16).unwrap_or_default();
         format!("{} {time}", self.date(date))
     }
 

@@ -167,7 +167,8 @@ mod tests {
     fn state(stations: u32) -> Arc<Published> {
         let world = World::open();
         let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
-        let (note, mut view) = (publish(&trust, &world, 3), (*Views::default().compute(&world.state)).clone());
+        let note = publish(&trust, &world, 3);
+        let mut view = (*Views::default().compute(&world.state)).clone();
         let one = (*view.units[0]).clone();
         let protocol = |station: u32, basis| ProtocolView {
             leaf: u64::from(station) * 1_003,
@@ -188,14 +189,17 @@ mod tests {
         };
         view.units = (1..=stations)
             .map(|station| {
-                let (machine, hand) =
-                    (protocol(station, ProtocolBasis::Machine), protocol(station, ProtocolBasis::Hand));
-                let (unit, identified_local) = (UnitId { station, unit: 1 }, station % 1_500);
+                let machine = protocol(station, ProtocolBasis::Machine);
+                let hand = protocol(station, ProtocolBasis::Hand);
+                let unit = UnitId { station, unit: 1 };
+                let identified_local = station % 1_500;
                 Arc::new(UnitView { unit, identified_local, machine: Some(machine), hand: Some(hand), ..one.clone() })
             })
             .collect();
         let checkpoint = UnverifiedCheckpoint::from_bytes(note.as_bytes()).unwrap().claimed().clone();
-        let (organisations, cosigners, sequenced_ms) = (vec!["org-1".to_owned()], Vec::new(), view.time_ms);
+        let organisations = vec!["org-1".to_owned()];
+        let cosigners = Vec::new();
+        let sequenced_ms = view.time_ms;
         let view = Arc::new(view);
         Arc::new(Published { note, checkpoint, organisations, cosigners, published_ms: 7, sequenced_ms, view })
     }

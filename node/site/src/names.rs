@@ -163,7 +163,8 @@ mod tests {
     use super::*;
 
     fn station(number: u32, station_kind: u8, title: &str) -> Station {
-        let (title, units) = (title.to_owned(), vec![1]);
+        let title = title.to_owned();
+        let units = vec![1];
         Station { number, station_kind, constituency: 1, title, opens_ms: 0, closes_ms: 0, units }
     }
 

@@ -88,7 +88,8 @@ fn have_passed(mut times_ms: impl Iterator<Item = u64>, now_ms: u64) -> bool {
 /// Returns a one-line heading for the current phase of the election.
 fn heading(scene: &Scene) -> String {
     let results = &scene.view().results;
-    let (hand, has_begun) = (results.hand_protocols, has_begun(scene));
+    let hand = results.hand_protocols;
+    let has_begun = has_begun(scene);
     if scene.is_counted() {
         scene.say("All votes are counted").to_owned()
     } else if hand.n > 0 {
@@ -106,13 +107,15 @@ fn heading(scene: &Scene) -> String {
 
 /// Describes how many protocols have been counted. A station has one for its hall and one for each mobile box.
 pub(super) fn counted(scene: &Scene, coverage: Coverage) -> String {
-    let (n, of) = (scene.lang.number(coverage.n.into()), scene.lang.number(coverage.of.into()));
+    let n = scene.lang.number(coverage.n.into());
+    let of = scene.lang.number(coverage.of.into());
     say!(scene, "Counted: {n} of {of} protocols", n, of)
 }
 
 /// Summarises seats and turnout in one line, for sharing.
 pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
-    let (lang, turnout) = (scene.lang, &scene.view().turnout);
+    let lang = scene.lang;
+    let turnout = &scene.view().turnout;
     let figure = |count: u32| lang.number(count.into());
     let decided = figure(races.iter().map(Race::decided).sum());
     let seats = figure(races.iter().map(|race| race.constituency.seats).sum());
@@ -139,7 +142,8 @@ pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
 
 /// Renders the progress of the count, the number of decided seats, and how final they are.
 pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
-    let (lang, results) = (scene.lang, &scene.view().results);
+    let lang = scene.lang;
+    let results = &scene.view().results;
     let figure = |count: u32| lang.number(count.into());
     let decided: u32 = races.iter().map(Race::decided).sum();
     let seats: u32 = races.iter().map(|race| race.constituency.seats).sum();
@@ -249,7 +253,8 @@ fn newest(scene: &Scene) -> Markup {
 }
 
 fn turnout(scene: &Scene) -> Markup {
-    let (lang, turnout) = (scene.lang, &scene.view().turnout);
+    let lang = scene.lang;
+    let turnout = &scene.view().turnout;
     let points = chart::points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
     let now = points.last();
     let (total, remote) = now.map_or((0, 0), |now| (now.total(), now.remote));
@@ -348,7 +353,8 @@ pub(super) fn stations(units: &[UnitId]) -> u64 {
 
 /// Renders a sentence on whether the hand count is complete.
 pub(super) fn preliminary(scene: &Scene) -> Markup {
-    let (results, recounts) = (&scene.view().results, scene.view().recounts());
+    let results = &scene.view().results;
+    let recounts = scene.view().recounts();
     let lacks_remote = results.constituencies.iter().any(|row| !row.hand.remote_opened);
     html! {
         @if scene.is_counted() {

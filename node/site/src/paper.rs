@@ -104,13 +104,15 @@ fn rows(scene: &Scene, found: &Found) -> Vec<Row> {
     let line = |(number, line): (usize, &tamga_ledger::kinds::LineValue)| {
         let title = form.and_then(|form| form.lines.iter().find(|one| one.code == line.code));
         let title = title.map_or("", |one| scene.lang.title(&one.title));
-        let (field, name) = (format!("l{number}"), format!("{} {title}", line.code));
+        let field = format!("l{number}");
+        let name = format!("{} {title}", line.code);
         Row { typed: typed(&field), field, name, code: Some(line.code.clone()), value: line.value }
     };
     let home = scene.definition.shown_constituency(found.unit.station);
     let candidates = scene.definition.constituency(home).map_or(&[][..], |one| &one.candidates);
     let count = |(number, ((position, name), value)): (usize, ((Option<u32>, String), &u64))| {
-        let (field, place) = (format!("c{number}"), position.map_or_else(String::new, |place| format!("{place}. ")));
+        let field = format!("c{number}");
+        let place = position.map_or_else(String::new, |place| format!("{place}. "));
         Row { typed: typed(&field), field, name: place + &name, code: None, value: *value }
     };
     let counts = scene.lang.counted(candidates).zip(&found.protocol.counts).enumerate().map(count);
@@ -211,7 +213,8 @@ fn different(scene: &Scene, others: &str, all: &str) -> String {
 }
 
 fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
-    let (all, others) = (scene.lang.number(typed), scene.lang.number(differ));
+    let all = scene.lang.number(typed);
+    let others = scene.lang.number(differ);
     let pairs = scene.query.iter().filter(|(name, value)| name != "at" && !value.is_empty());
     let pairs: Vec<String> =
         pairs.map(|(name, value)| format!("{}={}", super::encoded(name), super::encoded(value))).collect();
@@ -278,7 +281,8 @@ pub(super) fn copy(scene: Scene) -> Response {
     for row in &rows {
         let Some(typed) = row.typed else { continue };
         let sign = if typed == row.value { "=" } else { "≠" };
-        let (on_paper, in_ledger) = (scene.say("On the paper"), scene.say("In the ledger"));
+        let on_paper = scene.say("On the paper");
+        let in_ledger = scene.say("In the ledger");
         text += &format!("{sign} {}: {on_paper} {typed}, {in_ledger} {}\n", row.name, row.value);
         if let Some(line) = &row.code {
             arguments += &format!(" --line {line}={typed}");

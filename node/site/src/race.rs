@@ -55,7 +55,8 @@ impl<'a> Race<'a> {
         row: &'a ConstituencyResult,
         certain: Option<&'a CertainResult>,
     ) -> Self {
-        let (hand, machine) = (&row.hand, &row.machine);
+        let hand = &row.hand;
+        let machine = &row.machine;
         // Use the machine count for as long as it covers more units than the hand count. Units whose counts are hidden
         // are covered without adding votes, so it must also have some.
         let is_machine_ahead = machine.coverage.n > hand.coverage.n && votes_at(machine, 0).is_some();
@@ -329,7 +330,8 @@ pub(super) fn first(scene: &Scene, race: &Race<'_>) -> Markup {
 fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
-    let (standing, mut said) = (&race.row.standing, Vec::new());
+    let standing = &race.row.standing;
+    let mut said = Vec::new();
     if let Some(declared) = standing.declared.as_ref().filter(|declared| !declared.as_computed) {
         let what = scene.say("declared elected by the act at leaf");
         said.push(format!("{what} {}: {}", declared.leaf, names(&declared.positions)));
@@ -345,7 +347,8 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
 
 /// Returns one sentence for each thing that is still unknown, with the reason.
 pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
-    let (lang, row) = (scene.lang, race.row);
+    let lang = scene.lang;
+    let row = race.row;
     let mut said = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
     if race.outlook == Outlook::Annulled {
         return said;
@@ -383,11 +386,13 @@ pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let coverage = row.hand.coverage;
     if race.by_hand || race.outlook == Outlook::Nothing || coverage.is_complete() {
         if !coverage.is_complete() {
-            let (n, of) = (lang.number(coverage.n.into()), lang.number(coverage.of.into()));
+            let n = lang.number(coverage.n.into());
+            let of = lang.number(coverage.of.into());
             said.push(say!(scene, "Counted by hand: {n} of {of} protocols", n, of));
         }
     } else {
-        let (n, of) = (lang.number(row.machine.coverage.n.into()), lang.number(row.machine.coverage.of.into()));
+        let n = lang.number(row.machine.coverage.n.into());
+        let of = lang.number(row.machine.coverage.of.into());
         let hand = lang.number(coverage.n.into());
         said.push(say!(scene, "Counted by machine: {n} of {of} protocols, by hand: {hand}", n, of, hand));
     }
@@ -483,7 +488,8 @@ mod tests {
     #[test]
     fn the_machines_figures_stand_in_for_the_hand_counts() {
         let constituency = constituency(&[0, 1, 0]);
-        let (hand, machine) = (basis(1, &[1, 2, 3, 0, 0]), basis(3, &[5, 4, 9, 0, 0]));
+        let hand = basis(1, &[1, 2, 3, 0, 0]);
+        let machine = basis(3, &[5, 4, 9, 0, 0]);
         let row = ConstituencyResult { constituency: 1, hand, machine, ..ConstituencyResult::default() };
         let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.by_hand, race.first[0].position), (Outlook::Ahead, false, 3));

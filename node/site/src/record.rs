@@ -40,7 +40,8 @@ pub(super) fn page(scene: Scene) -> Response {
         @if let Some(record) = &record { (content(&scene, record)) }
         @else { p { (scene.say("Only a trace of the record is kept, because its content must not be public.")) } }
     };
-    let (path, json) = (format!("records/{leaf}"), format!("/api/v1/entries/{leaf}"));
+    let path = format!("records/{leaf}");
+    let json = format!("/api/v1/entries/{leaf}");
     let scripts = [assets::BLAKE3, assets::VERIFY, assets::VERIFY_PAGE];
     Page::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
 }
@@ -235,7 +236,8 @@ mod tests {
     #[test]
     fn a_code_on_paper_is_read_back_by_another_library() {
         for number in 0..20_u8 {
-            let (unit, id) = (UnitId { station: 1 + 129 * u32::from(number), unit: 3 }, RecordId([number ^ 0x5a; 32]));
+            let unit = UnitId { station: 1 + 129 * u32::from(number), unit: 3 };
+            let id = RecordId([number ^ 0x5a; 32]);
             let text = paper_qr(&ElectionId([number; 32]), unit, &id);
             let (side, points) = dark(&qr_svg(&text).unwrap());
             let grey = |x: usize, y: usize| if points[y * side + x] { 0 } else { 255 };

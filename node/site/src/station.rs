@@ -182,7 +182,8 @@ pub(super) fn page(scene: Scene) -> Response {
         (decisions::of_station(&scene, number, scene.definition.shown_constituency(number)))
         (lists::of_station(&scene, number))
     };
-    let (path, json) = (format!("stations/{number}"), format!("/api/v1/stations/{number}"));
+    let path = format!("stations/{number}");
+    let json = format!("/api/v1/stations/{number}");
     let said: Vec<String> = units_of(&scene, number).map(|unit| in_a_line(&scene, station, unit)).collect();
     Page::new(&path, &title, main).about(said.join(" ")).json(&json).answer(&scene)
 }
@@ -489,7 +490,8 @@ pub(super) fn is_withheld(form: Option<&Form>, counts: &[u64], code: &str) -> bo
 }
 
 fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
-    let (machine, hand) = (unit.machine.as_ref(), unit.hand.as_ref());
+    let machine = unit.machine.as_ref();
+    let hand = unit.hand.as_ref();
     let lines = hand.or(machine).map_or(&[][..], |protocol| &protocol.lines);
     let form = form_of(scene, lines);
     let line = |protocol: Option<&ProtocolView>, code: &str| {

@@ -213,7 +213,8 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
         Some((unit, station, scene.definition.constituency(scene.definition.shown_constituency(station.number))?))
     });
     units.flat_map(move |(unit, station, constituency)| {
-        let (annulled, blocked) = (station::void(scene, unit).is_some(), station::is_kept_out(unit));
+        let annulled = station::void(scene, unit).is_some();
+        let blocked = station::is_kept_out(unit);
         let struck = race::struck(scene.view(), constituency.number);
         let station_title = scene.lang.station(station);
         let constituency_title = scene.constituency_name(constituency);
@@ -334,7 +335,9 @@ fn acts(scene: &Scene) -> Table {
 
 /// `GET /{lang}/feed.xml`: acts and protocols, the newest first (RFC 4287).
 pub(super) fn feed(scene: Scene) -> Response {
-    let (lang, own, id) = (scene.lang, check::own_address(&scene), scene.site.core.trust().election_id());
+    let lang = scene.lang;
+    let own = check::own_address(&scene);
+    let id = scene.site.core.trust().election_id();
     let mut entries: Vec<(u64, u64, String, String)> = Vec::new();
     for act in scene.view().decisions.acts.iter().rev().take(FEED_MAX) {
         let title = format!("№ {}, {}: {}", act.number, lang.date(&act.date), decisions::effect(&scene, &act.effect));

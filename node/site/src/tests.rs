@@ -226,7 +226,9 @@ fn votes_of_an_annulled_constituency_are_void_at_its_stations() {
 
 #[test]
 fn a_mirrors_table_has_the_corrected_protocol_that_is_in_no_sum() {
-    let (mut world, mut files, mut tables) = (World::open(), Files::default(), Vec::new());
+    let mut world = World::open();
+    let mut files = Files::default();
+    let mut tables = Vec::new();
     world.time_ms = EMBARGO_MS;
     for first in [12, 11] {
         protocol(&mut world, 1, 21, first);

@@ -86,7 +86,8 @@ mod tests {
 
     #[test]
     fn the_address_is_the_one_that_was_asked() {
-        let (path, whole) = (Uri::from_static("/ru/"), Uri::from_static("https://node.example:8443/ru/"));
+        let path = Uri::from_static("/ru/");
+        let whole = Uri::from_static("https://node.example:8443/ru/");
         let mut headers = HeaderMap::new();
         assert_eq!(asked_at(&headers, &path, false), None, "gRPC names no host");
         assert_eq!(asked_at(&headers, &whole, true).as_deref(), Some("https://node.example:8443"), "HTTP/2");

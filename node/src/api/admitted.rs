@@ -90,7 +90,8 @@ async fn read(
     tile: TilePath,
     bytes_of: fn(&Buckets, &TilePath) -> Option<Vec<u8>>,
 ) -> Result<Response, Problem> {
-    let (own, size) = (Arc::clone(site), site.buckets()?.size());
+    let own = Arc::clone(site);
+    let size = site.buckets()?.size();
     let bytes = site.read(move |_| bytes_of(own.buckets().ok()?, &tile)).await;
     site.serves()?;
     Ok(file(bytes.ok_or_else(|| Problem::no_such_tile(&tile, size))?))

@@ -89,7 +89,8 @@ pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, P
     }
     let published = site.published_size()?;
     let Ok(from) = TreeSize::new(from) else { return Err(Problem::size_not_published(from, published)) };
-    let (upto, limit) = (end(published), limit as usize);
+    let upto = end(published);
+    let limit = limit as usize;
     // Fetch one extra checkpoint to find out where the next page starts.
     let found = site.read(move |core| core.store().checkpoints(from..upto, limit + 1)).await;
     let mut found = found.map_err(|error| Problem::internal(&error))?;

@@ -341,7 +341,8 @@ mod tests {
             let flags: Vec<Value> = told["flags"].as_array().unwrap().iter().map(|flag| flag["name"].clone()).collect();
             (told["refusal"]["name"].clone(), flags)
         };
-        let (outside, gap) = (FlagCode::OutsideHours, FlagCode::CounterGap);
+        let outside = FlagCode::OutsideHours;
+        let gap = FlagCode::CounterGap;
         let flags = (1_u64 << outside.number()) | (1 << gap.number());
         assert_eq!(line(1, 0, flags), (Value::Null, vec![json!(outside.slug()), json!(gap.slug())]));
         let refusal = Refusal::AlreadyAdmitted;

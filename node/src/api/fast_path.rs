@@ -49,7 +49,8 @@ impl FastPath {
         if request.method() != Method::GET {
             return None;
         }
-        let (started, path) = (Instant::now(), request.uri().path());
+        let started = Instant::now();
+        let path = request.uri().path();
         let (counted, mut found) = if let Some(tile) = path.strip_prefix("/tile/") {
             (&self.sha256, self.tile::<Sha256Tree>(tile)?)
         } else if let Some(tile) = path.strip_prefix("/blake3/tile/") {

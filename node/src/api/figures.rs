@@ -50,7 +50,8 @@ pub(super) async fn turnout(State(site): SiteState, headers: HeaderMap) -> Resul
 /// Returns the cumulative national identifications by hour, at a checkpoint whose last entry was sequenced at `now_ms`.
 pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> {
     let hours = turnout.hours.iter().map(|hour| (hour.label.as_str(), Some(hour.at_ms))).chain([("after", None)]);
-    let (mut local, mut remote) = (0, 0);
+    let mut local = 0;
+    let mut remote = 0;
     let row = |((label, at_ms), count): ((_, Option<u64>), &HourCount)| {
         local += u64::from(count.local);
         remote += u64::from(count.remote);

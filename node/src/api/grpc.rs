@@ -338,7 +338,8 @@ fn bundle(store: &Store, next: TreeSize, end: TreeSize, with_bodies: bool) -> Re
     let first = LeafIndex::new(next.get()).map_err(|_| impossible(next.get()))?;
     let to = LeafIndex::new(to).map_err(|_| impossible(to))?;
     let mut entries: Vec<Bytes> = store.entries(first..to, BUNDLE_BYTES_MAX)?.into_iter().map(Bytes::from).collect();
-    let (mut confidential, mut total) = (Vec::new(), 0);
+    let mut confidential = Vec::new();
+    let mut total = 0;
     for index in (first.get()..).take(entries.len()) {
         let leaf = LeafIndex::new(index).map_err(|_| impossible(index))?;
         let body = if with_bodies { tiles::public_body(store, leaf)? } else { Vec::new() };

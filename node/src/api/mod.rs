@@ -174,8 +174,8 @@ impl Site {
         let budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let device_budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let capacity = capacity::Capacity::new(&blocking, limits.cost_per_second > 0);
-        let (record_index, moments) =
-            (Arc::<RecordIndex>::default(), Arc::new(Moments::new(core.past()).with_supplements(core.supplements())));
+        let record_index = Arc::<RecordIndex>::default();
+        let moments = Arc::new(Moments::new(core.past()).with_supplements(core.supplements()));
         let requests = middleware::Requests::default();
         let tile_cache = Arc::default();
         let pages = Arc::new(tamga_site::Site {
@@ -305,7 +305,8 @@ impl Site {
             lists.load(disk, &path, store, published);
             lists.now().size()
         });
-        let (advanced, size) = (lists.advance(store, published), lists.now().size());
+        let advanced = lists.advance(store, published);
+        let size = lists.now().size();
         if size.saturating_sub(saved) < every {
             return (advanced, saved);
         }

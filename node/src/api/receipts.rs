@@ -82,7 +82,8 @@ fn many(
     leaves: Vec<(RecordId, LeafIndex)>,
     published: &Published,
 ) -> Result<Vec<Bytes>, ProveError<StoreError>> {
-    let (mut receipts, mut total) = (Vec::with_capacity(leaves.len()), 0);
+    let mut receipts = Vec::with_capacity(leaves.len());
+    let mut total = 0;
     for (id, leaf) in leaves {
         let entry = store.entry(leaf).map_err(ProveError::Read)?;
         if !Entry::from_bytes(&entry).is_ok_and(|entry| entry.record_id() == id) {

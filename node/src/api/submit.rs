@@ -39,7 +39,8 @@ impl Submit {
     }
 
     async fn in_time(&self, request: Request<Body>) -> Response {
-        let (started, limit) = (Instant::now(), Duration::from_millis(self.site.limits.request_timeout_ms));
+        let started = Instant::now();
+        let limit = Duration::from_millis(self.site.limits.request_timeout_ms);
         let answer = match timeout(limit, self.service.clone().oneshot(request)).await {
             Ok(Ok(answer)) => answer.map(Body::new),
             Err(_) => grpc_too_slow(),

@@ -49,7 +49,8 @@ pub(crate) async fn sha256(
 
 /// Serves a hash tile from the cache, or reads it on a blocking thread.
 async fn hashes<H: StoredTree>(site: &Site, tile: &TilePath, published: TreeSize) -> Result<Response, Problem> {
-    let (tile_cache, path) = (Arc::clone(&site.tile_cache), *tile);
+    let tile_cache = Arc::clone(&site.tile_cache);
+    let path = *tile;
     let found = match tile_cache.kept::<H>(tile) {
         Some(kept) => Ok(kept),
         None => site.read(move |core| tile_cache.tile::<H>(core.store(), &path, published)).await,
@@ -104,7 +105,8 @@ pub(crate) fn cache_of(tile: &TilePath) -> &'static str {
 /// Builds a bundle of the entries' class V bodies, each with a length prefix. An entry without one has length 0.
 fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
     let first = tile.index() * TILE_WIDTH;
-    let (mut bundle, mut bodies) = (Vec::new(), store.bodies());
+    let mut bundle = Vec::new();
+    let mut bodies = store.bodies();
     for index in first..first + tile.width().count() as u64 {
         let leaf = LeafIndex::new(index).map_err(|_| StoreError::NoSuchLeaf { leaf: index, size: store.size() })?;
         let body = public(bodies.read(leaf)?);

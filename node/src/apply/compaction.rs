@@ -186,7 +186,8 @@ mod tests {
     fn the_log_is_cut_only_where_the_ledger_has_come_durably() {
         let disk = MemDisk::default();
         let open = || Store::open(Arc::new(disk.clone()), Path::new("/ledger"), Options::default()).unwrap().0;
-        let (store, at) = (open(), |index| LogPosition { term: 1, leader: 1, index });
+        let store = open();
+        let at = |index| LogPosition { term: 1, leader: 1, index };
         store.append(at(4), &[NewEntry::public(b"entry")]).unwrap();
         store.sync().unwrap();
         assert!(!sync_up_to(&store, 5).unwrap(), "its frame is still to come");

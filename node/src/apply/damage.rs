@@ -155,7 +155,8 @@ impl DamageWatch {
         if self.ledger.damage.found.set(damage.clone()).is_err() {
             return;
         }
-        let (disk, path) = (Arc::clone(&self.context.seams.disk), self.context.data_dir.join(FILE));
+        let disk = Arc::clone(&self.context.seams.disk);
+        let path = self.context.data_dir.join(FILE);
         // Serialising strings and numbers cannot fail.
         let text = serde_json::to_string_pretty(&damage).unwrap_or_default() + "\n";
         let written = self.context.seams.blocking.run(move || disk.replace(&path, text.as_bytes())).await;

@@ -45,7 +45,8 @@ async fn open_with(
     if index == Index::Memory {
         return Ok(Arc::new(MemViews::default()));
     }
-    let (disk, folder) = (Arc::clone(&seams.disk), data_dir.join("index"));
+    let disk = Arc::clone(&seams.disk);
+    let folder = data_dir.join("index");
     Ok(Arc::new(seams.blocking.run(move || open(disk, &folder)).await?))
 }
 
@@ -56,7 +57,8 @@ pub(crate) async fn load_view(
     store: &Arc<Store>,
     size: TreeSize,
 ) -> Option<(Arc<View>, Arc<Supplement>)> {
-    let (views, store) = (Arc::clone(views), Arc::clone(store));
+    let views = Arc::clone(views);
+    let store = Arc::clone(store);
     let loaded = seams.blocking.run(move || {
         // A size beyond the end of the ledger is reported later, when the checkpoint is verified.
         let Ok(roots) = store.roots_at(size) else { return Ok(None) };
@@ -87,7 +89,8 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
     loop {
         let view = published.borrow_and_update().as_ref().map(|published| Arc::clone(&published.view));
         if let Some(view) = view {
-            let (views, begun) = (Arc::clone(&views), Instant::now());
+            let views = Arc::clone(&views);
+            let begun = Instant::now();
             let supplement = ledger.views.supplements().get(&view);
             ledger.context.seams.blocking.run(move || views.put_with_supplement(&view, &supplement)).await.map_err(
                 |error| {

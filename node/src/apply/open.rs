@@ -38,7 +38,8 @@ pub(crate) struct Opened {
 
 /// Opens the ledger's files and verifies them before anything in them is trusted.
 pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Arc<Trust>) -> Result<Opened, CoreError> {
-    let (disk, folder) = (Arc::clone(&seams.disk), setup.data_dir.join("ledger"));
+    let disk = Arc::clone(&seams.disk);
+    let folder = setup.data_dir.join("ledger");
     let opened = seams.blocking.run(move || Store::open(disk, &folder, Options::default())).await;
     let (store, recovery) = opened?;
     tracing::info!(size = %recovery.head.size, cut_bytes = recovery.cut_bytes, "opened the ledger");
@@ -50,7 +51,8 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
         None => None,
     };
     let view_from = latest.as_ref().filter(|_| kept.is_none()).map(|archived| archived.size);
-    let (views, state) = (Views::default(), Arc::new(Lock::new(State::empty())));
+    let views = Views::default();
+    let state = Arc::new(Lock::new(State::empty()));
     let mut saved = load_state(setup, seams, trust, &store, view_from).await;
     let mut is_first = true;
     let (mut replayed, saver) = loop {
@@ -75,7 +77,8 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
             }
         }
     };
-    let (head, judged) = (store.head(), state.read().head());
+    let head = store.head();
+    let judged = state.read().head();
     if head != judged {
         let path = setup.data_dir.join("ledger");
         let what = format!(
@@ -122,7 +125,9 @@ async fn load_state(
     view_from: Option<TreeSize>,
 ) -> Saved {
     let folder = state_folder(setup, seams);
-    let (read, ledger, election) = (Arc::clone(&folder), Arc::clone(store), *trust.election_id());
+    let read = Arc::clone(&folder);
+    let ledger = Arc::clone(store);
+    let election = *trust.election_id();
     let started = tokio::time::Instant::now();
     let (state, mark) = seams.blocking.run(move || state_cache::load(&read, &election, &ledger)).await?;
     if view_from.is_some_and(|size| state.size() > size) {
@@ -151,7 +156,8 @@ async fn find_snapshot(
     store: &Arc<Store>,
     verified: &VerifiedCheckpoint,
 ) -> Result<Option<Snapshot>, CoreError> {
-    let (store, size) = (Arc::clone(store), verified.checkpoint().size);
+    let store = Arc::clone(store);
+    let size = verified.checkpoint().size;
     let position = seams.blocking.run(move || store.position_at(size)).await?;
     Ok(position.map(|position| Snapshot { position, note: verified.note().to_string().into() }))
 }

@@ -66,14 +66,17 @@ impl Replay<'_> {
         let rejudge = self.rejudge();
         let mut progress = Progress::new(begun.get(), self.store.size().get());
         // Pipeline three rounds: other threads read one and verify one while this thread judges the third.
-        let (mut at, end) = (progress.next, progress.end);
-        let (mut read, mut verified) = (self.read_round(at, end).await?, Vec::new());
+        let mut at = progress.next;
+        let end = progress.end;
+        let mut read = self.read_round(at, end).await?;
+        let mut verified = Vec::new();
         let mut shelves = true;
         while progress.next < end {
             at += read.len() as u64;
             let due = std::mem::take(&mut verified);
             let judge = async {
-                let (after, count) = (progress.next, due.len() as u64);
+                let after = progress.next;
+                let count = due.len() as u64;
                 // Every published size was once a pending checkpoint. Those cut while the ledger was idle cannot be
                 // inferred from leaf timestamps.
                 let published = self.published_sizes(after, after + count)?;
@@ -95,7 +98,8 @@ impl Replay<'_> {
 
     /// Moves old data to the on-disk index. Returns whether to try again after the next round.
     async fn shelve(&self, state: &Arc<Lock<State>>) -> bool {
-        let (shelver, state) = (self.shelver.clone(), Arc::clone(state));
+        let shelver = self.shelver.clone();
+        let state = Arc::clone(state);
         let shelved = self.blocking.run(move || shelver.shelve(&state)).await;
         shelved.inspect_err(|error| tracing::warn!(%error, "the judging state stays in memory for now")).is_ok()
     }
@@ -148,7 +152,8 @@ impl Replay<'_> {
 fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<Read>, CoreError> {
     let index = |index| LeafIndex::new(index).unwrap_or_default();
     let entries = store.entries(index(from)..index(to), ROUND_BYTES)?;
-    let (mut round, mut bodies) = (Vec::with_capacity(entries.len()), store.bodies());
+    let mut round = Vec::with_capacity(entries.len());
+    let mut bodies = store.bodies();
     for (bytes, leaf) in entries.into_iter().zip(from..) {
         let leaf = index(leaf);
         // If the body was erased, the verdict stated in the entry is accepted as is.
@@ -193,7 +198,8 @@ impl Progress {
 
     fn finish(&self) {
         if self.end > self.begun {
-            let (entries, seconds) = (self.end - self.begun, self.started.elapsed().as_secs_f64());
+            let entries = self.end - self.begun;
+            let seconds = self.started.elapsed().as_secs_f64();
             tracing::info!(entries, seconds, a_second = self.rate(), "replayed the ledger");
         }
     }

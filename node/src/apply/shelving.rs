@@ -35,7 +35,8 @@ impl Shelver {
     /// Moves data to disk if the state holds too much, and returns whether it did. On error the state is unchanged.
     pub(crate) fn shelve(&self, state: &Lock<State>) -> io::Result<bool> {
         let Some(packing) = state.read().packing(self.entries) else { return Ok(false) };
-        let (disk, path) = (self.folder.disk(), self.folder.path());
+        let disk = self.folder.disk();
+        let path = self.folder.path();
         disk.create_dir_all(path)?;
         let due = packing.bytes().saturating_add(self.reserve_bytes);
         if disk.free_bytes(path)? < due {

@@ -81,7 +81,8 @@ impl Saver {
     }
 
     fn open_journal(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
-        let (disk, folder) = (self.folder().disk(), self.folder().path());
+        let disk = self.folder().disk();
+        let folder = self.folder().path();
         disk.create_dir_all(folder)?;
         let file = disk.open(&folder.join(name), Open::ReadWrite)?;
         disk.sync_dir(folder)?;
@@ -166,7 +167,8 @@ impl StateSaver {
 
     async fn shelve(&self) -> io::Result<bool> {
         let saver = self.saver.lock().await;
-        let (shelver, state) = (saver.shelver.clone(), Arc::clone(&self.state));
+        let shelver = saver.shelver.clone();
+        let state = Arc::clone(&self.state);
         self.context.seams.blocking.run(move || shelver.shelve(&state)).await
     }
 
@@ -212,7 +214,9 @@ impl StateSaver {
             if wait && self.context.is_stopping() {
                 return Ok(false);
             }
-            let (this, file, from) = (Arc::clone(self), Arc::clone(&journal), mark.clone());
+            let this = Arc::clone(self);
+            let file = Arc::clone(&journal);
+            let from = mark.clone();
             let step = self.context.seams.blocking.run(move || -> io::Result<Step> {
                 let step = this.ledger.state.read().save(&from, this.ledger.store.position());
                 file.write_all_at(&step.append, step.at)?;
@@ -227,7 +231,8 @@ impl StateSaver {
             // If the replacement fails, either head may be on disk, so keep the files of both.
             saver.shelver.named.retain(|name| !files.contains(name));
             saver.shelver.named.extend(files.iter().cloned());
-            let (this, mut shelver) = (Arc::clone(self), saver.shelver.clone());
+            let this = Arc::clone(self);
+            let mut shelver = saver.shelver.clone();
             let replaced = self.context.seams.blocking.run(move || -> Result<Shelver, SaveError> {
                 this.ledger.store.sync()?;
                 journal.sync_data()?;

@@ -144,7 +144,8 @@ impl Verifier {
 
     /// Reads and checks a payload now.
     pub(crate) async fn prepare(self: Arc<Self>, payload: Bytes) -> PreparedBatch {
-        let (this, bytes) = (Arc::clone(&self), payload.clone());
+        let this = Arc::clone(&self);
+        let bytes = payload.clone();
         let read = self.context.seams.blocking.run(move || {
             // Only use nodes from the ledger. Node ids and keys are never reused, so a node that is known now has the
             // same key at the batch's position. If it is not known yet, apply verifies again.
@@ -206,7 +207,8 @@ impl Verifier {
     }
 
     fn check(&self, items: Vec<Item>) -> Vec<Checked> {
-        let (election, keys) = (*self.context.trust.election_id(), self.ledger.keys_known());
+        let election = *self.context.trust.election_id();
+        let keys = self.ledger.keys_known();
         let due = items.into_iter().map(|item| {
             let known = self.verified_cache.take(&digest(&item.0)).map(Ok);
             let read = || Submission::from_bytes(&item.0).map_err(|error| Err(Rejection::Submission(error)));

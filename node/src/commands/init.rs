@@ -102,7 +102,8 @@ fn shown(path: &Path) -> std::path::Display<'_> {
 /// Writes a node's folder. For a rehearsal, `others` lists all the other nodes.
 fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Result<(Plan, Card), Failure> {
     let dir = &arguments.dir;
-    let (keys, config) = (dir.join("keys"), dir.join("node.toml"));
+    let keys = dir.join("keys");
+    let config = dir.join("node.toml");
     if config.exists() {
         let what = format!(
             "{} is there already: this folder has a node. Choose another folder, or delete the file to write it anew",
@@ -208,8 +209,10 @@ impl Plan {
         // A loopback address means a rehearsal, which need not be reachable from outside.
         let listen = host.filter(IpAddr::is_loopback).unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
         let public = arguments.public.unwrap_or_else(|| SocketAddr::new(listen, PUBLIC_PORT));
-        let (peer, admin) = (SocketAddr::new(listen, port), arguments.admin);
-        let (genesis, others) = ("genesis.cbor".to_owned(), Vec::new());
+        let peer = SocketAddr::new(listen, port);
+        let admin = arguments.admin;
+        let genesis = "genesis.cbor".to_owned();
+        let others = Vec::new();
         Ok(Self { node, organisation, address, peer, public, admin, genesis, others })
     }
 
@@ -269,7 +272,8 @@ address = {address}
             check_mode(&folder.join(purpose.file())).map_err(|error| failed(&error))?;
             read_key(&OsDisk, folder, purpose, passphrases).map_err(|error| failed(&error))
         };
-        let (record, standby) = (key(Purpose::Record)?, key(Purpose::Standby)?);
+        let record = key(Purpose::Record)?;
+        let standby = key(Purpose::Standby)?;
         let title = |place: usize| {
             let stated = arguments.title.as_ref().and_then(|titles| titles.get(place));
             stated.unwrap_or(&self.organisation).clone()

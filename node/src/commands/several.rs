@@ -35,12 +35,14 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
     let configs = paths.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let shutdown = shutdown_signal().map_err(|error| failure(FAILED)(&error))?;
     let (stop, stopped) = watch::channel(false);
-    let (mut nodes, mut fault) = (JoinSet::new(), None);
+    let mut nodes = JoinSet::new();
+    let mut fault = None;
     for (path, config) in paths.iter().zip(&configs) {
         let log = path.with_file_name(LOG);
         match start(path, &log, passphrase_file) {
             Ok(process) => {
-                let (node, stopped) = (config.node, stopped.clone());
+                let node = config.node;
+                let stopped = stopped.clone();
                 nodes.spawn(async move { (node, log, ended(process, stopped).await) });
             }
             Err(error) => {
@@ -95,7 +97,8 @@ async fn ended(mut process: Child, mut stopped: watch::Receiver<bool>) -> std::i
 /// Prints each node's public address once it is ready.
 async fn tell(configs: Vec<Config>) {
     for config in configs {
-        let (node, address) = (config.node, config.listen.public);
+        let node = config.node;
+        let address = config.listen.public;
         loop {
             let config = config.clone();
             if spawn_blocking(move || is_ready(&config)).await.unwrap_or(false) {

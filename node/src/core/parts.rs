@@ -231,7 +231,8 @@ pub(super) async fn assemble(
         cosigning: Arc::clone(&cosigning),
         signer: Arc::clone(&signer),
     });
-    let (compaction, waiters) = (Arc::new(Compaction::new(opened.snapshot)), Arc::new(Waiters::default()));
+    let compaction = Arc::new(Compaction::new(opened.snapshot));
+    let waiters = Arc::new(Waiters::default());
     let catchup = Arc::new(CatchUp {
         context: Arc::clone(&context),
         ledger: Arc::clone(&ledger),
@@ -436,9 +437,12 @@ async fn open_outbox(
     tuning: &Tuning,
     state: &Arc<Lock<State>>,
 ) -> Result<(Outbox, Writer), CoreError> {
-    let (seams, folder, state) = (seams.clone(), data_dir.join("outbox"), Arc::clone(state));
+    let seams = seams.clone();
+    let folder = data_dir.join("outbox");
+    let state = Arc::clone(state);
     let path: PathBuf = folder.clone();
-    let (bytes_max, patience) = (tuning.outbox_bytes_max, tuning.promise_deadline);
+    let bytes_max = tuning.outbox_bytes_max;
+    let patience = tuning.promise_deadline;
     let blocking = Arc::clone(&seams.blocking);
     let opened = blocking.run(move || {
         let applied = |id: &_| state.read().leaf_of(id).is_some();

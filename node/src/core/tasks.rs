@@ -112,7 +112,8 @@ impl Tasks<'_> {
         part: &Arc<P>,
         mut start: impl FnMut(Arc<P>, Consensus) -> F + Send + 'static,
     ) {
-        let (part, consensus) = (Arc::clone(part), self.consensus.clone());
+        let part = Arc::clone(part);
+        let consensus = self.consensus.clone();
         let start = move || start(Arc::clone(&part), consensus.clone());
         self.started.push(self.supervisor.side(name, &self.stop, start));
     }

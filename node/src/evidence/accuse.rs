@@ -113,7 +113,8 @@ impl Evidence {
         if !self.suspects.add(theirs) {
             return None;
         }
-        let (this, theirs) = (Arc::clone(self), theirs.clone());
+        let this = Arc::clone(self);
+        let theirs = theirs.clone();
         let written = self.context.seams.blocking.run(move || {
             let raw = theirs.note().to_string();
             let claim = match this.against_published(&theirs) {
@@ -166,7 +167,8 @@ impl Evidence {
 
     /// Builds a claim from a published checkpoint of the same or a larger size.
     fn against_published(&self, theirs: &UnverifiedCheckpoint) -> Result<Option<Claim>, StoreError> {
-        let (size, claimed) = (theirs.claimed().size, theirs.claimed().roots);
+        let size = theirs.claimed().size;
+        let claimed = theirs.claimed().roots;
         let first = theirs.note().to_string();
         if let Some(archived) = self.ledger.store.checkpoint_at(size)? {
             return Ok(Some(Claim::Notes { first, second: archived.note, link: None }));

@@ -148,7 +148,8 @@ pub(crate) struct Evidence {
 impl Evidence {
     /// Saves a claim as evidence if it verifies. Otherwise saves `raw`, which convicts no key. Blocks.
     pub(crate) fn keep_evidence(&self, claim: Claim, raw: &[u8]) -> Option<PathBuf> {
-        let (what, now_ms) = (claim.slug(), self.context.now_ms());
+        let what = claim.slug();
+        let now_ms = self.context.now_ms();
         match self.files.file(claim, self.receipts_of_decisions()) {
             Ok((file, verified)) => {
                 for holder in verified.convicted() {

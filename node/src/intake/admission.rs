@@ -249,7 +249,8 @@ impl Intake {
         }
         // A crash up to here is harmless, because nothing has been promised. A verdict does not need a durable copy in
         // this outbox, because by then a majority has the record.
-        let (mut fatal, waits) = (self.context.fatal.subscribe(), deadline > Instant::now());
+        let mut fatal = self.context.fatal.subscribe();
+        let waits = deadline > Instant::now();
         let verdict = tokio::select! {
             verdict = timeout_at(deadline, waiting.verdict()), if waits => verdict.ok(),
             () = ready(()), if !waits => None,
@@ -358,7 +359,8 @@ impl Intake {
         if bytes.len() <= CHECKED_INLINE_BYTES {
             return self.check_blocking(bytes);
         }
-        let (this, bytes) = (Arc::clone(self), bytes.clone());
+        let this = Arc::clone(self);
+        let bytes = bytes.clone();
         self.context.seams.blocking.run(move || this.check_blocking(&bytes)).await
     }
 

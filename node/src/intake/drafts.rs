@@ -102,7 +102,9 @@ impl Drafts {
         let next = self.ledger.number_after(&author).ok_or(DraftFailed::Author)?;
         let signed = reservation.is_some();
         if let Some(reservation) = reservation {
-            let (this, asked, now_ms) = (Arc::clone(self), record.clone(), self.time.now_ms());
+            let this = Arc::clone(self);
+            let asked = record.clone();
+            let now_ms = self.time.now_ms();
             let check = move || reservation::verify(&reservation, &asked, numbers, &this.ledger.state.read(), now_ms);
             if !self.context.seams.blocking.run(check).await {
                 return Err(DraftFailed::Reservation);
@@ -113,7 +115,8 @@ impl Drafts {
             record.sequence = given.map_err(unavailable)?;
         }
         let sequence = record.sequence;
-        let (this, now_ms) = (Arc::clone(self), self.time.now_ms());
+        let this = Arc::clone(self);
+        let now_ms = self.time.now_ms();
         let review = move || {
             let told = match Kind::from_number(record.kind) {
                 // Roll leaves are public, but which of those voters have been admitted is not.

@@ -59,7 +59,8 @@ impl Forwarding {
     /// Forwards records until this node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
-        let (mut last, mut gathering) = (None, Gathering::new(LARGE_CALL));
+        let mut last = None;
+        let mut gathering = Gathering::new(LARGE_CALL);
         loop {
             tokio::select! {
                 () = self.outbox.ready.notified() => {}

@@ -62,7 +62,9 @@ impl Intake {
     }
 
     async fn check_inquiry(self: &Arc<Self>, sent: &Bytes) -> Result<Inquiry, InquiryError> {
-        let (this, sent, now_ms) = (Arc::clone(self), sent.clone(), self.time.now_ms());
+        let this = Arc::clone(self);
+        let sent = sent.clone();
+        let now_ms = self.time.now_ms();
         let check = move || Inquiry::admit(&sent, &this.ledger.state.read(), this.context.node, now_ms);
         self.context.seams.blocking.run(check).await
     }

@@ -118,7 +118,9 @@ impl Drafts {
         let request = ClaimNumbersRequest { author: author.0.to_vec().into(), first, last };
         let mut answers: FuturesUnordered<_> =
             others.iter().map(|to| self.members.peers.claim_numbers(*to, request.clone())).collect();
-        let (mut agreed, mut refused, mut failure) = (0, 0, None);
+        let mut agreed = 0;
+        let mut refused = 0;
+        let mut failure = None;
         while agreed < needed
             && let Some(answer) = answers.next().await
         {
@@ -146,7 +148,9 @@ mod tests {
 
     #[test]
     fn a_number_is_given_out_once() {
-        let (numbers, one, other) = (Numbers::default(), KeyId([1; 16]), KeyId([2; 16]));
+        let numbers = Numbers::default();
+        let one = KeyId([1; 16]);
+        let other = KeyId([2; 16]);
         assert!(numbers.claim(one, 5, 7));
         for (first, last) in [(5, 5), (7, 9), (1, 20), (9, 8)] {
             assert!(!numbers.claim(one, first, last), "{first} to {last}");
@@ -157,7 +161,8 @@ mod tests {
 
     #[test]
     fn no_node_can_say_that_all_numbers_are_used_up() {
-        let (numbers, author) = (Numbers::default(), KeyId([1; 16]));
+        let numbers = Numbers::default();
+        let author = KeyId([1; 16]);
         numbers.heed(author, 9, 5);
         assert_eq!(numbers.highest(&author), 9);
         for lie in [10 + 2 * NUMBERS_AHEAD, u64::MAX] {

@@ -47,7 +47,8 @@ impl OwnRecords {
         let signer = self.members.promise_key();
         let author = signer.public_key().id();
         let free = self.ledger.state.read().next_number(&author)?;
-        let (number, nonce) = (self.own_numbers.next(free), Nonce(random_bytes(&*self.context.seams.entropy)));
+        let number = self.own_numbers.next(free);
+        let nonce = Nonce(random_bytes(&*self.context.seams.entropy));
         let record =
             Record::draft_for(*self.context.trust.election_id(), Scope::Election, &[author], number, nonce, body);
         let bytes = record.to_bytes();

@@ -116,7 +116,8 @@ impl Room {
 
     /// Measures free space once and pauses or resumes consensus accordingly.
     pub(crate) async fn measure_space(self: &Arc<Self>) {
-        let (disk, folder) = (Arc::clone(&self.context.seams.disk), self.context.data_dir.clone());
+        let disk = Arc::clone(&self.context.seams.disk);
+        let folder = self.context.data_dir.clone();
         let measured = self.context.seams.blocking.run(move || {
             let free = |name: &str| disk.free_bytes(&folder.join(Path::new(name)));
             Ok::<_, std::io::Error>((free("ledger")?, free("outbox")?))
@@ -127,9 +128,11 @@ impl Room {
                 return self.context.fail(&format!("the free space of the data folder cannot be measured: {error}"));
             }
         };
-        let (was_low, was_full) = (self.space.is_low(), self.space.is_full());
+        let was_low = self.space.is_low();
+        let was_full = self.space.is_full();
         self.space.measured(ledger, outbox, self.backlog_bytes(), self.context.tuning.ledger_reserve_bytes);
-        let (low, full) = (self.space.is_low(), self.space.is_full());
+        let low = self.space.is_low();
+        let full = self.space.is_full();
         if let Some(consensus) = self.context.consensus.get() {
             consensus.hold_entries(full);
         }

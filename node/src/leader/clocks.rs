@@ -85,7 +85,8 @@ struct Time {
 fn time_by(mut clocks: Vec<u64>, ledger_ms: impl Fn() -> u64, near_ms: u64) -> Time {
     clocks.sort_unstable();
     let middle = |place: usize| clocks.get(place).copied().unwrap_or_default();
-    let (low, high) = (middle(clocks.len().saturating_sub(1) / 2), middle(clocks.len() / 2));
+    let low = middle(clocks.len().saturating_sub(1) / 2);
+    let high = middle(clocks.len() / 2);
     let high_counts = || high.abs_diff(ledger_ms()) < low.abs_diff(ledger_ms());
     let now_ms = if high.abs_diff(low) > near_ms && high_counts() { high } else { low };
     let agree = clocks.iter().filter(|clock| clock.abs_diff(now_ms) <= near_ms).count();

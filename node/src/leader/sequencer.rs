@@ -381,7 +381,8 @@ impl Queue {
         is_applied: impl Fn(&RecordId) -> bool,
     ) -> Vec<QueuedRecord> {
         let mut inner = self.lock();
-        let (mut taken, mut bytes) = (Vec::new(), 0);
+        let mut taken = Vec::new();
+        let mut bytes = 0;
         while let Some((id, next)) = inner.queue.pop_front() {
             if is_applied(&id) {
                 inner.forget(&id, next.len());

@@ -132,7 +132,8 @@ mod tests {
     use tamga_platform::disk::MemDisk;
 
     fn seal(stage: Stage) -> Vec<u8> {
-        let (root, none) = (Digest([0; 32]), Maybe(None));
+        let root = Digest([0; 32]);
+        let none = Maybe(None);
         let seal = Seal {
             stage: stage as u8,
             size: 1,
@@ -213,7 +214,8 @@ mod tests {
 
     #[test]
     fn folders_that_may_hold_bodies_are_named() {
-        let (disk, data) = (MemDisk::default(), Path::new("/data"));
+        let disk = MemDisk::default();
+        let data = Path::new("/data");
         for file in ["raft/wal/1.wal", "evidence/own.raw", "before-epoch-1/ledger/a", "index/db", "birth"] {
             disk.replace(&data.join(file), b"bytes").unwrap();
         }

@@ -74,7 +74,9 @@ pub(crate) struct PeerContact {
 
 impl PeerContact {
     pub(crate) fn new(context: &Arc<Context>, members: &Arc<Members>, room: &Arc<Room>) -> Self {
-        let (context, members, room) = (Arc::clone(context), Arc::clone(members), Arc::clone(room));
+        let context = Arc::clone(context);
+        let members = Arc::clone(members);
+        let room = Arc::clone(room);
         Self { context, members, room, clocks: Clocks::new() }
     }
 

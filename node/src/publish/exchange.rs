@@ -24,7 +24,8 @@ impl Checkpoints {
         match UnverifiedCheckpoint::from_bytes(note.as_bytes()) {
             Ok(note) => {
                 let size = note.claimed().size;
-                let (this, supervisor) = (Arc::clone(self), self.context.supervisor.clone());
+                let this = Arc::clone(self);
+                let supervisor = self.context.supervisor.clone();
                 // Spawn a task, because this call is cancelled if the peer gives up. Signing could then stop after
                 // updating the last-signed state in memory but before writing it to disk, and the next offer would be
                 // signed at once.
@@ -146,7 +147,8 @@ impl Checkpoints {
         theirs: &UnverifiedCheckpoint,
     ) {
         let Some(cleaned) = self.cleaned(theirs, None) else { return };
-        let (trust, size) = (self.members.trust_now(), ours.size);
+        let trust = self.members.trust_now();
+        let size = ours.size;
         let standing = cleaned.standing(trust.policy_at(size), trust.origin());
         let quorum = standing.is_ok_and(|standing| standing.evaluation.satisfied);
         tracing::error!(?from, %size, quorum, "a peer has signed other roots than this node has");
@@ -181,7 +183,8 @@ impl Checkpoints {
         };
         let Some(note) = note else { return };
         for peer in peers {
-            let (this, note) = (Arc::clone(self), note.clone());
+            let this = Arc::clone(self);
+            let note = note.clone();
             tokio::spawn(async move {
                 match this.members.peers.offer(peer, note).await {
                     Ok(theirs) => this.take_over(peer, theirs).await,

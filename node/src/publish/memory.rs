@@ -83,7 +83,8 @@ pub(crate) enum Forbidden {
 impl Memory {
     /// Opens the last-signed state of `key` in a node's folder.
     pub(crate) fn open_for(disk: &dyn Disk, folder: &Path, key: &PublicKey, floor: u64) -> Result<Self, CoreError> {
-        let (id, first) = (key.id(), folder.join("cosigning"));
+        let id = key.id();
+        let first = folder.join("cosigning");
         let own = folder.join(format!("cosigning-{}", hex::encode(id.0)));
         let io = |action, path: &Path| {
             let path = path.to_owned();
@@ -443,7 +444,8 @@ mod tests {
 
     #[test]
     fn each_key_has_its_own_memory() {
-        let (disk, folder) = (MemDisk::default(), Path::new("/d"));
+        let disk = MemDisk::default();
+        let folder = Path::new("/d");
         let key = |n: u8| tamga_ledger::sign::public_key(&ed25519_dalek::SigningKey::from_bytes(&[n; 32]));
         let open = |n: u8| Memory::open_for(&disk, folder, &key(n), 0).unwrap();
         sign(&mut open(1), &checkpoint(7, 1));

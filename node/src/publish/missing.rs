@@ -13,7 +13,8 @@ impl CheckpointSigner {
     /// Updates the list of missing organisations after the newest pending checkpoint or its signatures changed.
     pub(super) fn look_who_is_missing(&self, inner: &Inner) {
         let Some(candidate) = inner.candidates.newest().and_then(|size| inner.candidates.get(size)) else { return };
-        let (trust, size) = (self.members.trust_now(), candidate.note.claimed().size);
+        let trust = self.members.trust_now();
+        let size = candidate.note.claimed().size;
         let policy = trust.policy_at(size);
         let mut signed = organisations_under(candidate.note.note(), policy);
         // After a restart, the published note is available before the pending note has regained its signatures.

@@ -149,7 +149,8 @@ impl Cosigning {
             stopped: None,
         };
         let standing = CosigningStatus { cosigned_size: inner.highest(), confirmed, ..CosigningStatus::default() };
-        let (inner, standing) = (Mutex::new(inner), Lock::new(standing));
+        let inner = Mutex::new(inner);
+        let standing = Lock::new(standing);
         Self { keys, logs, inner, standing, time_first_needed: OnceLock::new() }
     }
 
@@ -273,7 +274,8 @@ impl Checkpoints {
         if !candidate.comparable || skew_ms < self.context.tuning.skew_warn_ms {
             return None;
         }
-        let (skew, warn) = (candidate.skew_ms, self.context.tuning.skew_warn_ms);
+        let skew = candidate.skew_ms;
+        let warn = self.context.tuning.skew_warn_ms;
         if skew_ms < self.context.tuning.skew_withhold_ms {
             tracing::warn!(skew_ms = skew, "this clock and sequenced time differ by more than {warn} ms");
             return None;

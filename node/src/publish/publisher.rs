@@ -45,7 +45,8 @@ impl Publisher {
             return false;
         }
         let trust = self.members.trust_now();
-        let (published, at) = (inner.published.min(size), candidate.note.claimed().size);
+        let published = inner.published.min(size);
+        let at = candidate.note.claimed().size;
         let mut due = trust.policies_due(TreeSize::new(published).unwrap_or(TreeSize::ZERO), at);
         // If readers do not know this node's log key, wait until another node has signed the note as the log.
         let own_log = self.cosigning.logs_under(trust.policy_at(at)).next().is_some();
@@ -106,7 +107,8 @@ impl Publisher {
         else {
             return false;
         };
-        let (at, before) = (candidate.note.claimed().size, TreeSize::new(inner.published).unwrap_or(TreeSize::ZERO));
+        let at = candidate.note.claimed().size;
+        let before = TreeSize::new(inner.published).unwrap_or(TreeSize::ZERO);
         let standing = candidate.note.standing(trust.policy_at(at), trust.origin());
         trust.policies_due(before, at).count() > 1 && standing.is_ok_and(|standing| standing.evaluation.satisfied)
     }
@@ -148,7 +150,8 @@ impl Publisher {
         if size <= inner.published {
             return;
         }
-        let (published, note) = (Self::published_from(&verified, view, self.context.now_ms()), verified.note().clone());
+        let published = Self::published_from(&verified, view, self.context.now_ms());
+        let note = verified.note().clone();
         self.archive(verified, Some(published)).await;
         inner.published = size;
         inner.candidates.published(size, &note);
@@ -243,8 +246,8 @@ impl Publisher {
             self.publish(&mut inner, size).await;
         }
         let candidate = inner.candidates.newest_published().filter(|candidate| candidate.asked < ASKED_MAX)?;
-        let (size, missing) =
-            (candidate.note.claimed().size, self.silent_logs(candidate.note.note(), candidate.note.claimed().size));
+        let size = candidate.note.claimed().size;
+        let missing = self.silent_logs(candidate.note.note(), candidate.note.claimed().size);
         candidate.asked += 1;
         (!missing.is_empty()).then_some((missing, size.get()))
     }

@@ -189,7 +189,8 @@ impl CheckpointSigner {
     pub(super) async fn silence(self: &Arc<Self>, inner: &mut Inner, place: usize, what: String, evidence: String) {
         tracing::error!(what, "a cosigner key of this node is silent");
         metrics::counter!("tamga_cosigner_silenced_total").increment(1);
-        let (this, time_ms) = (Arc::clone(self), self.context.now_ms());
+        let this = Arc::clone(self);
+        let time_ms = self.context.now_ms();
         self.context
             .seams
             .blocking
@@ -270,7 +271,8 @@ mod tests {
     #[test]
     fn log_lines_leave_room_for_cosignatures() {
         let origin = KeyName::new("rehearsal.example/log").unwrap();
-        let (size, zero) = (TreeSize::new(7).unwrap(), Hash::from([0; 32]));
+        let size = TreeSize::new(7).unwrap();
+        let zero = Hash::from([0; 32]);
         let checkpoint = Checkpoint { origin: origin.clone(), size, roots: Roots { sha256: zero, blake3: zero } };
         let mut ours = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
         let mut theirs = ours.note().clone();

@@ -68,7 +68,8 @@ impl Addresses {
         let mut inner = self.inner.lock();
         let mut known: Vec<String> = Vec::new();
         let given = (!given.is_empty()).then(|| given.to_owned());
-        let (announced, gossiped) = (inner.announced.get(&node).cloned(), inner.gossiped.get(&node).cloned());
+        let announced = inner.announced.get(&node).cloned();
+        let gossiped = inner.gossiped.get(&node).cloned();
         for address in [self.configured.get(&node).cloned(), announced, given, gossiped] {
             known.extend(address.filter(|address| !known.contains(address)));
         }

@@ -117,7 +117,8 @@ impl Announcer {
         self.members.addresses.announced(from, &standing.address);
         standing.address.clear();
         standing.software = standing.software.chars().filter(char::is_ascii_graphic).take(SOFTWARE_BYTES_MAX).collect();
-        let (software, rules_version) = (standing.software.clone(), standing.rules_version);
+        let software = standing.software.clone();
+        let rules_version = standing.rules_version;
         let earlier = self.members.peer_status.keep(from, standing);
         if earlier.is_none_or(|earlier| earlier.software != software) {
             let own = &self.context.tuning.software;

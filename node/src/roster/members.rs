@@ -72,7 +72,8 @@ impl Members {
 
     /// Reads the signed decisions after `leaf`. Blocks.
     fn decisions_after(&self, leaf: u64) -> Result<Vec<Bytes>, StoreError> {
-        let (mut decisions, mut bytes) = (Vec::new(), 0);
+        let mut decisions = Vec::new();
+        let mut bytes = 0;
         let size = self.ledger.store.size().get();
         for leaf in self.decision_leaves().into_iter().filter(|at| *at > leaf && *at < size).take(DECISIONS_MAX) {
             let Ok(index) = LeafIndex::new(leaf) else { continue };

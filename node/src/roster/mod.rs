@@ -136,7 +136,8 @@ impl Roster {
                     || self.shown.contains_key(&keys.id)
                     || self.shown.values().any(|node| node.keys.tls_spki_sha256 == pin);
                 if !known && self.shown.len() < SHOWN_MAX {
-                    let (organisation, keys) = (organisation.clone(), keys.clone());
+                    let organisation = organisation.clone();
+                    let keys = keys.clone();
                     let node = NodeEntry::new(organisation, keys, role, 0);
                     self.shown.insert(node.keys.id, node);
                 }
@@ -183,7 +184,8 @@ impl Governed {
     /// Use this only when nothing newer than the genesis record is known. A peer that omits a key replacement, or
     /// replays an old one, can make a replaced key count.
     pub(crate) fn walk(shown: &[Bytes], genesis: &Trust) -> Vec<Self> {
-        let (mut trust, mut nodes) = (genesis.clone(), Nodes::of_genesis(genesis.election()));
+        let mut trust = genesis.clone();
+        let mut nodes = Nodes::of_genesis(genesis.election());
         let mut signed = Vec::new();
         for (number, bytes) in (1..).zip(shown) {
             let Some(decision) = Self::verify(bytes, &trust) else { continue };

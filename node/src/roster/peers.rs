@@ -202,7 +202,8 @@ fn connect(node: u32, timeout: Duration, dialer: &Arc<dyn Dialer>) -> Channel {
         .keep_alive_timeout(timeout)
         .keep_alive_while_idle(true)
         .tcp_nodelay(true);
-    let (dialer, node) = (Arc::clone(dialer), NodeId(u64::from(node)));
+    let dialer = Arc::clone(dialer);
+    let node = NodeId(u64::from(node));
     endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
         let dialer = Arc::clone(&dialer);
         async move { dialer.dial(node, "").await.map(TokioIo::new) }

@@ -112,7 +112,8 @@ impl Members {
 
     /// Finds the first archived checkpoint that covers a decision and satisfies the policies both before and after it.
     fn covering(&self, leaf: LeafIndex) -> Result<Option<ArchivedCheckpoint>, StoreError> {
-        let (trust, published) = (self.trust_now(), self.ledger.store.size());
+        let trust = self.trust_now();
+        let published = self.ledger.store.size();
         let Ok(before) = TreeSize::new(leaf.get()) else { return Ok(None) };
         let Ok(end) = TreeSize::new(published.get() + 1) else { return Ok(None) };
         let archived = self.ledger.store.checkpoints(leaf.size_after()..end, CANDIDATES_MAX)?;
@@ -138,7 +139,8 @@ impl Members {
         match walked.await {
             Ok((history, trust)) => {
                 // Node changes matter too: a node that joined later may publish a checkpoint with its own log key.
-                let (known, proven) = (self.trust_now().registry().last_leaf(), trust.registry().last_leaf());
+                let known = self.trust_now().registry().last_leaf();
+                let proven = trust.registry().last_leaf();
                 if proven > known {
                     tracing::info!(peer, leaf = proven, "learned of decisions ahead of this node's own ledger");
                     *self.trusted.now.write() = Arc::new(trust);

@@ -56,7 +56,8 @@ pub(super) fn serve_admin(
     let server = HttpServer::new(admin.router(), header_timeout(config), 1);
     let gate = Gate::new(ADMIN_CONNECTIONS_MAX, ADMIN_CONNECTIONS_MAX);
     if admin.measures() {
-        let (admin, until) = (admin.clone(), stop.clone());
+        let admin = admin.clone();
+        let until = stop.clone();
         supervisor.side("metrics", &stop, move || admin.clone().keep_metrics(until.clone()));
     }
     spawn(supervisor, "admin listener", listener, Arc::new(AdminListener { server }), gate, stop, PEER_DRAIN)
@@ -93,9 +94,11 @@ pub(super) fn serve_public(
     stop: Stop,
 ) -> Result<JoinHandle<()>, RunError> {
     let limits = &config.limits;
-    let (blocking, clock) = (Arc::clone(&seams.blocking), Arc::clone(&seams.clock));
+    let blocking = Arc::clone(&seams.blocking);
+    let clock = Arc::clone(&seams.clock);
     let site = Site::with_address(Arc::clone(core), blocking, clock, limits.clone(), stop.clone(), address);
-    let (router, quick) = (api::router(&site), api::quick(&site));
+    let router = api::router(&site);
+    let quick = api::quick(&site);
     let server = HttpServer::new(router, header_timeout(config), limits.concurrent_streams_max);
     let server = server.with_shortcut(api::submit::Submit::new(&site)).with_inbound_limit(INBOUND_BYTES_MAX);
     let handler = PublicListener {

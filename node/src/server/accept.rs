@@ -86,7 +86,9 @@ fn admit(
     };
     metrics::counter!("tamga_connections_total", "listener" => name).increment(1);
     metrics::gauge!("tamga_connections", "listener" => name).set(gate.inside());
-    let (handler, stop, gate) = (Arc::clone(handler), stop.clone(), gate.clone());
+    let handler = Arc::clone(handler);
+    let stop = stop.clone();
+    let gate = gate.clone();
     let runtime = handler.runtime().cloned().unwrap_or_else(Handle::current);
     let served = async move {
         handler.serve(stream, from, &stop).await;

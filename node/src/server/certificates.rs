@@ -119,7 +119,8 @@ impl Files {
     }
 
     fn read(&self, disk: &dyn Disk) -> Result<TlsIdentity, KeyError> {
-        let (certificate, key) = (read_text(disk, &self.certificate)?, read_text(disk, &self.key)?);
+        let certificate = read_text(disk, &self.certificate)?;
+        let key = read_text(disk, &self.key)?;
         let fault = |what: String| KeyError::Tls { path: self.certificate.clone(), what };
         TlsIdentity::from_pem(&certificate, &key).map_err(|error| fault(error.to_string()))
     }
@@ -189,8 +190,8 @@ impl Certificates {
         tokio::pin!(stopped);
         loop {
             let roster = Arc::clone(&nodes.borrow_and_update());
-            let (inner, registered) =
-                (Arc::clone(&self.inner), roster.get(self.inner.node).map(|node| node.keys.tls_spki_sha256));
+            let inner = Arc::clone(&self.inner);
+            let registered = roster.get(self.inner.node).map(|node| node.keys.tls_spki_sha256);
             self.inner.seams.blocking.run(move || inner.look(registered)).await;
             tokio::select! {
                 biased;
@@ -269,7 +270,8 @@ impl Inner {
     }
 
     fn warn(&self, now: &mut Now) {
-        let (clock_s, not_after_s) = (self.clock_s(), now.public.valid_s().1);
+        let clock_s = self.clock_s();
+        let not_after_s = now.public.valid_s().1;
         let left_s = not_after_s.saturating_sub(clock_s);
         metrics::gauge!("tamga_certificate_expires_seconds").set(left_s as f64);
         if left_s > WARN_S || !is_warning_due(clock_s, now.warned_s) {

@@ -166,7 +166,9 @@ impl HttpServer {
         P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
         W: Fn(Body) -> Body + Clone + Send + 'static,
     {
-        let (router, quick, shortcut) = (self.router.clone(), self.quick.clone(), self.shortcut.clone());
+        let router = self.router.clone();
+        let quick = self.quick.clone();
+        let shortcut = self.shortcut.clone();
         let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
             prepare(&mut request);
             if let Some(answer) = quick.as_ref().and_then(|quick| quick(&request)) {

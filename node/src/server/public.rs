@@ -103,7 +103,8 @@ impl PublicListener {
 
     async fn serve_metered(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop, meter: Option<Meter>) {
         let opened = tokio::time::timeout(self.handshake_timeout, self.open(stream, meter.clone())).await;
-        let (caller, secure) = (Caller(from.ip()), Secure(matches!(opened, Ok(Ok(Ready::Tls(..))))));
+        let caller = Caller(from.ip());
+        let secure = Secure(matches!(opened, Ok(Ok(Ready::Tls(..)))));
         let refusal_mark = RefusalMark::default();
         let known = move |request: &mut http::Request<_>| {
             request.extensions_mut().insert(caller);

@@ -117,7 +117,8 @@ impl AloneSetup {
     /// Creates the setup for node 1 of a test election.
     #[must_use]
     pub fn of(election: &TestElection, folder: &Path, seams: Seams) -> Self {
-        let (genesis, secrets) = (election.genesis().clone(), secrets(NODE).into());
+        let genesis = election.genesis().clone();
+        let secrets = secrets(NODE).into();
         Self { genesis, nodes: election.nodes(), secrets, folder: folder.to_owned(), seams, tuning: alone_tuning() }
     }
 

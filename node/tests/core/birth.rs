@@ -128,7 +128,8 @@ async fn a_born_node_without_its_log_does_not_start_and_one_of_an_older_version_
     let mut cluster = Cluster::start(folder.path(), election(3)).await;
     cluster.open_polls(STATIONS).await;
     cluster.stop_node(2).await;
-    let (raft, kept) = (cluster.node_folder(2).join("raft"), folder.path().join("kept"));
+    let raft = cluster.node_folder(2).join("raft");
+    let kept = folder.path().join("kept");
     std::fs::rename(&raft, &kept).unwrap();
     for _again in 0..2 {
         let refused = cluster.try_start(2).await.unwrap_err();

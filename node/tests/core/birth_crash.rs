@@ -63,7 +63,8 @@ struct Other {
 #[tonic::async_trait]
 impl Peer for Other {
     async fn birth(&self, request: Request<BirthRequest>) -> Result<Response<BirthReply>, Status> {
-        let (at, told) = (self.others.disk.recorded(), request.into_inner().birth.to_vec());
+        let at = self.others.disk.recorded();
+        let told = request.into_inner().birth.to_vec();
         let known = self.others.told.lock().unwrap().entry(self.node).or_insert((at, told)).1.clone();
         Ok(Response::new(BirthReply { known: known.into(), ..BirthReply::default() }))
     }
@@ -187,7 +188,8 @@ fn a_first_start_that_dies_anywhere_is_finished_by_the_next_one() {
 
     let promises: Vec<usize> = told.values().map(|(at, _)| *at).chain([born_at]).collect();
     let plan = Plan { cuts_max: 8, combined_max: 5, outcomes: 8 };
-    let (mut unborn, mut born) = (0, 0);
+    let mut unborn = 0;
+    let mut born = 0;
     let crashes = disk.journal().each_crash(&plan, &promises, |crash: &Crash<'_>, disk| {
         let heard = told.iter().filter(|(_, (at, _))| *at <= crash.operations).map(|(id, told)| (*id, told.clone()));
         let others = Others { disk: disk.clone(), told: Arc::new(Mutex::new(heard.collect())) };

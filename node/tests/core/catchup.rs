@@ -69,7 +69,8 @@ async fn purged(cluster: &Cluster) {
 
 /// Asserts that `node` and `other` have the same entries, bodies and published checkpoints, up to their common size.
 fn same_ledger(cluster: &Cluster, node: u32, other: u32) {
-    let (one, two) = (cluster.core(node).store(), cluster.core(other).store());
+    let one = cluster.core(node).store();
+    let two = cluster.core(other).store();
     let size = one.size().min(two.size());
     assert_eq!(one.roots_at(size).unwrap(), two.roots_at(size).unwrap());
     for leaf in (0..size.get()).map(|leaf| LeafIndex::new(leaf).unwrap()) {
@@ -354,7 +355,8 @@ impl Peer for Shaped {
         request: Request<TakeEntriesRequest>,
     ) -> Result<Response<Self::TakeEntriesStream>, Status> {
         let TakeEntriesRequest { from, upto, target } = request.into_inner();
-        let (core, shape) = (Arc::clone(&self.core), Arc::clone(&self.shape));
+        let core = Arc::clone(&self.core);
+        let shape = Arc::clone(&self.shape);
         let starts: Vec<u64> = (from..upto).step_by(PART as usize).collect();
         let parts = futures::stream::iter(starts).flat_map(move |from| {
             let request = TakeEntriesRequest { from, upto: upto.min(from + PART), target };
@@ -380,7 +382,8 @@ const LIES: [fn(EntriesPart) -> EntriesPart; 8] = [
 ];
 
 fn unpack(bytes: &Bytes) -> Vec<Vec<u8>> {
-    let (mut all, mut rest) = (Vec::new(), bytes.as_ref());
+    let mut all = Vec::new();
+    let mut rest = bytes.as_ref();
     while let Some((length, after)) = rest.split_first_chunk::<2>() {
         let (one, after) = after.split_at(usize::from(u16::from_be_bytes(*length)));
         all.push(one.to_vec());
@@ -395,7 +398,8 @@ fn pack(all: &[Vec<u8>]) -> Bytes {
 }
 
 fn with_entries(part: EntriesPart, change: impl FnOnce(&mut Vec<Vec<u8>>, &mut Vec<Vec<u8>>)) -> EntriesPart {
-    let (mut entries, mut bodies) = (unpack(&part.entries), unpack(&part.bodies));
+    let mut entries = unpack(&part.entries);
+    let mut bodies = unpack(&part.bodies);
     change(&mut entries, &mut bodies);
     EntriesPart { entries: pack(&entries), bodies: pack(&bodies), ..part }
 }
@@ -423,7 +427,8 @@ fn missing_entry(part: EntriesPart) -> EntriesPart {
 
 fn invented_entry(part: EntriesPart) -> EntriesPart {
     with_entries(part, |entries, bodies| {
-        let (entry, body) = (entries[0].clone(), bodies[0].clone());
+        let entry = entries[0].clone();
+        let body = bodies[0].clone();
         entries.insert(0, entry);
         bodies.insert(0, body);
     })

@@ -80,7 +80,8 @@ async fn a_leader_whose_clock_jumps_a_day_ahead_gives_leadership_away_and_all_go
 async fn a_follower_whose_clock_is_a_day_slow_keeps_up_and_says_so() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
-    let (leader, slow) = (cluster.leader().unwrap(), cluster.follower());
+    let leader = cluster.leader().unwrap();
+    let slow = cluster.follower();
     set(&cluster, slow, -DAY_MS);
     eventually("its status says how far its clock is off", || is_off(&status(&cluster, slow), -DAY_MS)).await;
     let judged = admitted(&cluster, leader, 10).await;

@@ -252,7 +252,9 @@ async fn reached(late: &Core, size: u64) {
 
 /// Runs the scenario: the late node catches up from nothing, goes offline for a while, and runs a second time.
 async fn story() -> Story {
-    let (election, source, late) = (TestElection::new(NODES, 1, VOTERS, START_MS), SimDisk::new(1), SimDisk::new(2));
+    let election = TestElection::new(NODES, 1, VOTERS, START_MS);
+    let source = SimDisk::new(1);
+    let late = SimDisk::new(2);
     let stage = Stage::new(election, source.clone(), START_MS);
     stage.source_setup().begin().await.unwrap();
     let alone = stage.start_source().await;
@@ -318,7 +320,8 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
         let kept = eventually("a promise is kept", &late, |late| late.lookup(&promise.record).is_some()).await;
         kept.unwrap_or_else(|why| panic!("{crash}: {promise:?}: {why}"));
     }
-    let (ours, theirs) = (late.store(), alone.core.store());
+    let ours = late.store();
+    let theirs = alone.core.store();
     let size = ours.size().min(theirs.size());
     assert_eq!(ours.roots_at(size).unwrap(), theirs.roots_at(size).unwrap(), "{crash}: another ledger");
     for leaf in (0..size.get()).map(|leaf| LeafIndex::new(leaf).unwrap()) {
@@ -356,7 +359,8 @@ fn every_crash(plan: &Plan, part: usize) -> usize {
         let path = journal.operations().get(at).map(|operation| operation.path());
         path.is_some_and(|path| path.starts_with(folder_of(LATE).join("outbox")))
     };
-    let (mut number, mut tried) = (0, 0);
+    let mut number = 0;
+    let mut tried = 0;
     journal.each_crash(plan, &places, |crash, disk| {
         if crash.operations > 0 && elsewhere(crash.operations) && elsewhere(crash.operations - 1) {
             return;

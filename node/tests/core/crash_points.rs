@@ -82,7 +82,8 @@ impl Story {
 
 /// Runs the node twice. The first run shuts down cleanly, and the second does not.
 async fn story() -> Story {
-    let (disk, clock) = (SimDisk::new(1), Arc::new(ManualClock::at(START_MS)));
+    let disk = SimDisk::new(1);
+    let clock = Arc::new(ManualClock::at(START_MS));
     let election = TestElection::new(NODES, 1, VOTERS, START_MS);
     setup(&election, &disk, &clock).begin().await.unwrap();
     disk.record();
@@ -126,7 +127,8 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
         }
     }
     for (_, note) in cosigned.iter().filter(|(at, _)| *at <= crash.operations) {
-        let (claimed, remembered) = (note.claimed(), alone.core.status().cosigned_size);
+        let claimed = note.claimed();
+        let remembered = alone.core.status().cosigned_size;
         assert!(remembered >= claimed.size.get(), "{crash}: cosigned {} and forgot it: {remembered}", claimed.size);
         let roots = alone.core.store().roots_at(claimed.size).unwrap();
         assert_eq!(roots, claimed.roots, "{crash}: the ledger is not the one that was cosigned");

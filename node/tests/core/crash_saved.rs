@@ -98,7 +98,8 @@ impl Story {
 
 /// Runs the node twice, with several saves each time. The first run shuts down cleanly, which saves once more.
 async fn story() -> Story {
-    let (disk, clock) = (SimDisk::new(1), Arc::new(ManualClock::at(START_MS)));
+    let disk = SimDisk::new(1);
+    let clock = Arc::new(ManualClock::at(START_MS));
     let election = TestElection::new(NODES, 1, VOTERS, START_MS);
     setup(&election, &disk, &clock).begin().await.unwrap();
     disk.record();
@@ -183,7 +184,8 @@ fn a_state_that_was_being_saved_when_the_node_died_is_loaded_right_or_not_at_all
         operation.is_some_and(|operation| operation.path().starts_with(state_folder()))
     };
     let plan = Plan { cuts_max: 6, combined_max: 4, outcomes: 6 };
-    let (mut tried, mut used) = (0, 0);
+    let mut tried = 0;
+    let mut used = 0;
     journal.each_crash(&plan, &places, |crash, disk| {
         if touches(Some(crash.operations)) || touches(crash.operations.checked_sub(1)) {
             tried += 1;

@@ -80,7 +80,8 @@ async fn a_device_signs_where_blocking_is_allowed_and_its_failure_is_survived() 
     // Unplug the cosigner's device. Records are still judged and promised, and the node keeps running, but nothing is
     // published.
     devices[0].unplugged.store(true, Ordering::SeqCst);
-    let (before, size) = (alone.core.status().published_size, alone.core.status().applied_size);
+    let before = alone.core.status().published_size;
+    let size = alone.core.status().applied_size;
     assert!(matches!(submit(records[1].clone()).await, Answer::Promise(_)));
     let tried = devices[0].threads.lock().unwrap().len();
     assert!(alone.eventually(|alone| alone.core.status().applied_size > size).await);

@@ -159,7 +159,8 @@ async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
         (Fault::Panic("cosigning"), "cosigning", "cosigning"),
     ];
     for (fault, part, task) in parts {
-        let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+        let folder = tempfile::tempdir().unwrap();
+        let disk = FaultyDisk::default();
         let election = TestElection::new(1, 1, 10, now_ms());
         let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
         assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
@@ -179,7 +180,8 @@ async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_side_task_that_panics_is_shown_and_starts_again_while_the_node_serves() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FaultyDisk::default();
     let election = TestElection::new(1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     disk.has(Some(Fault::PanicOnFreeSpace));
@@ -198,7 +200,8 @@ async fn a_side_task_that_panics_is_shown_and_starts_again_while_the_node_serves
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_index_that_cannot_be_written_stops_no_node_and_is_made_anew() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FaultyDisk::default();
     let election = TestElection::new(1, 1, 10, now_ms());
     let mut setup = setup(&election, folder.path(), &disk).await;
     setup.tuning.index = Index::Sled;
@@ -217,7 +220,8 @@ async fn an_index_that_cannot_be_written_stops_no_node_and_is_made_anew() {
     assert!(alone.core.status().fatal.is_none());
 
     // If sled is killed at the wrong moment, it leaves a snapshot that it then permanently refuses to open.
-    let (index, size) = (folder.path().join("index"), alone.core.status().published_size);
+    let index = folder.path().join("index");
+    let size = alone.core.status().published_size;
     let unfinished = index.join("snap.7fffffffffffffff.generating");
     for left in [unfinished, index.join("conf")] {
         std::fs::write(&left, [0x5a; 64]).unwrap();
@@ -374,7 +378,8 @@ async fn a_leader_without_a_quorum_is_not_ready_until_the_quorum_returns() {
 /// Peers ask every node for the notes in its archive.
 #[tokio::test(flavor = "multi_thread")]
 async fn damage_that_the_question_of_a_peer_finds_stops_no_node() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FaultyDisk::default();
     let election = TestElection::new(1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
@@ -389,7 +394,8 @@ async fn damage_that_the_question_of_a_peer_finds_stops_no_node() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_peer_that_gives_up_gets_no_cosignature_before_the_memory_of_it_is_written() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::default());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FaultyDisk::default();
     let election = TestElection::new(3, 1, 10, now_ms());
     let setup = setup(&election, folder.path(), &disk).await;
     let alone = setup.start().await.unwrap();
@@ -424,7 +430,8 @@ fn flip_a_byte_of_the_first_entry(path: &Path) {
 
 /// Writes only that one byte, because the node may be writing elsewhere in the file.
 fn flip_a_byte(path: &Path, at: u64) {
-    let (file, mut byte) = (OsDisk.open(path, Open::ReadWrite).unwrap(), [0]);
+    let file = OsDisk.open(path, Open::ReadWrite).unwrap();
+    let mut byte = [0];
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[byte[0] ^ 1], at).unwrap();
 }
@@ -448,7 +455,8 @@ async fn checkpoints_are_published_while_status_is_asked_without_a_pause() {
     let core = Arc::clone(cluster.core(1));
     let readers: Vec<_> = (0..2)
         .map(|_| {
-            let (core, over) = (Arc::clone(&core), Arc::clone(&over));
+            let core = Arc::clone(&core);
+            let over = Arc::clone(&over);
             std::thread::spawn(move || {
                 while !over.load(Ordering::Relaxed) {
                     let _ = core.status();

@@ -82,7 +82,8 @@ async fn a_node_that_was_stopped_judges_nothing_again_and_knows_everything() {
 async fn after_a_crash_only_what_came_since_the_last_save_is_judged_again() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = voted(folder.path(), 10).await;
-    let (state, kept) = (state_of(&cluster, 1), folder.path().join("kept"));
+    let state = state_of(&cluster, 1);
+    let kept = folder.path().join("kept");
     eventually("the state is saved while the node runs", || state.join("head").exists()).await;
     // Copy what a crash would leave. Copy the head first, because the journal only grows.
     std::fs::create_dir(&kept).unwrap();
@@ -200,7 +201,8 @@ async fn damage_of_the_shelf_that_a_start_meets_costs_a_replay_and_nothing_else(
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = shelved(folder.path()).await;
     // Let node 1 continue, then restore its earlier saved state, so that its next start has entries to judge.
-    let (state, kept) = (state_of(&cluster, 1), folder.path().join("kept"));
+    let state = state_of(&cluster, 1);
+    let kept = folder.path().join("kept");
     std::fs::rename(&state, &kept).unwrap();
     cluster.start_node(1).await;
     cluster.wait_ready().await;

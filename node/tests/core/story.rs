@@ -30,7 +30,8 @@ async fn a_record_gets_its_verdict_and_a_receipt_that_verifies_everywhere() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
     cluster.open_polls(STATIONS).await;
-    let (leader, follower) = (cluster.leader().unwrap(), cluster.follower());
+    let leader = cluster.leader().unwrap();
+    let follower = cluster.follower();
 
     let submission = cluster.election.identification(1, 1, 5, now_ms());
     let judged = cluster.submit(follower, submission.clone()).await.judged.expect("a verdict in time");
@@ -159,7 +160,8 @@ async fn after_a_restart_of_all_the_ledger_goes_on_where_it_was() {
     let submission = cluster.election.identification(1, 1, 7, now_ms());
     let judged = cluster.submit(1, submission.clone()).await.judged.unwrap();
     let receipt = cluster.core(1).receipt(judged.leaf, WAIT).await.unwrap();
-    let (size, cosigned) = (cluster.core(1).store().size(), cluster.core(1).status().cosigned_size);
+    let size = cluster.core(1).store().size();
+    let cosigned = cluster.core(1).status().cosigned_size;
     assert!(cosigned > 0);
 
     // Two processes never share a folder.

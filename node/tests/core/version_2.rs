@@ -93,7 +93,8 @@ async fn a_roll_that_is_not_sealed_in_time_is_shown_until_it_is() {
     let election = TestElection::under_rules(2, 1, 1, 10, now_ms());
     let alone = setup(&election, folder.path()).await.start().await.unwrap();
     let (_stopper, stop) = Stopper::new();
-    let (blocking, clock) = (Arc::new(ThreadPool), Arc::new(SystemClock));
+    let blocking = Arc::new(ThreadPool);
+    let clock = Arc::new(SystemClock);
     let site = public::router(&Site::new(Arc::clone(&alone.core), blocking, clock, Limits::default(), stop));
     let admin = Admin::new(None);
     admin.started(&alone.core);

@@ -97,7 +97,8 @@ fn parts() -> Vec<DefinitionPart> {
 impl Day {
     /// The whole day; it ends early where a lie leaves nothing to go on from.
     pub(crate) fn of(seed: &str, lie: Option<Lie>) -> Self {
-        let (parts, mut chance) = (parts(), Chance::of(seed, "day"));
+        let parts = parts();
+        let mut chance = Chance::of(seed, "day");
         let mut election = kit::version_2::election_under(3);
         election.title = Title {
             ky: "Каталары бар окуу шайлоосу".to_owned(),
@@ -151,7 +152,8 @@ impl Day {
     /// As `state`, of one station.
     fn report<B: Body>(&mut self, lie: Lie, station: u32, body: B, change: impl FnOnce(&mut B)) {
         let keys = [1, 2].map(|member| kit::member_key(station, member));
-        let (scope, keys) = (Scope::Unit(unit(station)), [&keys[0], &keys[1]]);
+        let scope = Scope::Unit(unit(station));
+        let keys = [&keys[0], &keys[1]];
         if station == self.liar {
             self.state(lie, scope, &keys, body, change);
         } else {
@@ -190,7 +192,8 @@ impl Day {
 
     /// The entry as it is. What follows is judged as an auditor judges it.
     fn insert(&mut self, entry: &Entry, submission: &Submission) {
-        let (state, bytes) = (&mut self.world.state, entry.to_bytes());
+        let state = &mut self.world.state;
+        let bytes = entry.to_bytes();
         let index = state.size().next_index().unwrap();
         let known = state.leaf_of(&submission.signed.id()).is_some();
         match authenticate(&submission.to_bytes(), &state.election_id(), state) {
@@ -378,7 +381,8 @@ impl Day {
         for (station, papers) in (1..).zip(papers.iter()) {
             let scanned = papers.iter().flatten().sum::<u64>() as u32;
             let state = self.world.state.unit(unit(station)).unwrap();
-            let (local, remote) = (state.identified_local, state.identified_remote);
+            let local = state.identified_local;
+            let remote = state.identified_remote;
             let counters = Counters {
                 identified_local: local,
                 identified_remote: remote,
@@ -479,7 +483,8 @@ fn with_vote_moved(commitment: Commitment) -> Commitment {
 }
 
 fn by_hand(station: u32, counts: &[u64], cells: &[(u32, [u64; 5])]) -> Protocol {
-    let (all, invalid) = (counts.iter().sum::<u64>(), counts.last().copied().unwrap_or_default());
+    let all = counts.iter().sum::<u64>();
+    let invalid = counts.last().copied().unwrap_or_default();
     let roll = if counts.is_empty() { 0 } else { u64::from(kit::VOTERS_A_STATION) };
     hand_protocol(station, [roll, all, invalid, all - invalid], counts, cells)
 }

@@ -466,7 +466,8 @@ fn decision_hidden(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Op
 }
 
 fn signed_alone(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let (leaf, mut copy) = (voter(honest, chance), honest.copy.clone());
+    let leaf = voter(honest, chance);
+    let mut copy = honest.copy.clone();
     let mut entry = Entry::from_bytes(&copy.entries[leaf]).unwrap();
     entry.verdict = Verdict::Refused(tamga_ledger::verdict::Refusal::NotOnRoll);
     copy.entries[leaf] = entry.to_bytes();

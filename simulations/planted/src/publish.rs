@@ -27,7 +27,8 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
     for entry in &entries[..size as usize] {
         frontier.push_entry(entry).unwrap();
     }
-    let (head, origin) = (frontier.head(), day.trust.origin().clone());
+    let head = frontier.head();
+    let origin = day.trust.origin().clone();
     let mut note =
         UnverifiedCheckpoint::unsigned(Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots })
             .unwrap();
@@ -66,7 +67,8 @@ pub(crate) fn published(day: &Day) -> Copy {
 
 fn receipt(entries: &[Vec<u8>], leaf: u64, note: &str) -> Receipt {
     let size = UnverifiedCheckpoint::from_bytes(note.as_bytes()).unwrap().claimed().size.get() as usize;
-    let (entries, at) = (&entries[..size], leaf as usize);
+    let entries = &entries[..size];
+    let at = leaf as usize;
     Receipt {
         leaf: LeafIndex::new(leaf).unwrap(),
         entry: entries[at].clone(),
@@ -78,7 +80,8 @@ fn receipt(entries: &[Vec<u8>], leaf: u64, note: &str) -> Receipt {
 /// Computes an inclusion proof as in RFC 9162 §2.1.3.1.
 fn path<H: TreeHash>(entries: &[Vec<u8>], leaf: usize) -> InclusionProof<H> {
     let mut row: Vec<Hash> = entries.iter().map(|entry| H::leaf(entry)).collect();
-    let (mut at, mut path) = (leaf, Vec::new());
+    let mut at = leaf;
+    let mut path = Vec::new();
     while row.len() > 1 {
         path.extend(row.get(at ^ 1));
         row = row.chunks(2).map(|pair| if let [left, right] = pair { H::node(left, right) } else { pair[0] }).collect();

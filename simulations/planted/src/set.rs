@@ -114,7 +114,8 @@ impl Set {
     /// # Errors
     /// What the system says.
     pub fn write(&self, folder: &Path) -> std::io::Result<()> {
-        let (ledgers, answers) = (folder.join("ledgers"), self.answers());
+        let ledgers = folder.join("ledgers");
+        let answers = self.answers();
         write(&self.honest, &ledgers.join("honest"))?;
         for (number, copy) in (1..).zip(&self.copies) {
             write(&copy.files, &ledgers.join(format!("{number:02}")))?;

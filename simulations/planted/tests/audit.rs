@@ -149,7 +149,9 @@ fn the_page_of_a_node_finds_what_the_manual_says() {
         assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "node is not installed");
         return eprintln!("SKIPPED: no node");
     }
-    let (set, folder, manual) = (Set::of("7"), tempfile::tempdir().unwrap(), manual());
+    let set = Set::of("7");
+    let folder = tempfile::tempdir().unwrap();
+    let manual = manual();
     set.write(folder.path()).unwrap();
     let last = set.honest["checkpoints/index"].split(|byte| *byte == b'\n').nth_back(1).unwrap();
     let last = std::str::from_utf8(last).unwrap().parse::<u64>().unwrap() - 1;
@@ -157,7 +159,8 @@ fn the_page_of_a_node_finds_what_the_manual_says() {
     command
         .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/planted.mjs"))
         .arg(folder.path().join("ledgers"));
-    let (mut due, mut asked) = (vec!["honest\tverified".to_owned()], vec!["honest:20".to_owned()]);
+    let mut due = vec!["honest\tverified".to_owned()];
+    let mut asked = vec!["honest:20".to_owned()];
     for (number, copy) in (1..).zip(&set.copies) {
         asked.push(format!("{number:02}:{}", copy.leaf.unwrap_or(20).min(last)));
         let column = manual[copy.error.name].get(3).map_or("", String::as_str);

@@ -87,7 +87,8 @@ impl Clients {
     /// Creates the clients for a plan.
     #[must_use]
     pub fn new(plan: &Plan, election: Arc<TestElection>, trust: Arc<Trust>) -> Self {
-        let (seed, load) = (plan.seed, plan.load.clone());
+        let seed = plan.seed;
+        let load = plan.load.clone();
         let mut due = election.preparation();
         due.reverse();
         Self {
@@ -172,10 +173,8 @@ impl Clients {
         match self.chance.between(0, 99) {
             0..=64 if self.left > 0 => {
                 self.left -= 1;
-                let (home, voter) = (
-                    self.chance.between(1, u64::from(STATIONS)),
-                    self.chance.between(0, u64::from(self.load.voters) - 1),
-                );
+                let home = self.chance.between(1, u64::from(STATIONS));
+                let voter = self.chance.between(0, u64::from(self.load.voters) - 1);
                 let station = self.chance.between(1, u64::from(STATIONS)) as u32;
                 let wish = self.identification(station, (home as u32, voter as u32), now_ms, model);
                 self.submit(client, wish, now_ms, nodes, trace);

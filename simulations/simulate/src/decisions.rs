@@ -49,7 +49,8 @@ impl Change {
 impl World<'_> {
     /// Starts replacing a node.
     pub(crate) fn replace(&mut self, node: u32, by: u32) {
-        let (organisation, role) = (organisation_name(node), NodeRole::Learner as u8);
+        let organisation = organisation_name(node);
+        let role = NodeRole::Learner as u8;
         let added = self.decide(
             &format!("n{by} is added, for n{node}"),
             &Governance::NodeAdd { organisation, role, keys: successor(by, node) },

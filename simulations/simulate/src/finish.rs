@@ -41,7 +41,8 @@ impl World<'_> {
         done: impl Fn(&Self) -> bool,
         mut again: impl FnMut(&mut Self),
     ) -> Result<(), Failure> {
-        let (end_ms, mut looks) = (self.time.ms() + patience_ms, 0);
+        let end_ms = self.time.ms() + patience_ms;
+        let mut looks = 0;
         while !done(self) {
             self.take_damaged_away();
             if looks % AGAIN_LOOKS == 0 {
@@ -50,7 +51,8 @@ impl World<'_> {
             looks += 1;
             if self.time.ms() >= end_ms {
                 let lacks: Vec<String> = self.lacks().collect();
-                let (lacks, statuses) = (lacks.join("; "), self.statuses());
+                let lacks = lacks.join("; ");
+                let statuses = self.statuses();
                 let why = format!("the cluster did not {what} in {patience_ms} ms: {lacks}: {statuses}");
                 return Err(self.failed("liveness", &why));
             }

@@ -139,7 +139,8 @@ impl Faults {
             self.at(Fault::Replace { node, by });
         }
         if damaged.is_none() && self.chance.permille(400) {
-            let (node, lasting_ms) = (self.one(), self.chance.between(100, 5_000));
+            let node = self.one();
+            let lasting_ms = self.chance.between(100, 5_000);
             self.at(Fault::Demote { node, lasting_ms });
         }
     }
@@ -170,14 +171,16 @@ impl Faults {
 
     fn crashes(&mut self) {
         for _ in 0..self.times(10) {
-            let (nodes, down_ms) = (self.group(), self.chance.skewed(1, 4_000));
+            let nodes = self.group();
+            let down_ms = self.chance.skewed(1, 4_000);
             self.at(Fault::Crash { nodes, down_ms });
         }
     }
 
     fn power_losses(&mut self) {
         for _ in 0..self.times(8) {
-            let (nodes, down_ms) = (self.group(), self.chance.skewed(1, 4_000));
+            let nodes = self.group();
+            let down_ms = self.chance.skewed(1, 4_000);
             let remains = self.remains();
             self.at(Fault::PowerLoss { nodes, down_ms, remains });
         }
@@ -208,11 +211,13 @@ impl Faults {
     /// Adds a partition that repeatedly appears and heals.
     fn flapping(&mut self) {
         let (a, b) = self.sides();
-        let (mut at_ms, period_ms) = (self.chance.between(0, self.until_ms / 2), self.chance.between(200, 1_500));
+        let mut at_ms = self.chance.between(0, self.until_ms / 2);
+        let period_ms = self.chance.between(200, 1_500);
         let one_way = self.chance.permille(500);
         for _ in 0..self.times(12) {
             let lasting_ms = period_ms / 2;
-            let (a, b) = (a.clone(), b.clone());
+            let a = a.clone();
+            let b = b.clone();
             let fault = if one_way {
                 Fault::OneWay { from: a, to: b, lasting_ms }
             } else {
@@ -225,7 +230,8 @@ impl Faults {
 
     fn slow_network(&mut self) {
         for _ in 0..self.times(3) {
-            let (latency_ms_max, lasting_ms) = (self.chance.between(50, 700), self.chance.between(500, 4_000));
+            let latency_ms_max = self.chance.between(50, 700);
+            let lasting_ms = self.chance.between(500, 4_000);
             self.at(Fault::SlowNetwork { latency_ms_max, lasting_ms });
         }
     }
@@ -234,14 +240,16 @@ impl Faults {
         for _ in 0..self.times(5) {
             let size_ms = self.chance.skewed(10, 55_000) as i64;
             let off_by_ms = if self.chance.permille(500) { size_ms } else { -size_ms };
-            let (node, lasting_ms) = (self.one(), self.chance.between(100, 6_000));
+            let node = self.one();
+            let lasting_ms = self.chance.between(100, 6_000);
             self.at(Fault::Clock { node, off_by_ms, lasting_ms });
         }
     }
 
     fn slow_disks(&mut self) {
         for _ in 0..self.times(4) {
-            let (node, upto_ms) = (self.one(), self.chance.skewed(5, 800));
+            let node = self.one();
+            let upto_ms = self.chance.skewed(5, 800);
             let lasting_ms = self.chance.between(500, 5_000);
             self.at(Fault::SlowDisk { node, upto_ms, lasting_ms });
         }
@@ -253,8 +261,10 @@ impl Faults {
 
     fn power_cuts(&mut self) {
         for _ in 0..self.times(8) {
-            let (node, after_changes) = (self.one(), self.chance.skewed(0, 200));
-            let (down_ms, remains) = (self.chance.skewed(1, 3_000), self.remains());
+            let node = self.one();
+            let after_changes = self.chance.skewed(0, 200);
+            let down_ms = self.chance.skewed(1, 3_000);
+            let remains = self.remains();
             self.at(Fault::PowerCut { node, after_changes, down_ms, remains });
         }
     }
@@ -271,7 +281,8 @@ impl Faults {
 
     fn full_disks(&mut self) {
         for _ in 0..self.times(2) {
-            let (node, spare_bytes) = (self.one(), self.chance.skewed(0, 400_000));
+            let node = self.one();
+            let spare_bytes = self.chance.skewed(0, 400_000);
             let lasting_ms = self.chance.between(500, 5_000);
             self.at(Fault::FullDisk { node, spare_bytes, lasting_ms });
         }

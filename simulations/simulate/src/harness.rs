@@ -128,7 +128,9 @@ fn child(arguments: &Arguments, what: &[&str]) -> io::Result<Output> {
 /// Simulates many seeds, each in its own process.
 fn many(arguments: &Arguments, count: u64) -> Result<bool, Broken> {
     let end = arguments.start.saturating_add(count);
-    let (next, failed, stop) = (AtomicU64::new(arguments.start), AtomicU64::new(0), AtomicBool::new(false));
+    let next = AtomicU64::new(arguments.start);
+    let failed = AtomicU64::new(0);
+    let stop = AtomicBool::new(false);
     let broken: Mutex<Option<Broken>> = Mutex::default();
     let bar = progress(count);
     std::thread::scope(|scope| {

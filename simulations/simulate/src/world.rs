@@ -282,7 +282,8 @@ impl<'a> World<'a> {
     }
 
     fn begin_faults(&mut self) {
-        let (now_ms, network) = (self.time.ms(), self.plan.network.clone());
+        let now_ms = self.time.ms();
+        let network = self.plan.network.clone();
         self.trace.note("faults begin");
         self.sim.set_fail_rate(network.loss_per_million as f64 / 1_000_000.0);
         for node in self.nodes.values() {
@@ -625,7 +626,8 @@ impl<'a> World<'a> {
             Some(core) => {
                 let status = core.status();
                 let is = |word| status.nodes.iter().filter(move |line| line.member == word).map(|line| line.id);
-                let (voters, learners) = (is("voter").collect::<Vec<_>>(), is("learner").collect::<Vec<_>>());
+                let voters = is("voter").collect::<Vec<_>>();
+                let learners = is("learner").collect::<Vec<_>>();
                 format!(
                     "n{id} {} t{} leader {:?} voters {voters:?} learners {learners:?} size {} cut {} published {} outbox {}{}{}",
                     status.role,

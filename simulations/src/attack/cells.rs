@@ -61,7 +61,8 @@ fn differences(seen: &Seen) -> Vec<Opened> {
 
 /// What is left of a statement after others are taken out, if that is less than may be shown.
 fn small(seen: &Seen, whole: &Statement, parts: &[&Statement], how: &'static str) -> Option<Opened> {
-    let (mut units, mut counts) = (whole.units.clone(), whole.counts.clone());
+    let mut units = whole.units.clone();
+    let mut counts = whole.counts.clone();
     for part in parts {
         units.retain(|unit| !part.units.contains(unit));
         for (left, taken) in counts.iter_mut().zip(&part.counts) {

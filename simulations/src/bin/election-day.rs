@@ -20,7 +20,8 @@ const FAILED: u8 = 2;
 
 fn main() -> ExitCode {
     let options = Options::parse();
-    let (console, verdict) = (Console::default(), OnceLock::new());
+    let console = Console::default();
+    let verdict = OnceLock::new();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return failed(&console, &error),

@@ -96,7 +96,9 @@ pub fn found_election(
     entropy: &Arc<dyn Entropy>,
 ) -> Result<Founded, FoundingError> {
     let Blueprint { rules, parts, definition, genesis } = blueprint;
-    let (mut generated, mut organisations, mut listed) = (Vec::new(), Vec::new(), Vec::new());
+    let mut generated = Vec::new();
+    let mut organisations = Vec::new();
+    let mut listed = Vec::new();
     for (id, (name, ky, ru, en)) in (1..=nodes).zip(ORGANISATIONS) {
         let title = Title { ky: ky.to_owned(), ru: ru.to_owned(), en: en.to_owned() };
         let organisation = provision::generate_organisation(&**entropy, name, title);

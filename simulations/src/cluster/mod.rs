@@ -151,7 +151,8 @@ impl Cluster {
         binary: &Path,
         peers: Vec<Peer>,
     ) -> Result<(), ClusterError> {
-        let (id, genesis) = (node.public.id, folder.join("genesis.cbor"));
+        let id = node.public.id;
+        let genesis = folder.join("genesis.cbor");
         let folder = node_folder(folder, id);
         node.write(&OsDisk, &folder.join("keys"))?;
         let own = ReservedPort::new().map_err(io_error("look for a free port"))?;
@@ -174,7 +175,8 @@ impl Cluster {
             match node.ready().await {
                 Ok(()) => ready += 1,
                 Err(what) if began.elapsed() > READY_WITHIN => {
-                    let (waited_s, log) = (READY_WITHIN.as_secs(), node.log.clone());
+                    let waited_s = READY_WITHIN.as_secs();
+                    let log = node.log.clone();
                     return Err(ClusterError::NotReady { node: node.id, waited_s, what, log });
                 }
                 Err(_) => sleep(Duration::from_millis(50)).await,

@@ -62,7 +62,8 @@ impl NodeProcess {
         let log = folder.join("node.log");
         let out = std::fs::File::create(&log).map_err(io_error(format!("create {}", log.display())))?;
         let child = spawn(id, &*ground, binary, config, out)?;
-        let (binary, config) = (binary.to_owned(), config.to_owned());
+        let binary = binary.to_owned();
+        let config = config.to_owned();
         let data = folder.join("data");
         Ok(Self {
             id,

@@ -43,7 +43,8 @@ impl Day {
         let sums = Arc::new(Sums::new(self.world.definition.constituencies().len() as u32));
         let places = 0..self.world.desks.len();
         for_each(Some(&phase), places, STATIONS_AT_ONCE, |place| {
-            let (day, sums) = (self.clone(), Arc::clone(&sums));
+            let day = self.clone();
+            let sums = Arc::clone(&sums);
             async move {
                 day.count_one(place, &sums).await?;
                 Ok(1)
@@ -81,7 +82,8 @@ impl Day {
             Basis::ALL.into_iter().flat_map(|basis| (1..=constituencies).map(move |number| (basis, number))).collect();
         let phase = console.phase("remote totals", all.len() as u64);
         for_each(Some(&phase), all, AT_ONCE, |(basis, constituency)| {
-            let (day, sums) = (self.clone(), Arc::clone(sums));
+            let day = self.clone();
+            let sums = Arc::clone(sums);
             async move {
                 // Too few papers to be shown stay closed; the ledger would refuse.
                 let Some(opening) = day.world.remote_opening(&sums, basis, constituency)? else { return Ok(1) };

@@ -78,7 +78,8 @@ impl Day {
         let device = desk.device.lock().await;
         let used = self.nodes.devices.power_cut(number, &sign::public_key(&device.key).id()).await?;
         if used.identifications != device.counter {
-            let (station, counter) = (desk.unit.station, device.counter);
+            let station = desk.unit.station;
+            let counter = device.counter;
             let found = used.identifications;
             self.measures.problem(format!("the device of station {station} goes on from {found}, not from {counter}"));
         }
@@ -138,7 +139,8 @@ impl Day {
         intended: Option<Instant>,
     ) -> Result<(), DayError> {
         let (first, second) = if one.station < other.station { (one, other) } else { (other, one) };
-        let (here, there) = (self.desk_of(first)?, self.desk_of(second)?);
+        let here = self.desk_of(first)?;
+        let there = self.desk_of(second)?;
         // In the order of station numbers, so that two races never wait for each other.
         let mut here_device = here.device.lock().await;
         let mut there_device = there.device.lock().await;

@@ -51,7 +51,8 @@ impl Population {
                 *count += 1;
             }
         }
-        let (mut machine, mut hand) = (remote.clone(), remote.clone());
+        let mut machine = remote.clone();
+        let mut hand = remote.clone();
         for (station, counts) in stations.zip(&own) {
             let at = home_of(station) as usize - 1;
             add(&mut machine[at], counts);

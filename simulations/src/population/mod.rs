@@ -273,7 +273,9 @@ mod tests {
 
     #[test]
     fn the_same_seed_gives_the_same_visits_and_votes() {
-        let (one, same, other) = (population(1), population(1), population(2));
+        let one = population(1);
+        let same = population(1);
+        let other = population(2);
         let facts = |population: &Population| {
             let of = |place| (population.visit(place), population.choice(population.in_line(place)));
             (0..1_000).map(of).collect::<Vec<_>>()

@@ -96,7 +96,8 @@ pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
 
     let rss_mib = stage.cluster.nodes.iter().filter_map(crate::cluster::NodeProcess::rss_mib_max).collect();
     let url = stage.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
-    let (trust, copy) = (&stage.day.world.trust, folder.path.join("copy"));
+    let trust = &stage.day.world.trust;
+    let copy = folder.path.join("copy");
     let examined = tokio::task::block_in_place(|| examine(&url, trust, &copy, &Console::default()))?;
     let units = || examined.state.units().values();
     let recorded = units().map(|unit| u64::from(unit.identified_offline)).sum();

@@ -26,7 +26,8 @@ pub(super) struct Spool {
 /// Opens the devices of the first stations, one each, and lets them keep everything. Writes on all cores.
 pub(super) fn fill(stage: &Stage, arguments: &Arguments) -> Result<Vec<Spool>, ReconnectError> {
     let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
-    let (trust, endpoints) = (Arc::new(stage.day.world.trust.clone()), stage.cluster.endpoints());
+    let trust = Arc::new(stage.day.world.trust.clone());
+    let endpoints = stage.cluster.endpoints();
     let open = |station: u32| {
         // Each with connections of its own, as in as many stations.
         let client =

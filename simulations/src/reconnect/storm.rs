@@ -60,12 +60,14 @@ struct Delivery {
 pub(super) async fn let_loose(stage: &Stage, spools: Vec<Spool>) -> Result<Storm, ReconnectError> {
     let voters: Vec<Voter> = spools.iter().map(|spool| spool.last).collect();
     let kept = spools.iter().map(|spool| spool.device.waiting().len() as u64).sum();
-    let (began, over) = (Instant::now(), Arc::new(AtomicBool::new(false)));
+    let began = Instant::now();
+    let over = Arc::new(AtomicBool::new(false));
     let mut devices = JoinSet::new();
     for spool in spools {
         devices.spawn(async move { deliver(&spool.device, began).await });
     }
-    let (day, ended) = (stage.day.clone(), Arc::clone(&over));
+    let day = stage.day.clone();
+    let ended = Arc::clone(&over);
     let online = tokio::spawn(async move { twice_at_once(&day, &voters, &ended).await });
     let mut all = Delivery::default();
     while let Some(one) = devices.join_next().await {

@@ -234,7 +234,9 @@ fn write(
     entries: u64,
     batches: &mpsc::Sender<Bytes>,
 ) -> Result<u64, RecoveryError> {
-    let (mut written, mut number, mut batch) = (0, 0, Filling::default());
+    let mut written = 0;
+    let mut number = 0;
+    let mut batch = Filling::default();
     let size = *day.world.population.size();
     let mut send = |batch: Filling| {
         number += 1;

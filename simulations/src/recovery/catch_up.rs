@@ -37,7 +37,8 @@ pub(super) async fn measure(mut stage: Stage) -> Result<CatchUp, RecoveryError> 
         .iter()
         .map(|node| Ok(Peer { id: node.id, address: node.config()?.listen.peer.to_string() }))
         .collect();
-    let (folder, binary) = (stage.folder.clone(), tokio::task::block_in_place(node_binary)?);
+    let folder = stage.folder.clone();
+    let binary = tokio::task::block_in_place(node_binary)?;
     let began = Instant::now();
     stage.cluster.join(&node, &folder, &binary, peers?)?;
     ready(&mut stage, &[NEW]).await?;

@@ -29,7 +29,8 @@ const WITHIN: Duration = Duration::from_secs(60);
 /// Kills the leader so often, or only stops its process.
 pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> Result<Failover, RecoveryError> {
     let mut stage = Stage::open(folder, Size::at(SCALE)?).await?;
-    let (mut times_ms, mut next) = (Vec::new(), 0);
+    let mut times_ms = Vec::new();
+    let mut next = 0;
     for _ in 0..kills {
         times_ms.push(once(&mut stage, &mut next, silent).await?.as_secs_f64() * 1_000.0);
     }
@@ -94,7 +95,8 @@ pub(crate) fn clients(stage: &Stage, nodes: &[u32]) -> Result<Vec<DeviceClient>,
 
 /// Voters before their own stations; after the last voter the first comes again and is refused, which is a verdict too.
 async fn records(stage: &Stage, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
-    let (mut records, world) = (Vec::new(), &stage.day.world);
+    let mut records = Vec::new();
+    let world = &stage.day.world;
     for _ in 0..count {
         let visit = stage.visit(*next % world.population.size().roll);
         *next += 1;
@@ -110,7 +112,8 @@ async fn first_verdict(
     killed: Instant,
 ) -> Result<Duration, RecoveryError> {
     let (tell, mut told) = mpsc::unbounded_channel();
-    let (mut asking, mut due) = (JoinSet::new(), interval(EVERY));
+    let mut asking = JoinSet::new();
+    let mut due = interval(EVERY);
     // Whatever is lost on the way is asked for again: a record has one verdict, however often it comes.
     let turns = clients.into_iter().cycle().zip(records.into_iter().cycle());
     let sending = async {

@@ -37,7 +37,8 @@ impl Failover {
     /// Of these times, ms.
     pub(crate) fn of(mut times_ms: Vec<f64>) -> Self {
         let p50_ms = median(&mut times_ms);
-        let (min_ms, max_ms) = (times_ms.first().copied().unwrap_or(0.0), times_ms.last().copied().unwrap_or(0.0));
+        let min_ms = times_ms.first().copied().unwrap_or(0.0);
+        let max_ms = times_ms.last().copied().unwrap_or(0.0);
         Self { kills: u32::try_from(times_ms.len()).unwrap_or(u32::MAX), min_ms, p50_ms, max_ms }
     }
 }

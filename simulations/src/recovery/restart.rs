@@ -13,7 +13,8 @@ const NODE: u32 = 2;
 /// Restarts one node so often each way.
 pub(super) async fn measure(made: Made, restarts: u32) -> Result<(Stage, Restart), RecoveryError> {
     let Made { mut stage, made } = made;
-    let (mut orderly, mut killed) = (Vec::new(), Vec::new());
+    let mut orderly = Vec::new();
+    let mut killed = Vec::new();
     for _ in 0..restarts {
         orderly.push(once(&mut stage, false).await?);
         killed.push(once(&mut stage, true).await?);

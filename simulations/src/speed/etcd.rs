@@ -83,11 +83,13 @@ impl Members {
         let addresses: Vec<_> = ports.iter().map(ReservedPort::address).collect();
         let (peers, clients) = addresses.split_at(MEMBERS);
         let all: Vec<String> = peers.iter().enumerate().map(|(id, at)| format!("member{id}=http://{at}")).collect();
-        let (mut members, mut channels) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut channels = Vec::new();
         for (id, (peer, client)) in peers.iter().zip(clients).enumerate() {
             let log = folder.join(format!("member{id}.log"));
             let log = std::fs::File::create(&log).map_err(io_error(format!("create {}", log.display())))?;
-            let (peer, client) = (format!("http://{peer}"), format!("http://{client}"));
+            let peer = format!("http://{peer}");
+            let client = format!("http://{client}");
             let mut command = Command::new(program);
             command.arg(format!("--name=member{id}")).arg("--data-dir").arg(folder.join(format!("member{id}")));
             command.arg(format!("--listen-peer-urls={peer}")).arg(format!("--initial-advertise-peer-urls={peer}"));
@@ -108,7 +110,8 @@ impl Members {
         for client in &self.channels {
             while let Err(error) = put(client, u64::MAX).await {
                 if began.elapsed() > READY_WITHIN {
-                    let (what, seconds) = ("etcd's first write", READY_WITHIN.as_secs());
+                    let what = "etcd's first write";
+                    let seconds = READY_WITHIN.as_secs();
                     return Err(RecoveryError::Late { what, seconds, last: error.to_string() });
                 }
                 sleep(Duration::from_millis(50)).await;
@@ -136,7 +139,8 @@ impl Members {
         let others: Vec<Channel> = others.map(|place| self.channels[place].clone()).collect();
         let killed = Instant::now();
         self.members[leader].kill().await.map_err(io_error("kill etcd's leader"))?;
-        let (mut asking, mut due) = (JoinSet::new(), interval(EVERY));
+        let mut asking = JoinSet::new();
+        let mut due = interval(EVERY);
         for (record, channel) in (0..).zip(others.into_iter().cycle()) {
             tokio::select! {
                 Some(answered) = asking.join_next() => if let Ok(Ok(())) = answered { break },
@@ -145,7 +149,8 @@ impl Members {
                 }
             }
             if killed.elapsed() > ANSWER_WITHIN {
-                let (what, seconds) = ("etcd's next write", ANSWER_WITHIN.as_secs());
+                let what = "etcd's next write";
+                let seconds = ANSWER_WITHIN.as_secs();
                 return Err(RecoveryError::Late { what, seconds, last: "none".to_owned() });
             }
         }

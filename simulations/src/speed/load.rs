@@ -63,13 +63,16 @@ pub(crate) struct Measured {
 impl Load {
     /// Writes so many records, the first `writes` that were prepared.
     pub(crate) async fn put_on<W: Writes>(self, to: &W, writes: u64) -> Result<Measured, RecoveryError> {
-        let (disk, latencies) = (written_to_disk(to.folder()), Arc::new(Latencies::default()));
-        let (before, began) = (cpu_of(&to.processes())?, Instant::now());
+        let disk = written_to_disk(to.folder());
+        let latencies = Arc::new(Latencies::default());
+        let before = cpu_of(&to.processes())?;
+        let began = Instant::now();
         match self {
             Self::InFlight(clients) => closed(to, clients, writes, &latencies).await?,
             Self::Offered(rate) => open(to, rate, writes, &latencies).await?,
         }
-        let (seconds, cpu) = (began.elapsed().as_secs_f64(), cpu_of(&to.processes())? - before);
+        let seconds = began.elapsed().as_secs_f64();
+        let cpu = cpu_of(&to.processes())? - before;
         let disk = written_to_disk(to.folder()).zip(disk).map(|(after, before)| after - before);
         let each = |sum: f64| sum / (to.processes().len().max(1) as f64) / writes as f64;
         Ok(Measured {
@@ -85,7 +88,8 @@ impl Load {
 /// The share of one core, in percent, that the busiest of these processes uses while nobody asks anything.
 pub(super) async fn idle_percent(processes: &[u32], over: Duration) -> Result<f64, RecoveryError> {
     let used = || processes.iter().map(|id| cpu_of(&[*id])).collect::<Result<Vec<_>, _>>();
-    let (before, began) = (used()?, Instant::now());
+    let before = used()?;
+    let began = Instant::now();
     sleep(over).await;
     let spent = used()?.iter().zip(before).map(|(after, before)| *after - before).max().unwrap_or_default();
     Ok(spent.as_secs_f64() / began.elapsed().as_secs_f64() * 100.0)
@@ -106,7 +110,9 @@ async fn closed<W: Writes>(to: &W, clients: u32, writes: u64, seen: &Arc<Latenci
     let next = Arc::new(AtomicU64::new(0));
     let mut running = JoinSet::new();
     for number in 0..clients as usize {
-        let (client, next, seen) = (to.client(number), Arc::clone(&next), Arc::clone(seen));
+        let client = to.client(number);
+        let next = Arc::clone(&next);
+        let seen = Arc::clone(seen);
         running.spawn(async move {
             loop {
                 let record = next.fetch_add(1, Ordering::Relaxed);
@@ -124,11 +130,13 @@ async fn closed<W: Writes>(to: &W, clients: u32, writes: u64, seen: &Arc<Latenci
 
 /// A record that has to wait for those before it has waited since its own time, not since it was sent.
 async fn open<W: Writes>(to: &W, rate: u32, writes: u64, seen: &Arc<Latencies>) -> Result<(), RecoveryError> {
-    let (mut running, began) = (JoinSet::new(), Instant::now());
+    let mut running = JoinSet::new();
+    let began = Instant::now();
     for record in 0..writes {
         let due = began + Duration::from_secs(1).mul_f64(record as f64 / f64::from(rate));
         sleep_until(due).await;
-        let (client, seen) = (to.client(usize::try_from(record).unwrap_or(0)), Arc::clone(seen));
+        let client = to.client(usize::try_from(record).unwrap_or(0));
+        let seen = Arc::clone(seen);
         running.spawn(async move {
             W::write(&client, record).await?;
             seen.add(due.elapsed());
@@ -175,7 +183,8 @@ fn cpu_of(processes: &[u32]) -> Result<Duration, RecoveryError> {
 /// whole groups of pages for each byte in them.
 fn written_to_disk(folder: &Path) -> Option<u64> {
     let device = std::fs::metadata(folder).ok()?.dev();
-    let (major, minor) = (rustix::fs::major(device).to_string(), rustix::fs::minor(device).to_string());
+    let major = rustix::fs::major(device).to_string();
+    let minor = rustix::fs::minor(device).to_string();
     let disks = std::fs::read_to_string("/proc/diskstats").ok()?;
     let mut disks = disks.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
     let disk = disks.find(|fields| fields.first() == Some(&&*major) && fields.get(1) == Some(&&*minor))?;

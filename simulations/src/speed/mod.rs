@@ -101,7 +101,9 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
     let folder = Folder::new(arguments.dir.as_deref(), "speed")?;
     let loads = arguments.loads();
     let records = loads.iter().map(|(_, writes)| writes).sum::<u64>() * u64::from(arguments.rounds);
-    let (console, mut measured, mut idle) = (Console::default(), Vec::<(&'static str, Measured)>::new(), None);
+    let console = Console::default();
+    let mut measured = Vec::<(&'static str, Measured)>::new();
+    let mut idle = None;
     let beside = if arguments.alone { Err("not asked for".to_owned()) } else { etcd::version(&arguments.etcd).await };
     let mut stage = tamga::Stopped::found(ground, nodes, &folder.path, records).await?;
     for round in 0..arguments.rounds {

@@ -104,7 +104,8 @@ impl Report {
 /// The middle one; of an even number the mean of the two in the middle.
 fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
-    let (below, above) = (values.len().saturating_sub(1) / 2, values.len() / 2);
+    let below = values.len().saturating_sub(1) / 2;
+    let above = values.len() / 2;
     match (values.get(below), values.get(above)) {
         (Some(below), Some(above)) => f64::midpoint(*below, *above),
         _ => 0.0,

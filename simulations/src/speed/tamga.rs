@@ -87,7 +87,8 @@ impl Nodes {
 
     /// Signs the records of the next load, so that no author's signature is timed.
     pub(crate) async fn prepare(&mut self, writes: u64) -> Result<(), RecoveryError> {
-        let (mut signed, world) = (Vec::new(), &self.stage.day.world);
+        let mut signed = Vec::new();
+        let world = &self.stage.day.world;
         while (signed.len() as u64) < writes {
             let visit = self.coming.pop().ok_or_else(|| RecoveryError::Wrong("all voters have come".to_owned()))?;
             let Some(desk) = world.desk(visit.station) else { continue };

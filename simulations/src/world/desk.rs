@@ -94,7 +94,8 @@ impl Desk {
         if let Some(count) = row.get_mut(ballot.choice) {
             *count += 1;
         }
-        let (printed, spoiled) = (1 + u32::from(ballot.spoiled_before), u32::from(ballot.spoiled_before));
+        let printed = 1 + u32::from(ballot.spoiled_before);
+        let spoiled = u32::from(ballot.spoiled_before);
         let counters = &mut boxes.counters;
         if ballot.own {
             counters.identified_local += 1;

@@ -213,7 +213,8 @@ impl Dry {
             }
         }
         self.seal_voting();
-        let (head, digest) = (self.head(), Truth::of(&self.world).tally().digest());
+        let head = self.head();
+        let digest = Truth::of(&self.world).tally().digest();
         self.seal(&results_seal(&head, digest));
     }
 }

@@ -89,9 +89,12 @@ impl Founding {
         let vkey = |name: &str, key: &PublicKey| {
             VerifierKey::new(KeyName::new(name).unwrap(), KeyRole::Cosigner, &key.0).unwrap().to_string()
         };
-        let (mut organisations, mut policy, mut names) = (Vec::new(), String::new(), String::new());
+        let mut organisations = Vec::new();
+        let mut policy = String::new();
+        let mut names = String::new();
         for number in 1..=self.organisations {
-            let (name, nodes) = (organisation_name(number), vec![self.node(number)]);
+            let name = organisation_name(number);
+            let nodes = vec![self.node(number)];
             let standby = self.public(Role::Standby, number);
             policy += &format!("witness {name}-a {}\n", vkey(&nodes[0].cosigner_name, &nodes[0].cosigner_key));
             policy += &format!("witness {name}-b {}\n", vkey(&standby_name(number), &standby));

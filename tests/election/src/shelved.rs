@@ -20,7 +20,8 @@ pub(crate) fn twin(state: &State) -> Option<State> {
     if state.size().get() > 200 || state.counts().roll > 4_000 {
         return None;
     }
-    let (mut twin, folder) = (state.clone(), folder());
+    let mut twin = state.clone();
+    let folder = folder();
     while let Some(packing) = twin.packing(1) {
         twin.shelve(packing.write(&folder).unwrap());
     }
@@ -36,7 +37,10 @@ pub fn judge_again(world: &World, seed: u64) {
         dice.fill(&mut byte);
         byte[0].is_multiple_of(sides)
     };
-    let (folder, mut state, mut mark, mut packed) = (folder(), State::empty(), Mark::new(), None);
+    let folder = folder();
+    let mut state = State::empty();
+    let mut mark = Mark::new();
+    let mut packed = None;
     for leaf in &world.leaves {
         let entry = Entry::from_bytes(&leaf.entry).unwrap();
         match &entry.payload {

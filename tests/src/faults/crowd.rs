@@ -178,7 +178,8 @@ impl Crowd {
         let due = Arc::new(Mutex::new(due));
         let mut workers = JoinSet::new();
         for _ in 0..AT_ONCE {
-            let (shared, due) = (Arc::clone(&shared), Arc::clone(&due));
+            let shared = Arc::clone(&shared);
+            let due = Arc::clone(&due);
             workers.spawn(async move {
                 loop {
                     let Some((voter, record)) = due.lock().unwrap_or_else(PoisonError::into_inner).pop() else {
@@ -217,7 +218,8 @@ impl Shared {
     /// Identifies a voter at two stations at once, then resubmits both records. Each request goes to a random node.
     async fn attend(&self, voter: Voter) {
         let [here, there] = stations_of(voter, self.throw(2));
-        let (first, second) = (self.record(voter, here), self.record(voter, there));
+        let first = self.record(voter, here);
+        let second = self.record(voter, there);
         tokio::join!(self.identify(voter, first), self.identify(voter, second), self.read(voter));
         tokio::join!(self.identify(voter, second), self.identify(voter, first), self.read(voter));
         self.read(voter).await;
@@ -227,7 +229,8 @@ impl Shared {
     async fn read(&self, voter: Voter) {
         let place = self.throw(self.clients.len());
         let question = Question { home_station: voter.home, tag: self.world.tag(voter), standing: None };
-        let (began, at) = (self.instant(), self.began.elapsed());
+        let began = self.instant();
+        let at = self.began.elapsed();
         let registry = self.world.keys.registry();
         let asked = self.clients[place].inquire(&question, &registry, SystemClock.now_ms());
         let answer = asked.await.ok().map(|verified| verified.answer);
@@ -257,7 +260,8 @@ impl Shared {
     /// Submits a record, adds the attempt to the history, and returns whether it got a verdict.
     async fn identify_through(&self, voter: Voter, record: RecordNumber, place: usize) -> bool {
         let submission = self.files()[&voter].records[usize::from(record)].clone();
-        let (began, at) = (self.instant(), self.began.elapsed());
+        let began = self.instant();
+        let at = self.began.elapsed();
         let answer = self.clients[place].submit(&submission).await;
         let judged = match answer.map(|answered| (answered.outcome, answered.node)) {
             Ok((Outcome::Promised { promise, .. }, node)) => {

@@ -77,7 +77,8 @@ impl FaultyGround {
     /// # Errors
     /// If the system does not permit it.
     pub fn switched(nodes: u32, links: &Links, seed: u64) -> io::Result<Self> {
-        let (mut namespaces, mut interfaces) = (BTreeMap::new(), BTreeMap::new());
+        let mut namespaces = BTreeMap::new();
+        let mut interfaces = BTreeMap::new();
         for node in 1..=nodes {
             let namespace = Namespace::new()?;
             interfaces.insert(node, namespace.interface(address_of(node))?);

@@ -32,7 +32,8 @@ impl Proxies {
     /// # Errors
     /// If no port can be bound.
     pub async fn begin(targets: &BTreeMap<u32, SocketAddr>, links: &Links, pids: &Pids) -> io::Result<Self> {
-        let (mut addresses, mut doors) = (BTreeMap::new(), JoinSet::new());
+        let mut addresses = BTreeMap::new();
+        let mut doors = JoinSet::new();
         for (node, target) in targets {
             let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
             addresses.insert(*node, listener.local_addr()?);

@@ -66,7 +66,8 @@ impl Wire {
     }
 
     async fn pass(&self, from: u32, to: u32, packet: &[u8]) {
-        let (link, befallen) = (self.links.between(from, to), self.links.befallen());
+        let link = self.links.between(from, to);
+        let befallen = self.links.befallen();
         if !link.open {
             return Befallen::count(&befallen.cut);
         }
@@ -90,7 +91,8 @@ impl Wire {
         if delay.is_zero() {
             return self.hand_over(to, packet).await;
         }
-        let (wire, packet) = (self.clone(), packet.to_vec());
+        let wire = self.clone();
+        let packet = packet.to_vec();
         tokio::spawn(async move {
             sleep(delay).await;
             wire.hand_over(to, &packet).await;

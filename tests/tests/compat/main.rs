@@ -234,7 +234,8 @@ async fn open_and_go_on(folder: &Path, expected: &Value) {
 
 /// Everything that was true when the old version stopped.
 fn holds(alone: &Alone, expected: &Value) {
-    let (store, status) = (alone.core.store(), alone.core.status());
+    let store = alone.core.store();
+    let status = alone.core.status();
     let size = TreeSize::new(number(expected, "size")).unwrap();
     let roots = store.roots_at(size).unwrap();
     assert_eq!(hex::encode(roots.sha256.to_bytes()), text(expected, "sha256_root"));
@@ -329,7 +330,8 @@ fn pack(disk: &SimDisk, folder: &Path) {
 }
 
 async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
-    let (disk, clock) = (SimDisk::new(1), Arc::new(ManualClock::at(START_MS)));
+    let disk = SimDisk::new(1);
+    let clock = Arc::new(ManualClock::at(START_MS));
     let election = TestElection::under_rules(rules, NODES, 1, VOTERS + 3, START_MS);
     let setup = |seed| {
         let entropy = Arc::new(SeededEntropy::new(seed));
@@ -352,7 +354,8 @@ async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
     }
     due.push(election.phase(1, Phase::Open));
     due.extend((0..VOTERS).map(|voter| election.identification(1, 1, voter, START_MS)));
-    let (mut promises, mut published) = (Vec::<Promise>::new(), Vec::new());
+    let mut promises = Vec::<Promise>::new();
+    let mut published = Vec::new();
     for (submission, count) in due.into_iter().zip(1_u64..) {
         clock.advance(40);
         let promise = alone.submit(submission, VERDICT).await.unwrap();
@@ -369,7 +372,8 @@ async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
             alone = setup(3).start().await.unwrap();
         }
     }
-    let (size, status) = (alone.core.store().size(), alone.core.status());
+    let size = alone.core.store().size();
+    let status = alone.core.status();
     let roots = alone.core.store().roots_at(size).unwrap();
     let sampled = promises.iter().step_by(23).chain(promises.last());
     let records: Vec<Value> = sampled.map(|promise| told(&alone, promise)).collect();

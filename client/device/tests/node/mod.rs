@@ -254,7 +254,8 @@ impl Service {
             if self.manner() == Manner::JudgesUnheard {
                 return std::future::pending().await;
             }
-            let (election, node) = (self.0.election, self.0.node);
+            let election = self.0.election;
+            let node = self.0.node;
             let promise = Promise { election, record: id, node, deadline_ms: 1_000, judged: Some(judged) };
             return Ok(Answer::Promise(promise.sign(&promise_key(node)).into()));
         }
@@ -386,7 +387,8 @@ impl generated::submission_server::Submission for Service {
         &self,
         request: Request<generated::InquireRequest>,
     ) -> Result<Response<generated::InquireReply>, Status> {
-        let (sent, node) = (request.into_inner().inquiry, self.0.node);
+        let sent = request.into_inner().inquiry;
+        let node = self.0.node;
         if !self.wait_for_cluster(2_000).await {
             return Err(Status::unavailable("no quorum"));
         }
@@ -406,7 +408,8 @@ impl generated::submission_server::Submission for Service {
         &self,
         request: Request<Streaming<generated::SubmitRequest>>,
     ) -> Result<Response<Self::SubmitStreamStream>, Status> {
-        let (service, mut requests) = (self.clone(), request.into_inner());
+        let service = self.clone();
+        let mut requests = request.into_inner();
         let (send, receive) = mpsc::unbounded_channel();
         tokio::spawn(async move {
             let mut answered = 0;

@@ -47,7 +47,8 @@ pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usi
         let standby = language.say("standby cosigner");
         lines.push(format!("  {standby} {}", organisation.standby_cosigner_key));
         for node in &organisation.nodes {
-            let (what, cosigner) = (language.say("node"), language.say("cosigner"));
+            let what = language.say("node");
+            let cosigner = language.say("cosigner");
             lines.push(format!("  {what} {}: {cosigner} {} {}", node.id, node.cosigner_name, node.cosigner_key));
         }
     }
@@ -75,9 +76,12 @@ pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usi
         EmbargoRule::LastStation => say!(language, "no counts before {embargo}", embargo),
         EmbargoRule::OwnStation => say!(language, "no totals of hidden counts before {embargo}", embargo),
     });
-    let (interval, cell) = (election.checkpoint_interval_ms, election.cell_papers_min);
-    let (validity, members) = (election.attestation_validity_ms, election.member_quorum);
-    let (offline, months) = (election.offline_identifications_max, election.retention_months);
+    let interval = election.checkpoint_interval_ms;
+    let cell = election.cell_papers_min;
+    let validity = election.attestation_validity_ms;
+    let members = election.member_quorum;
+    let offline = election.offline_identifications_max;
+    let months = election.retention_months;
     lines.push(say!(
         language,
         "checkpoints every {interval} ms; cells below {cell} papers stay closed; attestations hold {validity} ms; \
@@ -89,7 +93,8 @@ pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usi
         offline,
         months
     ));
-    let (rules, epoch) = (election.rules_version, election.cluster_epoch);
+    let rules = election.rules_version;
+    let epoch = election.cluster_epoch;
     lines.push(say!(language, "rules version {rules}, cluster epoch {epoch}", rules, epoch));
     lines.extend(describe_extras(definition, language));
     lines.extend(describe_choices(definition, language));

@@ -276,8 +276,11 @@ pub(crate) fn in_words(scope: Scope, act: &LegalAct, language: Language) -> Stri
         1 => language.say_as("act", "final"),
         _ => language.say("can be appealed against"),
     };
-    let (number, date, document) = (&act.number, &act.date, &act.document);
-    let (name, paper) = (language.say("act"), language.say("document"));
+    let number = &act.number;
+    let date = &act.date;
+    let document = &act.document;
+    let name = language.say("act");
+    let paper = language.say("document");
     format!("{name} {number}, {date}, {issuer}{which}, {appeal}: {effect}\n  {paper} {document}")
 }
 
@@ -298,7 +301,8 @@ pub(crate) fn case_in_words(scope: Scope, case: &Case, language: Language) -> St
         Some(CaseState::Appealed) => language.say("appealed"),
         None => language.say("a state that this program does not know"),
     };
-    let (earlier, paper) = (language.say("case"), language.say("document"));
+    let earlier = language.say("case");
+    let paper = language.say("document");
     let opened = case.opened_by.0.map_or_else(String::new, |id| format!("\n  {earlier} {id}"));
     format!("{category}, {}: {state}{opened}\n  {paper} {}", place_in_words(scope, language), case.document)
 }

@@ -229,9 +229,11 @@ mod tests {
             RollLeaf(bytes)
         };
         let voters = |station: u32, count: u8| (0..count).map(move |voter| leaf(station, voter));
-        let (mut changes, mut recorded) = (Changes::new(), BTreeMap::new());
+        let mut changes = Changes::new();
+        let mut recorded = BTreeMap::new();
         for station in 0..STATIONS {
-            let (removed, added) = (voters(station, 40).collect(), voters((station + 1) % STATIONS, 40).collect());
+            let removed = voters(station, 40).collect();
+            let added = voters((station + 1) % STATIONS, 40).collect();
             changes.insert(station, RollChange { list_version: 1, before: 80, removed, added });
             let leaves = voters(station, 80).collect();
             recorded.insert(station, RecordedRoll { list_version: 1, amendments: 0, leaves });

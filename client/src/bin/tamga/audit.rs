@@ -47,7 +47,8 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
         && CourtBundle::is_one(&bytes)
     {
         // Auditing a court bundle is the same as verifying it, which re-derives everything that it can.
-        let (pinned, page) = (&place.pinned.genesis, arguments.html.as_deref());
+        let pinned = &place.pinned.genesis;
+        let page = arguments.html.as_deref();
         let bundle = CourtBundle::from_bytes(&bytes).map_err(VerifyError::from)?;
         return bundle::verify("audit", &bundle, pinned, page, output.language(), disk, output);
     }
@@ -56,7 +57,8 @@ pub(crate) fn run(arguments: &Audit, disk: &Arc<dyn Disk>, output: &Output) -> D
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
     let going = Going { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
     let (audited, checkpoint) = judge(&opened, &going, output)?;
-    let (report, programs) = (&audited.report, programs(&audited.state));
+    let report = &audited.report;
+    let programs = programs(&audited.state);
     let certain = CertainView::new(&audited.state);
     if let Some(path) = &arguments.html {
         let election = checkpoint.election.to_string();
@@ -151,7 +153,8 @@ fn text(content: &Content, report: &Report, result: &[String], listed: usize, la
         let what = language.say("with what program the nodes judge (as they state it)");
         lines.push(format!("{what}:"));
         lines.extend(content.programs.iter().map(|program| {
-            let (said, digest) = (program_word(program, language), program.sha256.as_deref().unwrap_or_default());
+            let said = program_word(program, language);
+            let digest = program.sha256.as_deref().unwrap_or_default();
             format!("  - {} {}: {said} {digest}", program.node, program.organisation).trim_end().to_owned()
         }));
     }

@@ -70,8 +70,12 @@ pub(crate) fn run(arguments: &Bundle, disk: &Arc<dyn Disk>, output: &Output) -> 
 }
 
 fn made(content: &Made<'_>, language: Language) -> String {
-    let (asked, beside, bodies) = (content.asked, content.entries - content.asked, content.bodies);
-    let (file, bytes, digest) = (content.file.display(), content.bytes, &content.checkpoint.election);
+    let asked = content.asked;
+    let beside = content.entries - content.asked;
+    let bodies = content.bodies;
+    let file = content.file.display();
+    let bytes = content.bytes;
+    let digest = &content.checkpoint.election;
     let counts = say!(
         language,
         "{asked} entries about it, {beside} beside them, {bodies} confidential bodies",

@@ -69,7 +69,8 @@ fn card(arguments: &CeremonyCard, disk: &Arc<dyn Disk>, output: &Output) -> Done
         check_mode(&arguments.keys.join(purpose.file())).map_err(failed)?;
         read_key(&**disk, &arguments.keys, purpose, &passphrases).map_err(failed)
     };
-    let (record, standby) = (key(Purpose::Record)?, key(Purpose::Standby)?);
+    let record = key(Purpose::Record)?;
+    let standby = key(Purpose::Standby)?;
     let nodes: Vec<NodeCard> =
         arguments.nodes.iter().map(|path| json(disk, path, "a node's card")).collect::<Result<_, _>>()?;
     let title =
@@ -82,7 +83,8 @@ fn card(arguments: &CeremonyCard, disk: &Arc<dyn Disk>, output: &Output) -> Done
     }
     write_json(disk, &arguments.out, &card)?;
     let made = CardMade { organisation: card.name.clone(), fingerprint: card.fingerprint(), text: card.text() };
-    let (language, out) = (output.language(), arguments.out.display());
+    let language = output.language();
+    let out = arguments.out.display();
     output.answer(NAME, &made, || {
         let fingerprint = language.say("fingerprint");
         let next = say!(
@@ -110,7 +112,8 @@ fn draft(arguments: &CeremonyDraft, disk: &Arc<dyn Disk>, output: &Output) -> Do
     let draft = earlier.filter(|earlier| earlier.election() == draft.election()).unwrap_or(draft);
     let review = held.review(&draft).map_err(unsound)?;
     write(disk, &papers.draft, draft.draft().bytes())?;
-    let (out, read) = (papers.draft.display(), arguments.papers.draft.display());
+    let out = papers.draft.display();
+    let read = arguments.papers.draft.display();
     let next = say!(language, "written to {out}; everybody runs: tamga ceremony show {read}", out, read);
     print(output, &review, &next, language);
     Ok(())
@@ -251,7 +254,9 @@ fn merge(arguments: &CeremonyMerge, disk: &Arc<dyn Disk>, output: &Output) -> Do
     }
     let founded = Founded::of(&draft.election_id());
     merged(draft, &shares, &out, disk)?;
-    let (language, out, id) = (output.language(), out.display(), &founded.read_aloud);
+    let language = output.language();
+    let out = out.display();
+    let id = &founded.read_aloud;
     output.answer(NAME, &founded, || {
         say!(
             language,
@@ -267,7 +272,8 @@ fn merge(arguments: &CeremonyMerge, disk: &Arc<dyn Disk>, output: &Output) -> Do
 fn check(arguments: &CeremonyCheck, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let bytes = read(disk, &arguments.genesis_file, SUBMISSION_BYTES_MAX as u64)?;
     let genesis = Submission::from_bytes(&bytes).map_err(failed)?;
-    let (founded, language) = (Founded::of(&arguments.id), output.language());
+    let founded = Founded::of(&arguments.id);
+    let language = output.language();
     match Trust::from_submission(genesis, Some(&arguments.id)) {
         Ok(trust) => {
             let all = trust.election().organisations.len();

@@ -149,7 +149,8 @@ fn last_time_ms(opened: &Opened<'_>) -> Result<u64, Failure> {
 }
 
 fn text(content: &Content, opened: &Opened<'_>, language: Language) -> String {
-    let (checkpoint, title) = (&content.checkpoint, &opened.trust.election().title);
+    let checkpoint = &content.checkpoint;
+    let title = &opened.trust.election().title;
     let mut lines = vec![
         format!("{}  {}", standing(true, language), language.of(&title.ky, &title.ru, &title.en)),
         checkpoint.line_in(language),
@@ -160,7 +161,8 @@ fn text(content: &Content, opened: &Opened<'_>, language: Language) -> String {
     ];
     for one in &checkpoint.cosignatures {
         let nobody = language.say("(not counted)");
-        let (who, at) = (one.organisation.as_deref().unwrap_or(nobody), iso_utc(one.time_s.saturating_mul(1_000)));
+        let who = one.organisation.as_deref().unwrap_or(nobody);
+        let at = iso_utc(one.time_s.saturating_mul(1_000));
         lines.push(say!(language, "cosigned by {cosigner} for {who}, {at}", cosigner = one.cosigner, who, at));
     }
     if checkpoint.policy_epoch > 0 {

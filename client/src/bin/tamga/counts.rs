@@ -85,7 +85,8 @@ fn part(path: &Path, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Part, 
     let bytes = Zeroizing::new(read(disk, path, PART_BYTES_MAX as u64)?);
     let part = Part::from_json(&bytes).map_err(|error| unfit(path, error))?;
     if part.election != *opened.trust.election_id() {
-        let (path, election) = (path.display(), part.election);
+        let path = path.display();
+        let election = part.election;
         return Err(said!("{path}: it is of another election, {election}", path, election));
     }
     Ok(part)
@@ -147,7 +148,8 @@ pub(crate) fn batch(
         Err(error) if error.kind() == ErrorKind::NotFound => None,
         _ => Some(part(files.part, opened, disk)?),
     };
-    let (place, rules) = ((*opened.trust.election_id(), unit), opened.trust.election().rules_version);
+    let place = (*opened.trust.election_id(), unit);
+    let rules = opened.trust.election().rules_version;
     // From rules version 2, a unit closed by mistake can resume voting, so its "last" batch may be followed by more.
     let mut goes_on = false;
     if let Some(part) = earlier.as_mut().filter(|part| rules > 1 && part.complete && number > part.batches) {
@@ -181,7 +183,8 @@ pub(crate) fn batch(
 fn serves_one_unit(seed: &Path, (election, unit): (ElectionId, UnitId), begins: bool, disk: &Arc<dyn Disk>) -> Done {
     let mut note = seed.as_os_str().to_owned();
     note.push(".unit");
-    let (note, own) = (PathBuf::from(note), format!("{election} {unit}\n"));
+    let note = PathBuf::from(note);
+    let own = format!("{election} {unit}\n");
     match disk.read(&note, 200) {
         Ok(there) if there == own.as_bytes() => Ok(()),
         Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -192,7 +195,8 @@ fn serves_one_unit(seed: &Path, (election, unit): (ElectionId, UnitId), begins: 
         // The unit has already committed batches with this seed and cannot switch to another.
         _ if !begins => Ok(()),
         _ => {
-            let (seed, note) = (seed.display(), note.display());
+            let seed = seed.display();
+            let note = note.display();
             Err(said!(
                 "{seed} belongs to another unit, as {note} says. With one seed for both, the ledger would show how single \
                  papers were filled in: make another one (tamga record seed). If that unit was named by mistake, delete \
@@ -428,7 +432,8 @@ fn waiting(state: &State, basis: Basis, constituency: u32) -> Vec<String> {
 fn refused(refusal: Refusal, waiting: Option<Vec<String>>) -> Failure {
     let units = waiting.filter(|units| refusal == Refusal::CoverageIncomplete && !units.is_empty());
     said_in(|language| {
-        let (code, text) = (refusal.slug(), language.say(refusal.text()));
+        let code = refusal.slug();
+        let text = language.say(refusal.text());
         let refused = say!(language, "the ledger would refuse it ({code}): {text}", code, text);
         match &units {
             Some(units) => refused + &say!(language, " Waiting for units {units}.", units = listed(units)),
@@ -442,7 +447,9 @@ fn check(opening: &Opening, papers: u64, commitment: &Commitment, path: &Path) -
     if opens && opening.papers() == papers {
         return Ok(());
     }
-    let (path, number, here) = (path.display(), opening.constituency, opening.papers());
+    let path = path.display();
+    let number = opening.constituency;
+    let here = opening.papers();
     Err(said!(
         "{path}: it does not open what the ledger holds of constituency {number} ({papers} papers in the ledger, \
          {here} here)",

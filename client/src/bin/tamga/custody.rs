@@ -69,7 +69,8 @@ fn line(piece: &PieceLine, language: Language) -> String {
         }
         _ => String::new(),
     };
-    let (item, stand) = (item_word(piece.item, language), stand_word(piece.stand, language));
+    let item = item_word(piece.item, language);
+    let stand = stand_word(piece.stand, language);
     let store = if piece.place.is_empty() { String::new() } else { format!(" ({})", piece.place) };
     format!("  {:<20} {item}: {stand}, {place}{store}{sealed}, {}{missing}", piece.serial, piece.holder)
 }

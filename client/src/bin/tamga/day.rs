@@ -66,10 +66,13 @@ pub(crate) fn draft(
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
     let keys = keys_of(arguments, what, &opened, disk)?;
-    let (key, sequence) = (asking_key(&arguments.numbering, disk)?, arguments.numbering.sequence);
+    let key = asking_key(&arguments.numbering, disk)?;
+    let sequence = arguments.numbering.sequence;
     let own_keys = signing_keys(&arguments.numbering, disk)?;
     let key = key.as_ref().or(own_keys.first());
-    let (scope, scribe, mut soft) = (scope_of(&arguments.about), scribe(&opened), Vec::new());
+    let scope = scope_of(&arguments.about);
+    let scribe = scribe(&opened);
+    let mut soft = Vec::new();
     let mut openings = Vec::new();
     let mut proofs = Vec::new();
     let draft = match what {
@@ -87,7 +90,8 @@ pub(crate) fn draft(
         }
         DayRecord::Batch { number, last, counts, seed, part } => {
             let known = known_definition(&opened)?;
-            let (files, signed) = (BatchFiles { seed, counts, part }, (scope, &keys[..]));
+            let files = BatchFiles { seed, counts, part };
+            let signed = (scope, &keys[..]);
             Ok(batch(&files, (*number, *last), signed, (&opened, &known), disk, output.language())?)
         }
         DayRecord::Opening { part } => scribe.draft(scope, &keys, &own_opening(part, scope, &opened, disk, output)?),
@@ -252,7 +256,8 @@ fn form_asked<'a>(known: &'a Definition, figures: &Figures) -> Result<&'a Form, 
 /// Returns the figures in the form's line order. Fails if a line is missing, repeated or unknown.
 fn lines_in_order(figures: &Figures, form: &Form) -> Result<Vec<LineValue>, Failure> {
     if !figures.in_order.is_empty() {
-        let (given, due) = (figures.in_order.len(), form.lines.len());
+        let given = figures.in_order.len();
+        let due = form.lines.len();
         if given != due {
             return Err(said!("the form has {due} lines, and --lines gives {given} figures", due, given));
         }
@@ -269,7 +274,8 @@ fn lines_in_order(figures: &Figures, form: &Form) -> Result<Vec<LineValue>, Fail
     }
     let given = |code: &str| figures.lines.iter().find(|(own, _)| own == code).map(|(_, value)| *value);
     if let Some(missing) = form.lines.iter().find(|line| given(&line.code).is_none()) {
-        let (code, title) = (&missing.code, &missing.title);
+        let code = &missing.code;
+        let title = &missing.title;
         return Err(said_in(|language| {
             let title = language.of(&title.ky, &title.ru, &title.en);
             say!(language, "line \"{code}\" ({title}) is missing", code, title)
@@ -357,7 +363,8 @@ pub(crate) fn hidden_counts(remote: &[(u32, Vec<u64>)], shown: Option<u32>) -> R
 /// reveal how individuals voted.
 fn counts_to_show(counts: &[u64], own: Option<u32>, opened: &Opened<'_>) -> Result<Vec<u64>, Failure> {
     let papers = counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count));
-    let (least, own) = (u64::from(opened.trust.election().cell_papers_min), own.unwrap_or(0));
+    let least = u64::from(opened.trust.election().cell_papers_min);
+    let own = own.unwrap_or(0);
     match papers {
         0 => Ok(Vec::new()),
         papers if papers >= least => Ok(counts.to_vec()),

@@ -46,8 +46,10 @@ pub(crate) fn run(arguments: &Download, disk: &Arc<dyn Disk>, output: &Output) -
 }
 
 fn text(content: &Content<'_>, language: Language) -> String {
-    let (files, bytes, kept, folder) =
-        (content.files_written, content.bytes, content.files_kept, content.folder.display());
+    let files = content.files_written;
+    let bytes = content.bytes;
+    let kept = content.files_kept;
+    let folder = content.folder.display();
     let copied = say!(
         language,
         "COPIED    {files} files ({bytes} bytes), {kept} kept, into {folder}",

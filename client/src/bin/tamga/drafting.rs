@@ -91,7 +91,8 @@ pub(crate) fn ready_with(
         Some(sequence) => draft.numbered(sequence).map_err(failed)?,
         None => draft,
     };
-    let (language, signer) = (output.language(), key.map(Key::signer));
+    let language = output.language();
+    let signer = key.map(Key::signer);
     let Some(answer) = ask(opened, draft.record(), u32::from(sequence.is_none()), signer, language)? else {
         let draft = match sequence {
             Some(_) => draft,
@@ -274,7 +275,8 @@ pub(crate) fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<b
 /// Returns a placeholder record with the same signers and no content, which is enough to reserve a number.
 fn without_words(record: &Record) -> Record {
     let nothing = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
-    let (kind, kind_version) = (Kind::IdentificationVoid as u16, IdentificationVoid::VERSION);
+    let kind = Kind::IdentificationVoid as u16;
+    let kind_version = IdentificationVoid::VERSION;
     Record {
         kind,
         kind_version,
@@ -287,7 +289,8 @@ fn without_words(record: &Record) -> Record {
 
 /// Keeps the number reserved for a placeholder, and substitutes the embargo refusal that the real record would get.
 fn refused_until_the_embargo_ends(number: DraftAnswer) -> DraftAnswer {
-    let (code, name) = (Refusal::Embargo.number(), Some(Refusal::Embargo.slug().to_owned()));
+    let code = Refusal::Embargo.number();
+    let name = Some(Refusal::Embargo.slug().to_owned());
     DraftAnswer { refusal: Some(Objection { code, name, text: None, detail: None }), flags: Vec::new(), ..number }
 }
 
@@ -318,7 +321,9 @@ fn after_published(opened: &Opened<'_>, author: &KeyId, output: &Output) -> Resu
     let bar = output.progress("reading");
     let last = last_sequence(opened, author, |done, all| advance(&bar, done, all))?;
     bar.finish_and_clear();
-    let (next, size, name) = (last.saturating_add(1), opened.size(), signer_name(opened, author));
+    let next = last.saturating_add(1);
+    let size = opened.size();
+    let name = signer_name(opened, author);
     eprintln!(
         "tamga: {}",
         say!(
@@ -369,7 +374,8 @@ fn expected(answer: &DraftAnswer) -> String {
 fn not_for_good(refusal: &Objection) -> Done {
     if Refusal::from_number(refusal.code).is_some_and(is_final) {
         return Err(said_in(|language| {
-            let (code, text) = (name(refusal), sentence(refusal, language));
+            let code = name(refusal);
+            let text = sentence(refusal, language);
             say!(language, "the ledger would refuse it ({code}): {text}", code, text)
         }));
     }
@@ -379,7 +385,8 @@ fn not_for_good(refusal: &Objection) -> Done {
 /// Fails if the refusal is permanent, and otherwise prints it as a warning.
 fn object(refusal: &Objection, language: Language) -> Done {
     not_for_good(refusal)?;
-    let (text, name) = (sentence(refusal, language), name(refusal));
+    let text = sentence(refusal, language);
+    let name = name(refusal);
     eprintln!(
         "tamga: {}",
         say!(

@@ -84,7 +84,8 @@ fn parts(place: &ElectionPlace, out: &Path, disk: &Arc<dyn Disk>, output: &Outpu
     write(disk, &out.join(name), beside.as_bytes())?;
     let mut content = Parts { parts: Vec::new() };
     for (number, part) in election.parts().iter().enumerate() {
-        let (path, bytes) = (out.join(format!("part-{number}.cbor")), part.to_bytes());
+        let path = out.join(format!("part-{number}.cbor"));
+        let bytes = part.to_bytes();
         write(disk, &path, &bytes)?;
         content.parts.push((path.display().to_string(), part_digest(&bytes)));
     }

@@ -36,7 +36,8 @@ fn verify_file(arguments: &EvidenceVerify, disk: &Arc<dyn Disk>, output: &Output
     let fault =
         |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
     let bytes = disk.read(path, EVIDENCE_BYTES_MAX as u64).map_err(fault)?;
-    let (pinned, ledger) = (&arguments.pinned.genesis, arguments.ledger.as_deref());
+    let pinned = &arguments.pinned.genesis;
+    let ledger = arguments.ledger.as_deref();
     verify("evidence verify", &bytes, pinned, ledger, None, disk, output)
 }
 
@@ -54,14 +55,16 @@ pub(crate) fn verify(
     let trust = trust(&file, pinned)?;
     let verified = verified(ledger, &file, &trust, disk)?;
     if let Some(path) = page {
-        let (title, rehearsal) = (&trust.election().title, trust.election().real == 0);
+        let title = &trust.election().title;
+        let rehearsal = trust.election().real == 0;
         let said = |language: Language| (language.say("Evidence").to_owned(), tell(&verified, language));
         write(disk, path, text_page(title, rehearsal, said).as_bytes())?;
     }
     let content =
         Content { election: *trust.election_id(), confidential: verified.is_confidential(), evidence: &verified };
     output.answer(command, &content, || {
-        let (title, language) = (&trust.election().title, output.language());
+        let title = &trust.election().title;
+        let language = output.language();
         let name = language.of(&title.ky, &title.ru, &title.en);
         format!("{}  {name}\n\n{}", standing(true, language), tell(&verified, language))
     });

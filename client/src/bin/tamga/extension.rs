@@ -29,7 +29,8 @@ pub(crate) fn extended_until(until: TypedTime, scope: Scope, opened: &Opened<'_>
     if until_ms > closes_ms && until_ms - closes_ms <= EXTENSION_MS_MAX {
         return Ok(until_ms);
     }
-    let (until, closes) = (time_in_words(until_ms), time_in_words(closes_ms));
+    let until = time_in_words(until_ms);
+    let closes = time_in_words(closes_ms);
     Err(said!(
         "station {number} closes at {closes}: voting can be extended to a later time, by a week at most, not to \
          {until}",
@@ -44,7 +45,8 @@ pub(crate) fn extended_until(until: TypedTime, scope: Scope, opened: &Opened<'_>
 pub(crate) fn warn_of_early_counts(until_ms: u64, opened: &Opened<'_>, language: Language) {
     let embargo_ms = opened.trust.election().embargo_ms;
     if until_ms > embargo_ms && !has_rules_4(opened) {
-        let (until, embargo) = (time_in_words(until_ms), time_in_words(embargo_ms));
+        let until = time_in_words(until_ms);
+        let embargo = time_in_words(embargo_ms);
         eprintln!(
             "tamga: {}",
             say!(
@@ -65,7 +67,8 @@ pub(crate) fn effective(time: TypedTime, opened: &Opened<'_>) -> Result<u64, Fai
     if at_ms == 0 || at_ms.abs_diff(embargo_ms) <= EFFECTIVE_WITHIN_MS {
         return Ok(at_ms);
     }
-    let (at, voting) = (time_in_words(at_ms), time_in_words(embargo_ms));
+    let at = time_in_words(at_ms);
+    let voting = time_in_words(embargo_ms);
     Err(said!("the act would hold from {at}, and voting ends at {voting}: check the date", at, voting))
 }
 

@@ -109,7 +109,9 @@ pub(crate) fn in_words(decision: &Decision, language: Language) -> String {
     };
     match decision {
         Decision::NodeAdd { organisation, role: number, keys } => {
-            let (id, role, keys) = (keys.id, role(*number), keys_in_words(keys));
+            let id = keys.id;
+            let role = role(*number);
+            let keys = keys_in_words(keys);
             say!(language, "node {id} joins {organisation} as a {role}{keys}", id, organisation, role, keys)
         }
         Decision::NodeSetRole { node, role: number } => {
@@ -120,7 +122,9 @@ pub(crate) fn in_words(decision: &Decision, language: Language) -> String {
             say!(language, "node {node} leaves for good: {reason}; its id and keys are never used again", node, reason)
         }
         Decision::NodeRotateKeys { keys, reason } => {
-            let (id, reason, keys) = (keys.id, reason_in_words(*reason, language), keys_in_words(keys));
+            let id = keys.id;
+            let reason = reason_in_words(*reason, language);
+            let keys = keys_in_words(keys);
             say!(language, "node {id} gets these keys ({reason}){keys}", id, reason, keys)
         }
         Decision::OrganisationKeys { organisation, record_key, standby_cosigner_key, reason, .. } => {
@@ -135,7 +139,8 @@ pub(crate) fn in_words(decision: &Decision, language: Language) -> String {
                 language.say("every other node leaves for good; what was recorded behind that size is submitted again");
             let voting = language.say("voters");
             let learning = language.say("learners");
-            let (voters, learners) = (list(voters), if learners.is_empty() { "-".to_owned() } else { list(learners) });
+            let voters = list(voters);
+            let learners = if learners.is_empty() { "-".to_owned() } else { list(learners) };
             format!(
                 "{head}\n  SHA-256 {sha256}\n  BLAKE3 {blake3}\n  {voting} {voters}\n  {learning} {learners}\n  {rest}"
             )
@@ -189,7 +194,8 @@ fn change(what: &Change, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<De
     Ok(match what {
         Change::ClusterEpoch { voters, learners } => {
             let sorted = |ids: &[u32]| ids.iter().copied().collect::<BTreeSet<u32>>().into_iter().collect::<Vec<_>>();
-            let (voters, learners) = (sorted(voters), sorted(learners));
+            let voters = sorted(voters);
+            let learners = sorted(learners);
             let unknown = voters.iter().chain(&learners).find(|id| trust.registry().member(**id).is_none());
             if let Some(unknown) = unknown {
                 return Err(said!("there is no node {unknown}, or it has been removed", unknown));

@@ -230,7 +230,9 @@ fn seal((path, list_path, out): (&Path, &Path, &Path), place: &Place, disk: &Arc
     output.say(&holders_in_words(&holders, output.language()));
     let sealed = Sealed { file: out, unit: part.unit.to_string(), cells };
     output.answer(NAME, &sealed, || {
-        let (unit, out, path) = (part.unit, out.display(), path.display());
+        let unit = part.unit;
+        let out = out.display();
+        let path = path.display();
         say!(output.language(), "{unit}: opens all {cells} cells that the ledger holds committed\n→ {out}: hand it to the commission, and then destroy {path}", unit, cells, out, path)
     });
     Ok(())
@@ -245,7 +247,8 @@ struct Unlocked<'a> {
 
 fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let key = OpeningKey::of(&*signing_key(key, disk)?);
-    let (mut given, mut closed) = (Vec::<Contribution>::new(), Vec::new());
+    let mut given = Vec::<Contribution>::new();
+    let mut closed = Vec::new();
     let mut lacks_embargo = false;
     // As in `open`, a damaged file does not block the others.
     for path in parts {
@@ -322,7 +325,8 @@ fn open(
         let opened = sealed(path, disk).and_then(|sealed| {
             let digest = sealed.digest();
             let other = given.iter().find(|one| one.sealed == digest).ok_or_else(|| {
-                let (path, with) = (path.display(), with.display());
+                let path = path.display();
+                let with = with.display();
                 said!("{path}: {with} has no contribution to it", path, with)
             })?;
             let own = contribute(&sealed, &key, path)?;
@@ -355,7 +359,8 @@ fn open(
 /// A unit may have encrypted two different parts, for example if it was closed by mistake and voting continued. Only
 /// the ledger can tell which is right, so the second gets a separate file name.
 fn keep(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: Language) -> Done {
-    let (text, unit) = (part.to_json(), part.unit);
+    let text = part.to_json();
+    let unit = part.unit;
     let kind = if part.batches == 0 { "hand" } else { "part" };
     let named = |number: u32| match number {
         1 => out.join(format!("{}-{}.{kind}", unit.station, unit.unit)),

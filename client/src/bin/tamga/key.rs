@@ -74,7 +74,8 @@ impl Made {
         }
         let text = || {
             let language = output.language();
-            let (public, id) = (language.say("public key"), language.say("key id"));
+            let public = language.say("public key");
+            let id = language.say("key id");
             let line = |one: &Self| format!("{public}: {}\n{id}: {}\n→ {}", one.public_key, one.key, one.file);
             made.iter().map(line).collect::<Vec<_>>().join("\n")
         };
@@ -264,7 +265,8 @@ fn faults(
     (scribe, keys): (&Scribe, &[PublicKey]),
     output: &Output,
 ) -> Result<Vec<Fault>, Failure> {
-    let (known, mut seen) = (definition(opened)?, BTreeMap::new());
+    let known = definition(opened)?;
+    let mut seen = BTreeMap::new();
     let fault = |one: &Asked<'_>, why| Fault {
         file: one.file.to_owned(),
         class: HolderClass::from_number(one.grant.class),

@@ -106,12 +106,15 @@ fn content(update: Update, folder: &Path) -> Content<'_> {
 }
 
 fn text(content: &Content<'_>, language: Language) -> String {
-    let (verified, line) = (standing(true, language), content.checkpoint.line_in(language));
+    let verified = standing(true, language);
+    let line = content.checkpoint.line_in(language);
     if !content.changed {
         return format!("{verified}  {}\n  {line}", language.say("nothing new"));
     }
-    let (folder, files, bytes, pages) =
-        (content.folder.display(), content.files_fetched, content.bytes_fetched, content.pages);
+    let folder = content.folder.display();
+    let files = content.files_fetched;
+    let bytes = content.bytes_fetched;
+    let pages = content.pages;
     let made = match content.before {
         None => say!(language, "mirror made: {folder}", folder),
         Some(size) => say!(language, "mirror updated from {size} entries: {folder}", size, folder),

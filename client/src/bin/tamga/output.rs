@@ -236,7 +236,8 @@ pub(crate) struct FromAudit {
 
 impl FromAudit {
     fn line_in(&self, language: Language) -> String {
-        let (entries, time) = (self.entries, self.time_ms.map_or_else(|| "?".to_owned(), iso_utc));
+        let entries = self.entries;
+        let time = self.time_ms.map_or_else(|| "?".to_owned(), iso_utc);
         say!(language, "{entries} of them were judged by the audit of {time}", entries, time)
     }
 }
@@ -277,7 +278,9 @@ impl CheckpointView {
             true => format!("{}: ", language.say("REHEARSAL, no real election")),
             false => String::new(),
         };
-        let (size, signed, of) = (self.size, self.organisations.len(), self.organisations_of);
+        let size = self.size;
+        let signed = self.organisations.len();
+        let of = self.organisations_of;
         let words = say!(
             language,
             "checkpoint of {size} entries, cosigned by {signed} of {of} organisations",

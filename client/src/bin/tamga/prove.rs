@@ -62,7 +62,9 @@ pub(crate) fn run(arguments: &Prove, disk: &Arc<dyn Disk>, output: &Output) -> D
 }
 
 fn text(content: &Content<'_>, language: Language) -> String {
-    let (file, bytes, digest) = (content.file.display(), content.bytes, &content.checkpoint.election);
+    let file = content.file.display();
+    let bytes = content.bytes;
+    let digest = &content.checkpoint.election;
     let written = say!(language, "written to {file} ({bytes} bytes); check it offline with", file, bytes);
     format!(
         "{}  {} {}\n  {} {}, {}\n  {}\n  {written}: tamga verify {file} --genesis {digest}",

@@ -109,7 +109,8 @@ pub(crate) struct Content<'a> {
 
 impl<'a> Content<'a> {
     fn of(family: Family, draft: &Draft, soft: &'a [BrokenRelation], language: Language) -> Result<Self, Failure> {
-        let (record, said) = (draft.record(), describe_record(draft.record(), language)?);
+        let record = draft.record();
+        let said = describe_record(draft.record(), language)?;
         let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
         let decision = if family.says() { None } else { Some(describe_record(record, Language::En)?) };
         Ok(Self {
@@ -183,7 +184,8 @@ pub(crate) fn written(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Done {
-    let (signers, key) = (signing_keys(numbering, disk)?, asking_key(numbering, disk)?);
+    let signers = signing_keys(numbering, disk)?;
+    let key = asking_key(numbering, disk)?;
     let key = key.as_ref().or(signers.first());
     let proposal = Proposal {
         draft,
@@ -222,7 +224,8 @@ pub(crate) fn propose(
         return submit_to_source(family, &submission, opened, output);
     }
     let next = language.say("each signer runs:");
-    let (path, name) = (out.display(), family.name());
+    let path = out.display();
+    let name = family.name();
     let done = format!("→ {path}; {next} tamga {name} sign {path} --key record.key");
     output.answer(name, &content, || content.text(&done, language));
     Ok(())

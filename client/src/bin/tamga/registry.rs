@@ -45,7 +45,8 @@ fn card(path: &Path, disk: &Arc<dyn Disk>) -> Result<StationCard, Failure> {
 
 fn pack(arguments: &RegistryPack, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let RegistryPack { table, keys, out, .. } = arguments;
-    let (card, tags) = (card(&arguments.card, disk)?, tag_keys(&**disk, keys, output)?);
+    let card = card(&arguments.card, disk)?;
+    let tags = tag_keys(&**disk, keys, output)?;
     let key = arguments.key.as_ref().map(|path| record_key(disk, path, &arguments.passphrase)).transpose()?;
     let file = FileReader::open(&**disk, table).map_err(|error| unread(table, error))?;
     let voters = RollFile::with_columns(BufReader::new(file), arguments.of.format(), arguments.of.columns());
@@ -78,7 +79,9 @@ fn pack(arguments: &RegistryPack, disk: &Arc<dyn Disk>, output: &Output) -> Done
     }
     let packed = Packed { station: card.station, voters: pack.voters(), names, signed: key.is_some(), file: out };
     output.print(NAME, "packed", &packed, || {
-        let (voters, station, file) = (packed.voters, packed.station, out.display());
+        let voters = packed.voters;
+        let station = packed.station;
+        let file = out.display();
         say!(
             output.language(),
             "{voters} voters of station {station}, sealed for its device: {file}",

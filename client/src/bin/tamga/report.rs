@@ -90,7 +90,8 @@ struct Found {
 
 pub(crate) fn run_anomalies(arguments: &AnomaliesArguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     const NAME: &str = "anomalies";
-    let (language, file) = (output.language(), SheetFile::asked(&arguments.sheet)?);
+    let language = output.language();
+    let file = SheetFile::asked(&arguments.sheet)?;
     let Place { source, pinned } = &arguments.place;
     let source = open_source(source, disk)?;
     let opened = Opened::open(&*source, &pinned.genesis)?.with_scratch(scratch(disk));
@@ -139,7 +140,8 @@ fn sheet(anomalies: &Anomalies, known: &Definition, language: Language) -> Table
     for (what, units) in lacking(anomalies, language) {
         for unit in units {
             let (station, number) = unit.split_once('/').unwrap_or((unit, ""));
-            let (station, number) = (station.parse::<u32>().ok(), number.parse::<u32>().ok());
+            let station = station.parse::<u32>().ok();
+            let number = number.parse::<u32>().ok();
             sheet.push([title(station).into(), Cell::from(what), station.into(), number.into()]);
         }
     }
@@ -243,7 +245,8 @@ pub(crate) fn run_export(arguments: &Export, disk: &Arc<dyn Disk>, output: &Outp
     files.push(path.display().to_string());
     let content = Written { checkpoint, files };
     output.answer(NAME, &content, || {
-        let (line, written) = (content.checkpoint.line_in(language), language.say("written"));
+        let line = content.checkpoint.line_in(language);
+        let written = language.say("written");
         format!("{}\n  {line}\n  {written}: {}", standing(true, language), content.files.join(", "))
     });
     Ok(())

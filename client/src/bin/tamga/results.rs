@@ -55,7 +55,8 @@ struct DecidingShares {
 }
 
 pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let (place, file) = (&arguments.place, SheetFile::asked(&arguments.sheet)?);
+    let place = &arguments.place;
+    let file = SheetFile::asked(&arguments.sheet)?;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch(disk));
     if let Some(since) = arguments.since {
@@ -77,7 +78,8 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
     let state = match earlier {
         None => audited.state,
         Some(size) => audited.earlier.ok_or_else(|| {
-            let (covered, asked) = (opened.size().get(), size.get());
+            let covered = opened.size().get();
+            let asked = size.get();
             said!("the checkpoint covers {covered} entries, not {asked}", covered, asked)
         })?,
     };
@@ -170,7 +172,9 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
         let label = if hour.label == "final" { language.say("all") } else { &hour.label };
         let _ = writeln!(text, "  {label:>6}  {voted:>9}  {remotely} {:>8}  {share:>7}", hour.remote);
     }
-    let (again, elsewhere, collided) = (results.second_attempts, results.wrong_station, results.conflicts);
+    let again = results.second_attempts;
+    let elsewhere = results.wrong_station;
+    let collided = results.conflicts;
     let _ = writeln!(
         text,
         "  {}",
@@ -224,9 +228,12 @@ fn legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language)
             (true, true) => language.say("in force, final"),
         };
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
-        let (leaf, number, date) = (act.leaf, &act.number, &act.date);
+        let leaf = act.leaf;
+        let number = &act.number;
+        let date = &act.date;
         let about = about_word(act.about, language);
-        let (effect, head) = (effect_word(act.effect, language), language.say("Act at leaf"));
+        let effect = effect_word(act.effect, language);
+        let head = language.say("Act at leaf");
         let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
     }
     for survivor in survivors {
@@ -259,7 +266,8 @@ fn places(results: &ResultsView, certain: &CertainView, language: Language) -> S
     let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
     let own = language.say("Units (own papers)");
     let mut text = format!("{own}\n");
-    let (by_hand, by_machine) = (language.say("hand"), language.say("machine"));
+    let by_hand = language.say("hand");
+    let by_machine = language.say("machine");
     for unit in &results.units {
         let shown =
             |counts: &Option<Vec<u64>>| counts.as_ref().map_or_else(|| "-".to_owned(), |counts| list(counts.iter()));
@@ -268,7 +276,8 @@ fn places(results: &ResultsView, certain: &CertainView, language: Language) -> S
         let why = unit
             .withheld
             .map_or_else(String::new, |why| format!("  {}: {}", language.say("withheld"), explain(why, language)));
-        let (hand, machine) = (shown(&unit.hand), shown(&unit.machine));
+        let hand = shown(&unit.hand);
+        let machine = shown(&unit.machine);
         let _ =
             writeln!(text, "  {:<8} {by_hand} {hand}  {by_machine} {machine}{why}{annulled}", unit.unit.to_string());
     }

@@ -92,9 +92,11 @@ impl Content {
     }
 
     fn text(&self, counts: bool, language: Language) -> String {
-        let (voters, stations) = (self.voters, self.stations);
+        let voters = self.voters;
+        let stations = self.stations;
         let said = say!(language, "{voters} voters on the rolls of {stations} stations", voters, stations);
-        let (election, digest) = (language.say("election"), language.say("digest"));
+        let election = language.say("election");
+        let digest = language.say("digest");
         let mut text = format!("{election} {}\n{said}\n{digest} {}\n", self.election, self.digest);
         if counts {
             let station = language.say("station");
@@ -316,7 +318,8 @@ fn submit(arguments: &RollSubmit, disk: &Arc<dyn Disk>, output: &Output) -> Done
 /// The ledger accepts a station's roll only once. After an empty one, voters can only be added by amendments of at most
 /// 256 voters each.
 fn without_voters(stations: &[u32], yes: bool, language: Language) -> Done {
-    let (count, stations) = (stations.len(), crate::drafting::listed(stations));
+    let count = stations.len();
+    let stations = crate::drafting::listed(stations);
     let what = say!(
         language,
         "{count} stations get a roll without voters ({stations}): if their voters are in another table, import it \

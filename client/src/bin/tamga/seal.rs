@@ -81,7 +81,8 @@ pub(crate) fn seal(
     let (refusing, lost): (Vec<Lack>, Vec<Lack>) = lacking(stage, &state, now_ms).into_iter().partition(Lack::refuses);
     if !refusing.is_empty() {
         return Err(said_in(|language| {
-            let (seal, lacking) = (stage_word(stage, language), lines(&refusing, language));
+            let seal = stage_word(stage, language);
+            let lacking = lines(&refusing, language);
             say!(language, "the {seal} cannot be made yet:{lacking}", seal, lacking)
         }));
     }
@@ -155,7 +156,8 @@ fn check_version_4(stage: Stage, keys: &[PublicKey], state: &State, opened: &Ope
 }
 
 fn voting(state: &State, root: Digest, commission: &[PublicKey], opened: &Opened<'_>) -> Result<Draft, Failure> {
-    let (head, scribe) = (opened.checkpoint.checkpoint().head(), scribe(opened));
+    let head = opened.checkpoint.checkpoint().head();
+    let scribe = scribe(opened);
     let draft = if state.rules() >= 2 {
         let units = state.never_opened().collect();
         scribe.draft(Scope::Election, commission, &voting_seal_of_units(&head, root, units))

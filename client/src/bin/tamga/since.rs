@@ -43,7 +43,8 @@ fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
         let bundle = opened.files.entries(index, size).map_err(failed)?;
         bundle.entries.iter().map(|entry| Ok(Entry::from_bytes(entry).map_err(failed)?.time_ms)).collect()
     };
-    let (mut from, mut to) = (0, size.get().div_ceil(TILE_WIDTH));
+    let mut from = 0;
+    let mut to = size.get().div_ceil(TILE_WIDTH);
     // Find the last bundle that starts at or before that time.
     while from + 1 < to {
         let middle = from.midpoint(to);
@@ -92,11 +93,13 @@ pub(crate) fn run(arguments: &Results, time_ms: u64, opened: &Opened<'_>, output
 }
 
 fn text(changes: &Changes, definition: &Definition, language: Language) -> String {
-    let (then, size) = (time_in_words(changes.since_ms), changes.since_size);
+    let then = time_in_words(changes.since_ms);
+    let size = changes.since_size;
     let mut text = say!(language, "Changes since {then}, when the ledger had {size} entries\n", then, size);
     for act in &changes.acts {
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
-        let (effect, about) = (effect_word(act.effect, language), about_word(act.about, language));
+        let effect = effect_word(act.effect, language);
+        let about = about_word(act.about, language);
         let head = language.say("Act at leaf");
         let _ = writeln!(text, "{head} {}: {}, {} ({issuer}), {effect}: {about}", act.leaf, act.number, act.date);
     }
@@ -113,13 +116,15 @@ fn text(changes: &Changes, definition: &Definition, language: Language) -> Strin
             if before == after {
                 continue;
             }
-            let (was, is) = (before.coverage, after.coverage);
+            let was = before.coverage;
+            let is = after.coverage;
             let _ = writeln!(text, "  {word}: {} {} / {} → {} / {}", language.say("units"), was.n, was.of, is.n, is.of);
             let names = known.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
             let names = names.chain([language.say("against all"), language.say("invalid")]);
             for (place, name) in names.enumerate() {
                 let count = |counts: &[u64]| counts.get(place).copied().unwrap_or(0);
-                let (was, is) = (count(&before.counts), count(&after.counts));
+                let was = count(&before.counts);
+                let is = count(&after.counts);
                 if was != is {
                     let _ = writeln!(text, "    {name:<32} {was:>8} → {is:>8}");
                 }

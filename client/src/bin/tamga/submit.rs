@@ -101,7 +101,8 @@ impl Sender {
     /// Until then, only one node vouches for the verdict.
     pub(crate) fn published(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {
         let Some(leaf) = leaf else { return Publication::default() };
-        let (began, mut waits_for) = (Instant::now(), Vec::new());
+        let began = Instant::now();
+        let mut waits_for = Vec::new();
         while began.elapsed() < PUBLISHED_WITHIN {
             let round = self.client.receipt_at(record, leaf, PATIENCE);
             if let Ok(receipt) = self.runtime.block_on(round) {
@@ -272,7 +273,8 @@ fn verdict_in(content: &Judged, language: Language) -> String {
         Some(leaf) => format!("{} {leaf}", language.say_as("submit", "leaf")),
         None => language.say("no leaf").to_owned(),
     };
-    let (name, by) = (language.say_as("prove", "record"), language.say("by the word of node"));
+    let name = language.say_as("prove", "record");
+    let by = language.say("by the word of node");
     let verdict = verdict_in_words(verdict, language);
     format!("{name} {record}\n  {leaf_in_words}, {by} {node}: {verdict}")
 }
@@ -327,7 +329,8 @@ pub(crate) fn submit_all(
     output: &Output,
 ) -> Done {
     let key = record_key(disk, &arguments.key, &arguments.passphrase)?;
-    let (signer, public) = (key.signer(), key.signer().public_key());
+    let signer = key.signer();
+    let public = key.signer().public_key();
     let due = draft(&Scribe::new(*opened.trust.election_id(), Arc::new(OsEntropy)), public).map_err(failed)?;
     let submissions = match read_all(&arguments.records, &**disk)? {
         Some(kept) => {

@@ -320,7 +320,8 @@ struct Added<'a> {
 }
 
 fn add(arguments: &TrustAdd, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let (name, language) = (&arguments.name, output.language());
+    let name = &arguments.name;
+    let language = output.language();
     let plain = |letter: char| letter.is_alphanumeric() || "-_.".contains(letter);
     if !name.starts_with(char::is_alphanumeric) || !name.chars().all(plain) || name.chars().count() > NAME_CHARS_MAX {
         return Err(said!(
@@ -360,10 +361,13 @@ fn add(arguments: &TrustAdd, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Outp
     pins.0.insert(name.clone(), pin.clone());
     let file = pins.write(&**disk)?;
     output.answer("trust", &Added { name, pin: &pin, file: file.clone(), seen }, || {
-        let (pinned, next) = (language.say("PINNED"), language.say("from now on"));
+        let pinned = language.say("PINNED");
+        let next = language.say("from now on");
         let source = pin.address_lines();
         let asked = if pin.source.is_some() { format!("tamga audit {name}") } else { format!("--genesis {name}") };
-        let (said, digest, file) = (pin.in_words(language), grouped(&genesis), file.display());
+        let said = pin.in_words(language);
+        let digest = grouped(&genesis);
+        let file = file.display();
         format!("{pinned}  {name}: {said}\n  {digest}\n  {source}\n  {file}\n  {next}: {asked}")
     });
     Ok(())

@@ -65,8 +65,10 @@ fn text(content: &Found, language: Language) -> String {
     let offline = if report.offline { language.say(", offline") } else { "" };
     let unit = language.say("Unit");
     let _ = writeln!(text, "{unit} {}: {}{offline}{out}", report.unit, status_word(report.status, language));
-    let (local, remote, without, papers) =
-        (report.identified_local, report.identified_remote, report.without_ballot, report.papers);
+    let local = report.identified_local;
+    let remote = report.identified_remote;
+    let without = report.without_ballot;
+    let papers = report.papers;
     let _ = writeln!(
         text,
         "  {}",
@@ -96,7 +98,8 @@ fn text(content: &Found, language: Language) -> String {
         }
     }
     for one in &report.discrepancies {
-        let (said, due) = (language.say_as("unit", "reported"), language.say("due"));
+        let said = language.say_as("unit", "reported");
+        let due = language.say("due");
         let figures = format!("{}: {said} {}, {due} {}", term_word(one.term, language), one.reported, one.due);
         let _ = match report.explained.get(&one.term) {
             Some(leaves) => writeln!(text, "  {figures}; {}", explained_in_words(leaves, language)),
@@ -107,7 +110,8 @@ fn text(content: &Found, language: Language) -> String {
     let leaf = language.say("leaf");
     for phase in &report.phases {
         let _ = write!(text, "  {leaf} {:>9}  {}", phase.leaf, phase_word(phase.phase, language));
-        let (seals, equipment) = (language.say_as("unit", "seals"), language.say("equipment"));
+        let seals = language.say_as("unit", "seals");
+        let equipment = language.say("equipment");
         for (what, names) in [(seals, &phase.seals), (equipment, &phase.equipment)] {
             if !names.is_empty() {
                 let _ = write!(text, "  {what} {}", names.join(", "));
@@ -129,7 +133,8 @@ fn text(content: &Found, language: Language) -> String {
             0 => String::new(),
             figures => format!("  {}: {figures}", language.say("figures that DIFFER")),
         };
-        let (by, said) = (holder_word(word.by, language), finding_word(word.finding, language));
+        let by = holder_word(word.by, language);
+        let said = finding_word(word.finding, language);
         let _ = writeln!(text, "  {leaf} {:>9}  {by} {said} ({about}){differing}", word.leaf);
     }
     text
@@ -170,7 +175,8 @@ fn protocol(version: &Version, language: Language) -> String {
         flags_in_words(&version.flags, language)
     );
     if let Some(replaces) = version.replaces {
-        let (what, why) = (language.say("replaces leaf"), language.say("reason"));
+        let what = language.say("replaces leaf");
+        let why = language.say("reason");
         let _ = writeln!(text, "  {what} {replaces}; {why}: {}", reason_word(version.explanation, language));
     }
     let hidden = language.say("not shown");
@@ -209,7 +215,8 @@ struct FoundTables {
 
 pub(crate) fn run_tables(arguments: &Tables, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     const NAME: &str = "tables";
-    let (language, file) = (output.language(), SheetFile::asked(&arguments.sheet)?);
+    let language = output.language();
+    let file = SheetFile::asked(&arguments.sheet)?;
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
     let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, language, output)?;

@@ -78,7 +78,8 @@ pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> 
             (trust, verified)
         }
         ProofFile::Tlog(proof) => {
-            let (entry, genesis) = (beside(&arguments.file, "entry"), beside(&arguments.file, "genesis"));
+            let entry = beside(&arguments.file, "entry");
+            let genesis = beside(&arguments.file, "genesis");
             let entry = read(&**disk, &entry, ENTRY_BYTES_MAX)?;
             let trust = trust(arguments, Some(&genesis), disk)?;
             let verified = proof.verify(&entry, &trust);
@@ -160,7 +161,8 @@ struct Signed {
 fn checkpoint(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
     let trust = trust(arguments, None, disk)?;
     let verified = trust.verify_checkpoint(bytes).map_err(VerifyError::from)?;
-    let (content, language) = (Signed { checkpoint: CheckpointView::of(&verified, &trust) }, output.language());
+    let content = Signed { checkpoint: CheckpointView::of(&verified, &trust) };
+    let language = output.language();
     let title = &trust.election().title;
     if let Some(path) = &arguments.html {
         let said = |language: Language| (language.say("Checkpoint").to_owned(), content.checkpoint.line_in(language));
@@ -251,7 +253,8 @@ fn content(verified: &VerifiedReceipt, trust: &Trust) -> Content {
 }
 
 fn text(content: &Content, verified: &VerifiedReceipt, trust: &Trust, language: Language) -> String {
-    let (entry, title) = (verified.entry(), &trust.election().title);
+    let entry = verified.entry();
+    let title = &trust.election().title;
     let mut lines = vec![
         format!("{}  {}", standing(true, language), language.of(&title.ky, &title.ru, &title.en)),
         format!("{} {} ({})", language.say("record"), content.record, kind_name(content.kind, language)),

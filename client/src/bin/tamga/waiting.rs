@@ -32,7 +32,8 @@ fn is_unpublished(fetched: &Result<Fetched, SourceError>) -> bool {
 
 impl Source for Patient {
     fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
-        let (began, mut told) = (Instant::now(), false);
+        let began = Instant::now();
+        let mut told = false;
         loop {
             let fetched = self.0.fetch(resource);
             let Some((patience, output)) = PATIENCE.get().filter(|_| is_unpublished(&fetched)) else { return fetched };
@@ -40,7 +41,8 @@ impl Source for Patient {
                 return fetched;
             }
             if !told {
-                let (place, seconds) = (self.0.name(), patience.as_secs());
+                let place = self.0.name();
+                let seconds = patience.as_secs();
                 output.remark(&say!(
                     output.language(),
                     "{place} has no checkpoint yet: waiting for the organisations to sign the first one, at most \

@@ -432,7 +432,9 @@ impl Constituency {
                 }
             };
             let status = status.map_or_else(String::new, |status| format!(", status = \"{status}\""));
-            let (ky, ru, sex) = (quoted(ky), quoted(ru), if *woman { "woman" } else { "man" });
+            let ky = quoted(ky);
+            let ru = quoted(ru);
+            let sex = if *woman { "woman" } else { "man" };
             let rest = status + &registration.map_or_else(String::new, |number| format!(", registration = {number}"));
             let _ = writeln!(file, "  {{ {place}name = {{ ky = {ky}, ru = {ru} }}, sex = \"{sex}\"{rest} }},");
         }

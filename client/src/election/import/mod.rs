@@ -309,7 +309,8 @@ fn take_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(
     if rows.windows(2).any(repeats) {
         return Vec::new();
     }
-    let (mut above, mut taken) = (Cell::default(), Vec::new());
+    let mut above = Cell::default();
+    let mut taken = Vec::new();
     for row in rows {
         while let Some((_, text)) = subheadings.next_if(|(line, _)| *line < row.line) {
             above = Cell { text: text.clone(), ..Cell::default() };

@@ -103,7 +103,8 @@ pub fn read_protocols(
     };
     let mut typed = TypedProtocols { totals: records.totals.clone(), ..Default::default() };
     let mut used: BTreeSet<usize> = (0..end).filter_map(at).collect();
-    let (mut faults, mut seen) = (RowFaults::default(), BTreeMap::new());
+    let mut faults = RowFaults::default();
+    let mut seen = BTreeMap::new();
     for row in &records.rows {
         if (LINES..columns.len()).all(|column| row.text(column).is_empty()) {
             typed.blank.push(row.line);
@@ -130,7 +131,8 @@ pub fn read_protocols(
         let absent = counts.iter().enumerate().filter(|(_, column)| at(**column).is_none());
         let absent: Vec<String> = absent.map(|(place, column)| ballot.wanted(unit, place, &title(*column))).collect();
         if !absent.is_empty() {
-            let (missing, there) = (absent.join(", "), listed(&heading.names));
+            let missing = absent.join(", ");
+            let there = listed(&heading.names);
             return Err(TableError::Columns { line: heading.line, missing, there }.into());
         }
         let mut figure = |column: usize| {
@@ -233,7 +235,8 @@ fn spellings(one: &Candidate) -> impl Iterator<Item = String> {
 fn candidates_called(table: &mut Table<impl Read>, known: &Definition) -> Result<BTreeMap<String, String>, TableError> {
     let all = known.constituencies().iter().flat_map(|one| &one.candidates);
     let all: BTreeSet<String> = all.flat_map(spellings).collect();
-    let (mut called, mut rows) = (BTreeMap::new(), 0);
+    let mut called = BTreeMap::new();
+    let mut rows = 0;
     table.look(|row| {
         for text in (0..row.width()).map(|place| row.text(place)) {
             let name = same_heading(&text);
@@ -273,7 +276,8 @@ impl Ballot<'_> {
 
     /// Returns the columns of the unit's own counts, or an empty list if the row has no votes.
     fn columns(&self, own: &[usize], has: impl Fn(usize) -> bool) -> Vec<usize> {
-        let (against_all, invalid) = (self.end - 2, self.end - 1);
+        let against_all = self.end - 2;
+        let invalid = self.end - 1;
         let own: Vec<usize> = own.iter().copied().chain([against_all]).collect();
         if own.len() == 1 || !own.iter().any(|column| has(*column)) {
             return Vec::new();
@@ -326,7 +330,8 @@ fn names(known: &Definition, form: &Form) -> Vec<Vec<String>> {
     ];
     let mut all = vec![owned(&station), owned(&["Бирдик", "Единица", "Unit"])];
     all.extend(form.lines.iter().map(|line| {
-        let (code, title) = (&line.code, &line.title);
+        let code = &line.code;
+        let title = &line.title;
         let called = ["L", "Сап ", "Строка ", "Line "].map(|word| format!("{word}{code}"));
         called.into_iter().chain([code, &title.ky, &title.ru, &title.en].map(Clone::clone)).collect()
     }));

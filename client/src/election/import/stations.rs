@@ -327,7 +327,8 @@ fn kind_of(row: &Record) -> Option<&'static str> {
 /// Writes one station. `implied` is the constituency of all ordinary stations, if the table has no column for it.
 fn station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaults, file: &mut String) {
     let _ = writeln!(file, "\n[[stations]]\nnumber = {number}");
-    let (kind, read) = (row.text(KIND), kind_of(row));
+    let kind = row.text(KIND);
+    let read = kind_of(row);
     let home = row.text(CONSTITUENCY);
     match (read, number_in(row, Noun::Constituency, CONSTITUENCY).or(implied)) {
         (Some("ordinary"), Some(constituency)) => {

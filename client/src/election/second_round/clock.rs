@@ -51,7 +51,8 @@ impl Clock {
 
     /// Returns a station's local hours, or `None` if they do not fall within one day.
     pub(super) fn voting(&self, station: &Station) -> Option<Voting> {
-        let (opens, closes) = (station.opens_ms, station.closes_ms);
+        let opens = station.opens_ms;
+        let closes = station.closes_ms;
         let greenwich = (i64::try_from(opens).ok()? - self.first_ms).div_euclid(MINUTE_MS);
         let own = self.by(self.home.opens - greenwich, opens, closes);
         let home = self.by(HOME_OFFSET, opens, closes);
@@ -64,7 +65,8 @@ impl Clock {
             let minute = since / MINUTE_MS;
             (since % MINUTE_MS == 0 && (0..DAY_MINUTES).contains(&minute)).then_some(minute)
         };
-        let (opens, closes) = (minute(opens_ms)?, minute(closes_ms)?);
+        let opens = minute(opens_ms)?;
+        let closes = minute(closes_ms)?;
         (offset.abs() <= OFFSET_MAX).then_some(Voting { offset, opens, closes })
     }
 

@@ -151,7 +151,8 @@ pub fn second_round(
     appointed: Appointed,
     act: Option<Vec<u8>>,
 ) -> Result<SecondRound, SecondRoundError> {
-    let (definition, tally) = (state.definition(), tally(state));
+    let definition = state.definition();
+    let tally = tally(state);
     let going_on = going_on(definition, &tally)?;
     let clock = Clock::new(definition.stations(), appointed.day)
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;

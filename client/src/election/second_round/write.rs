@@ -110,7 +110,8 @@ pub(super) fn constituency(
     let _ = writeln!(text, "[[constituency]]\nnumber = {number}\nseats = 1\ntitle = {}", title(&known.title));
     let _ = writeln!(text, "candidate = [");
     for (candidate, position) in going_on.iter().zip(1..) {
-        let (ky, ru) = (quoted(&candidate.name_ky), quoted(&candidate.name_ru));
+        let ky = quoted(&candidate.name_ky);
+        let ru = quoted(&candidate.name_ru);
         let sex = if candidate.sex == 1 { "woman" } else { "man" };
         let index = registered.iter().position(|other| *other == candidate.position);
         let registration = index.map_or_else(String::new, |index| format!(", registration = {}", index + 1));
@@ -193,7 +194,8 @@ pub(super) fn stations(
         let territory = territories.iter().find(|territory| territory.stations.binary_search(&number).is_ok());
         let territory = territory.map(|territory| territory.number);
         let title = station.title.replace(&number.to_string(), "{number}");
-        let (kind, constituency) = (station.station_kind, station.constituency);
+        let kind = station.station_kind;
+        let constituency = station.constituency;
         groups.entry(Group { kind, constituency, territory, units, voting, title }).or_default().push(number);
     }
     for (Group { kind, constituency, territory, units, voting, title }, numbers) in groups {
@@ -214,7 +216,8 @@ pub(super) fn stations(
             }
             units.write(text);
             if voting != clock.home {
-                let (opens, closes) = (time_of_day(voting.opens), time_of_day(voting.closes));
+                let opens = time_of_day(voting.opens);
+                let closes = time_of_day(voting.closes);
                 let _ = writeln!(
                     text,
                     "utc_offset = \"{}\"\nopens = \"{opens}\"\ncloses = \"{closes}\"",
@@ -242,7 +245,8 @@ fn ranges(numbers: &[u32]) -> String {
 
 /// Returns the names by which the main file refers to the forms, and files for the forms that are not built in.
 pub(super) fn forms<'a>(forms: impl Iterator<Item = &'a Form>) -> (Vec<String>, Vec<SecondRoundFile>) {
-    let (mut names, mut files) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut files = Vec::new();
     for form in forms {
         let same = |text: &str| FormFile::parse("", text).is_ok_and(|known| known.form == *form);
         if let Some(shipped) = shipped_forms().iter().find(|shipped| same(shipped.text)) {
@@ -266,7 +270,8 @@ fn form_file(form: &Form) -> String {
         }
     }
     for relation in relations {
-        let (expression, hard) = (quoted(&in_words(relation)), relation.hard == 1);
+        let expression = quoted(&in_words(relation));
+        let hard = relation.hard == 1;
         let _ = write!(text, "\n[[relation]]\nexpression = {expression}\nhard = {hard}\n");
     }
     text

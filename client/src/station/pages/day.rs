@@ -54,7 +54,8 @@ fn by_now(day: &Day, kind: Phase, reported: Reported) -> Option<(bool, Reported)
 }
 
 fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool, String)>) -> Markup {
-    let (day, station) = (site.desk().day(), site.desk().station());
+    let day = site.desk().day();
+    let station = site.desk().station();
     html! {
         h1 { (language.say("The day")) }
         @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
@@ -154,7 +155,8 @@ fn balance(site: &Site, day: &Day, language: Language) -> Markup {
 
 /// Describes a conflict that the commission must resolve.
 fn in_words(conflict: &Conflict, language: Language) -> String {
-    let (time, leaf) = (time_in_words(conflict.at_ms), conflict.leaf);
+    let time = time_in_words(conflict.at_ms);
+    let leaf = conflict.leaf;
     match (conflict.first, Refusal::from_number(conflict.refusal)) {
         (Some(first), _) => say!(
             language,
@@ -261,7 +263,8 @@ mod tests {
     #[test]
     fn a_kept_report_is_not_called_kept_once_the_ledger_has_judged_it() {
         let by_now_of = |leaf, refusal| {
-            let (record, phase) = (RecordId([1; 32]), Phase::Close as u8);
+            let record = RecordId([1; 32]);
+            let phase = Phase::Close as u8;
             let report = Report { record, phase, at_ms: 1, leaf, refusal, elsewhere: None, about: None, named: None };
             let day = Day { reports: vec![report], ..Day::default() };
             by_now(&day, Phase::Close, Reported::Kept)

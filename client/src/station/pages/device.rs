@@ -63,7 +63,9 @@ async fn identify(State(site): State<Arc<Site>>, Json(mut asked): Json<Identify>
     asked.personal_number.zeroize();
     let text = |language: Language| answer.text_at(site.desk(), language);
     let text = Texts { ky: text(Language::Ky), ru: text(Language::Ru), en: text(Language::En) };
-    let (name, ballot, constituency) = (answer.name(), answer.is_ballot(), answer.constituency());
+    let name = answer.name();
+    let ballot = answer.is_ballot();
+    let constituency = answer.constituency();
     Json(Identified { id, answer: name, ballot, constituency, text }).into_response()
 }
 
@@ -109,7 +111,8 @@ struct Condition {
 }
 
 async fn state(State(site): State<Arc<Site>>) -> Response {
-    let (desk, day) = (site.desk(), site.desk().day());
+    let desk = site.desk();
+    let day = site.desk().day();
     Json(Condition {
         station: desk.unit().station,
         unit: desk.unit().unit,

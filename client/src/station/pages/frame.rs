@@ -34,7 +34,8 @@ pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -
     let (here, title) = own.unwrap_or_default();
     let unit = desk.unit();
     let place = say!(language, "Station {station}, unit {unit}", station = unit.station, unit = unit.unit);
-    let (day, not_sent) = (desk.day(), desk.not_sent());
+    let day = desk.day();
+    let not_sent = desk.not_sent();
     let state = match (day.is_closed(), day.is_open(), day.is_offline()) {
         (true, ..) => language.say_as("unit", "closed"),
         (_, false, _) if day.has_begun() => language.say_as("unit", "interrupted"),

@@ -47,7 +47,8 @@ async fn index(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respo
 
 /// Renders a heading with the station, unit and time of printing.
 fn heading(site: &Site, language: Language, title: &str) -> Markup {
-    let (unit, now) = (site.desk().unit(), time_in_words(site.desk().now_ms()));
+    let unit = site.desk().unit();
+    let now = time_in_words(site.desk().now_ms());
     html! {
         h1 { (title) }
         p {
@@ -59,7 +60,8 @@ fn heading(site: &Site, language: Language, title: &str) -> Markup {
 
 async fn voters(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
     let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let (listed, day) = (site.desk().list(), site.desk().day());
+    let listed = site.desk().list();
+    let day = site.desk().day();
     let [own, other] = day.admitted();
     let nameless = if listed.is_empty() { 0 } else { site.desk().listed().unwrap_or(0).saturating_sub(listed.len()) };
     let main = html! {

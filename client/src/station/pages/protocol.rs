@@ -59,9 +59,11 @@ async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(ask
 
 /// Renders the next step of the workflow.
 fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool, String)>) -> Markup {
-    let (day, sheet) = (site.desk().day(), sheet(site, asked));
+    let day = site.desk().day();
+    let sheet = sheet(site, asked);
     let closed = day.is_closed() || asked.contains_key("closed");
-    let (count, corrected) = (day.count.unwrap_or_default(), day.corrected);
+    let count = day.count.unwrap_or_default();
+    let corrected = day.corrected;
     // The submitted values, if this step's form was rejected.
     let sent = |step: &str| asked.get("step").is_some_and(|sent| sent == step).then_some(asked);
     html! {
@@ -246,7 +248,8 @@ fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -
 
 /// Renders the fields on which the two members disagree, or that break a relation, for rechecking against the paper.
 fn settling(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
-    let (open, figures) = (count.open(), count.figures());
+    let open = count.open();
+    let figures = count.figures();
     let differ = !open.is_empty();
     let said = remarks(sheet, &figures, language);
     let broken = sheet.remarks(&figures).into_iter().filter(|remark| !differ && remark.hard);
@@ -448,7 +451,8 @@ fn is_foreign(sheet: &Sheet<'_>, field: Field) -> bool {
 
 /// Parses the submitted figures, and returns them with the first field that has no valid number.
 fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
-    let (mut figures, mut missing) = (Figures::new(), None);
+    let mut figures = Figures::new();
+    let mut missing = None;
     for field in sheet.fields() {
         let typed = fields.get(&name_of(field)).map_or("", String::as_str);
         let digits: String = typed.chars().filter(|sign| !sign.is_whitespace()).collect();

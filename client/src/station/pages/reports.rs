@@ -228,7 +228,8 @@ fn opening(sheet: &ReportForm<'_>) -> Markup {
 
 /// Renders the form for replacing a piece of equipment, or for this machine to take over during the day.
 fn replacing(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
-    let (language, listed) = (sheet.language, sheet.site.desk().listed().map(|listed| listed.to_string()));
+    let language = sheet.language;
+    let listed = sheet.site.desk().listed().map(|listed| listed.to_string());
     let listed = day.list_total.map(|total| total.to_string()).or(listed);
     let title = match this_machine {
         true => language.say("Go on in place of another machine"),
@@ -331,7 +332,8 @@ fn closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
 /// irreversible and they may still return for their ballot.
 fn leaving(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let due = day.due().into_iter().filter_map(|visit| Some((visit.at_ms, visit.records.last()?.to_string())));
-    let (language, due) = (sheet.language, due.collect::<Vec<_>>());
+    let language = sheet.language;
+    let due = due.collect::<Vec<_>>();
     let identifications: Vec<&str> = due.iter().map(|(_, identification)| identification.as_str()).collect();
     let printed = language.say("The ballot was printed. It is counted among the spoiled ones.");
     html! {
@@ -358,7 +360,8 @@ pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Re
     if kind == Phase::Close && early(site) && !fields.contains_key("early") {
         return Err(language.say("The hour has not come. Nothing was signed.").to_owned());
     }
-    let (body, left) = (body(site, kind, fields, &day, language)?, left(fields, &day));
+    let body = body(site, kind, fields, &day, language)?;
+    let left = left(fields, &day);
     if matches!(kind, Phase::Balance | Phase::Close) && !fields.contains_key("different") {
         let wrong = wrong(&body.counters, &day, left.len());
         let wrong: Vec<String> = wrong.iter().map(|one| in_words(one, language)).collect();
@@ -549,7 +552,8 @@ fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language
     let list_total = day.list_total.or(pack).unwrap_or(0);
     Ok(match kind {
         Phase::Open => {
-            let (seals, equipment) = (listed("seals"), listed("equipment"));
+            let seals = listed("seals");
+            let equipment = listed("equipment");
             StationPhase { seals, equipment, ..open_phase(figure("list_total")?) }
         }
         Phase::Balance => balance_phase(list_total, counters()?),
@@ -557,7 +561,8 @@ fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language
         Phase::BoxOut | Phase::BoxIn => box_phase(kind, listed("seals")),
         Phase::Suspend | Phase::Resume => StationPhase { seals: listed("seals"), ..phase(kind) },
         Phase::Replace => {
-            let (old, new) = (typed("old"), typed("new"));
+            let old = typed("old");
+            let new = typed("new");
             if old.is_empty() || new.is_empty() || old == new {
                 return Err(language.say("Two different serial numbers are needed. Nothing was signed.").to_owned());
             }

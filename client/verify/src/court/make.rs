@@ -127,7 +127,9 @@ pub fn make(
 /// Returns the same source as of an earlier checkpoint.
 fn as_of<'a>(opened: &Opened<'a>, checkpoint: VerifiedCheckpoint) -> Opened<'a> {
     let Opened { files, trust, history, genesis, .. } = opened;
-    let (trust, history, genesis) = (trust.clone(), history.clone(), genesis.clone());
+    let trust = trust.clone();
+    let history = history.clone();
+    let genesis = genesis.clone();
     Opened { files: files.having(opened.size()), trust, history, genesis, checkpoint, scratch: None }
 }
 
@@ -144,10 +146,13 @@ fn gather(opened: &Opened<'_>, subject: &Subject, progress: impl FnMut(u64, u64)
 }
 
 fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subject) -> Result<Gathered, MakeError> {
-    let (mut found, mut definition, mut archived) = (BTreeMap::new(), Definition::default(), None);
+    let mut found = BTreeMap::new();
+    let mut definition = Definition::default();
+    let mut archived = None;
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
-        let (record, id) = (record_of(&entry), entry.record_id());
+        let record = record_of(&entry);
+        let id = entry.record_id();
         let asked = match &record {
             Some(record) => concerns(subject, record, &id, &definition),
             None => subject.names(&id),

@@ -50,7 +50,8 @@ pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
 }
 
 fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Markup {
-    let (election, signers) = (verified.trust.election(), Signers::of(verified));
+    let election = verified.trust.election();
+    let signers = Signers::of(verified);
     // A station has hundreds of identifications, so count them here and list them at the end.
     let is_voter = |item: &&VerifiedItem| {
         item.record.as_ref().is_some_and(|record| record.kind == Kind::Identification as u16) && !item.body
@@ -248,7 +249,8 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
         ),
     ];
     for checkpoint in &verified.checkpoints {
-        let (head, organisations) = (checkpoint.checkpoint(), checkpoint.organisations());
+        let head = checkpoint.checkpoint();
+        let organisations = checkpoint.organisations();
         let names: Vec<String> = organisations.iter().map(ToString::to_string).collect();
         let latest = checkpoint.cosignatures().iter().map(|one| one.time_s).max().unwrap_or_default();
         let line = format!(
@@ -275,7 +277,8 @@ fn happened(
     time: fn(u64) -> String,
     language: Language,
 ) -> impl Iterator<Item = (Heading, Vec<Vec<String>>)> {
-    let (equipment, revoked) = (equipment(verified, time, language), revoked(verified, time, language));
+    let equipment = equipment(verified, time, language);
+    let revoked = revoked(verified, time, language);
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
 }
 

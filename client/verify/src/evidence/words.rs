@@ -74,7 +74,8 @@ fn what(what: &What, language: Language) -> String {
         }
         What::Batch { epoch, term, number, time_ms, items, blake3 } => {
             let words = language.say("a batch for place");
-            let (contents, at) = (language.say("items"), iso_utc(*time_ms));
+            let contents = language.say("items");
+            let at = iso_utc(*time_ms);
             format!("{words} ({epoch}, {term}, {number}), {at}, {contents}: {items}, BLAKE3 {blake3}")
         }
         What::Item { number, code, why } => {
@@ -83,7 +84,8 @@ fn what(what: &What, language: Language) -> String {
         }
         What::Promise { record, deadline_ms, leaf, verdict } => {
             let words = language.say("a promise: record");
-            let (by, deadline) = (language.say("by"), iso_utc(*deadline_ms));
+            let by = language.say("by");
+            let deadline = iso_utc(*deadline_ms);
             let place = leaf.map(|leaf| format!(", {} {leaf}", language.say("leaf"))).unwrap_or_default();
             let verdict = verdict.as_ref().map(|verdict| format!(", {verdict}")).unwrap_or_default();
             format!("{words} {record}, {by} {deadline}{place}{verdict}")

@@ -144,7 +144,8 @@ fn judged(
     if audited.report.ok {
         return Ok(audited);
     }
-    let (refutes, report) = (audited.report.refutes(), Box::new(audited.report));
+    let refutes = audited.report.refutes();
+    let report = Box::new(audited.report);
     Err(if refutes { MirrorError::Refuted(report) } else { MirrorError::Incomplete(report) })
 }
 
@@ -326,7 +327,8 @@ impl Mirror {
     /// checkpoint may gain cosignatures but must not otherwise change. Returns the file, if any, in which confidential
     /// bodies that the mirror has were erased.
     fn continues(&self, opened: &Opened<'_>, here: TreeSize) -> Result<Option<Resource>, MirrorError> {
-        let (last, mut erased) = (here.get() / TILE_WIDTH, None);
+        let last = here.get() / TILE_WIDTH;
+        let mut erased = None;
         if let Some(path) = TilePath::in_tree(TileKind::Entries, last, here) {
             for of in [Resource::Entries, Resource::Confidential] {
                 let Ok(old) = self.disk.read(&self.folder.join(of(path).to_string()), of(path).bytes_max() as u64)
@@ -336,7 +338,8 @@ impl Mirror {
                 let Some(wider) = TilePath::in_tree(TileKind::Entries, last, opened.size()) else { continue };
                 let new = opened.files.required(of(wider))?;
                 if old.starts_with(&new) && new.len() < old.len() {
-                    let (place, what) = (of(wider).to_string(), "it is cut off".to_owned());
+                    let place = of(wider).to_string();
+                    let what = "it is cut off".to_owned();
                     return Err(SourceError::Malformed { place, what }.into());
                 }
                 // Operators erase bodies at different times, so the files may differ. Remaining bodies must match their
@@ -379,7 +382,8 @@ impl Mirror {
         opened: &Opened<'_>,
         state: &tamga_ledger::state::State,
     ) -> Result<Vec<(String, Vec<u8>)>, MirrorError> {
-        let (shown, checkpoint) = (results(state), cited(opened, state)?);
+        let shown = results(state);
+        let checkpoint = cited(opened, state)?;
         let head = checkpoint.checkpoint();
         let stamp = Stamp {
             election: self.pinned.to_string(),

@@ -127,7 +127,8 @@ impl Page<'_> {
     }
 
     fn overview(&self) -> Markup {
-        let (results, tally) = (self.results, &self.results.tally);
+        let results = self.results;
+        let tally = &self.results.tally;
         let rows: [(&str, String); 4] = [
             (self.say("Voters on the roll"), results.roll.to_string()),
             (self.say("Protocols of the hand count"), coverage(tally.hand_protocols)),
@@ -267,7 +268,8 @@ impl Page<'_> {
 
     /// Renders the section that shows the checkpoint, who signed it, and how to verify this copy.
     fn checkpoint(&self, path: &str) -> Markup {
-        let (about, head) = (self.about, self.about.checkpoint.checkpoint());
+        let about = self.about;
+        let head = self.about.checkpoint.checkpoint();
         let signed: Vec<String> = about.checkpoint.organisations().iter().map(ToString::to_string).collect();
         let rows: [(&str, String); 5] = [
             (self.language.say_as("number", "Entries"), head.size.to_string()),

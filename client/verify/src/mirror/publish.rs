@@ -15,7 +15,8 @@ impl Mirror {
         opened: &Opened<'_>,
         progress: &mut impl FnMut(u64, u64),
     ) -> Result<(), MirrorError> {
-        let (resources, archived) = (due(opened.size()), self.archived()?);
+        let resources = due(opened.size());
+        let archived = self.archived()?;
         let all = (resources.len() + archived.len()) as u64;
         let mut done = 0;
         for resource in resources {

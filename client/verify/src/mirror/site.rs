@@ -48,7 +48,8 @@ pub(super) struct Plain;
 
 impl Site for Plain {
     fn write(&mut self, opened: &Opened<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
-        let (shown, checkpoint) = (results(state), cited(opened, state)?);
+        let shown = results(state);
+        let checkpoint = cited(opened, state)?;
         let about = About {
             election: opened.trust.election(),
             id: &opened.trust.election_id().to_string(),

@@ -30,7 +30,8 @@ pub(super) fn compare(
     source: &dyn Source,
 ) -> Result<Compared, SourceError> {
     let (small, large) = if one.claimed().size <= other.claimed().size { (one, other) } else { (other, one) };
-    let (old, new) = (small.claimed(), large.claimed());
+    let old = small.claimed();
+    let new = large.claimed();
     let claim = |link| Claim::Notes { first: small.note().to_string(), second: large.note().to_string(), link };
     if old.size == new.size {
         return Ok(if old.roots == new.roots { Compared::Extends } else { Compared::Contradicts(claim(None)) });

@@ -46,7 +46,8 @@ impl Follower {
         checkpoint: &VerifiedCheckpoint,
         source: &dyn Source,
     ) -> Result<Followed, SourceError> {
-        let (files, size) = (Files::new(source), checkpoint.checkpoint().size);
+        let files = Files::new(source);
+        let size = checkpoint.checkpoint().size;
         let mut followed = Followed::default();
         if self.auditor.progress().confirmed == self.size() {
             self.shown_by.clear();

@@ -91,7 +91,8 @@ fn entries_without(opened: &Opened<'_>, record: &RecordId) -> Result<Option<Entr
         opened,
         |_, _| {},
         |entries| {
-            let (mut here, mut bytes) = (Vec::new(), 0);
+            let mut here = Vec::new();
+            let mut bytes = 0;
             for (_, entry) in entries {
                 if Entry::from_bytes(&entry).is_ok_and(|entry| entry.record_id().short() == record.short()) {
                     return None;

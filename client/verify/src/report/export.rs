@@ -156,7 +156,8 @@ impl Make<'_> {
     /// Builds a table whose rows start with their provenance. The human-readable version moves those columns to the
     /// end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
-        let (language, stamp) = (self.language, self.stamp);
+        let language = self.language;
+        let stamp = self.stamp;
         let stamped = [
             Column::new("election", language.say("Election")).proof(),
             Column::new("checkpoint_size", language.say("Entries of the checkpoint")).proof(),
@@ -279,7 +280,8 @@ impl Make<'_> {
         ];
         let rows = self.results.tally.constituencies.iter().map(|row| {
             let mut last = row.hand.counts.iter().rev().copied();
-            let (invalid, against_all) = (last.next(), last.next());
+            let invalid = last.next();
+            let against_all = last.next();
             let (code, words) = outcome(row, language);
             let official = self.official(row.constituency);
             let words = official.map_or(words, |result| tamga_words::results::outcome(result.outcome.slug(), language));
@@ -339,7 +341,8 @@ impl Make<'_> {
                     (!unit.annulled_by.is_empty()).into(),
                 ]
             };
-            let (machine, hand) = (unit.machine.as_deref().unwrap_or(&[]), unit.hand.as_deref().unwrap_or(&[]));
+            let machine = unit.machine.as_deref().unwrap_or(&[]);
+            let hand = unit.hand.as_deref().unwrap_or(&[]);
             let positions = machine.len().max(hand.len());
             if positions == 0 {
                 rows.push(row(None, None, None));

@@ -105,7 +105,8 @@ fn build_report(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
-    let (date, generated) = (voting_day(definition), instant(made_ms));
+    let date = voting_day(definition);
+    let generated = instant(made_ms);
     let official = |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
     let territories = certain.map_or(&[][..], |certain| &certain.territories);
     let complete = results.tally.constituencies.iter().all(|row| is_complete(row, official(row)));

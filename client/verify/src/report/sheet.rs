@@ -142,7 +142,8 @@ pub(crate) const fn clock(language: Language) -> &'static str {
 
 /// Renders the full names of the organisations that signed a checkpoint, and when each did.
 pub(crate) fn signed(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: Language) -> Markup {
-    let (head, organisations) = (checkpoint.checkpoint(), checkpoint.organisations());
+    let head = checkpoint.checkpoint();
+    let organisations = checkpoint.organisations();
     let all = trust.policy_at(head.size).organisations().len();
     let row = |organisation: &tamga_ledger::policy::Name| {
         let name = organisation.to_string();

@@ -177,7 +177,8 @@ pub fn changes(before: &Protocol, after: &Protocol) -> Vec<Change> {
         let cells = protocol.cells.iter().map(|cell| (Figure::Papers(cell.constituency), u64::from(cell.papers)));
         lines.chain(counts).chain(cells).collect::<Vec<_>>()
     };
-    let (old, new) = (figures(before), figures(after));
+    let old = figures(before);
+    let new = figures(after);
     let (old_by, new_by): (BTreeMap<_, _>, BTreeMap<_, _>) =
         (old.iter().cloned().collect(), new.iter().cloned().collect());
     let gone = old.iter().filter(|(figure, _)| !new_by.contains_key(figure));
@@ -230,7 +231,8 @@ pub fn unit_report<E: AsRef<[u8]>>(
             && let Ok(body) = StationPhase::from_bytes(&record.body)
             && let Some(phase) = Phase::from_number(body.phase)
         {
-            let (seals, equipment) = (body.seals, body.equipment);
+            let seals = body.seals;
+            let equipment = body.equipment;
             let roles = body.roles.into_iter().map(|one| PresentMember { key: one.key, role: one.role }).collect();
             report.phases.push(PhaseLine { leaf, time_ms: entry.time_ms, phase, seals, equipment, roles, flags });
         } else if record.kind == Kind::Protocol as u16

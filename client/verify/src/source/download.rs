@@ -103,7 +103,8 @@ pub(crate) fn download_beside(
     let history = files.history()?;
     let copy = Copy { files, trust, disk, folder, base };
     let before = copy.refuse_shrinking(size)?;
-    let (tiles, bundles) = (tile_paths(size), bundle_count(size));
+    let tiles = tile_paths(size);
+    let bundles = bundle_count(size);
     let total = 2 * tiles.len() as u64 + 2 * bundles + 2;
     let mut done = 0;
     let mut step = || {
@@ -136,7 +137,8 @@ pub(crate) fn download_beside(
     }
     step();
     let Taken { written: files, kept, bytes, withheld } = sum;
-    let (confidential, archived) = (withheld == 0, archived.map(|sizes| sizes.len() as u64));
+    let confidential = withheld == 0;
+    let archived = archived.map(|sizes| sizes.len() as u64);
     Ok(Downloaded { checkpoint, files, kept, bytes, confidential, archived })
 }
 
@@ -150,12 +152,15 @@ fn each<T: Sync>(
     work: impl Fn(&T) -> Result<Taken, DownloadError> + Sync,
     done: &mut impl FnMut(),
 ) -> Result<Taken, DownloadError> {
-    let (next, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
+    let next = AtomicUsize::new(0);
+    let failed = AtomicBool::new(false);
     let begin = || items.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| !failed.load(Ordering::Relaxed));
     let (send, results) = mpsc::channel();
     thread::scope(|scope| {
         for _ in 0..AT_ONCE.min(items.len()) {
-            let (send, begin, work) = (send.clone(), &begin, &work);
+            let send = send.clone();
+            let begin = &begin;
+            let work = &work;
             scope.spawn(move || {
                 while let Some(item) = begin() {
                     // This cannot fail, because the receiver lives until all threads have finished.
@@ -164,7 +169,8 @@ fn each<T: Sync>(
             });
         }
         drop(send);
-        let (mut sum, mut failure) = (Taken::default(), None);
+        let mut sum = Taken::default();
+        let mut failure = None;
         for result in results {
             match result {
                 Ok(taken) => sum.add(taken),

@@ -167,7 +167,8 @@ impl<'a> Files<'a> {
     pub fn tile(&self, tree: Tree, path: &TilePath) -> Result<Vec<u8>, SourceError> {
         let resource = Resource::Tile(tree, *path);
         let bytes = self.required(resource)?;
-        let (expected, actual) = (path.width().count() * 32, bytes.len());
+        let expected = path.width().count() * 32;
+        let actual = bytes.len();
         if actual > expected {
             let error = TileError::WrongLength { path: *path, expected, actual };
             return Err(SourceError::Tile { place: self.place(&resource), error });
@@ -215,7 +216,8 @@ impl<'a> Files<'a> {
 
 /// Splits a bundle into as many entries as possible, and describes any problem with the rest.
 fn cut(bytes: &[u8], due: usize, place: &str) -> Bundle {
-    let (place, mut entries) = (place.to_owned(), whole_entries(bytes, due));
+    let place = place.to_owned();
+    let mut entries = whole_entries(bytes, due);
     let cut: usize = entries.iter().map(|entry| entry.len() + 2).sum();
     let fault = match decode_bundle(bytes) {
         _ if entries.len() == due => (cut < bytes.len()).then_some(SourceError::BundleLong { place, due }),
@@ -242,7 +244,8 @@ pub(super) fn front(resource: &Resource, mut bytes: Vec<u8>) -> Vec<u8> {
 
 /// Returns up to `due` entries, stopping at the first incomplete one.
 fn whole_entries(bytes: &[u8], due: usize) -> Vec<Vec<u8>> {
-    let (mut entries, mut rest) = (Vec::new(), bytes);
+    let mut entries = Vec::new();
+    let mut rest = bytes;
     while entries.len() < due
         && let Some((length, after)) = rest.split_first_chunk::<2>()
         && let Some((entry, after)) = after.split_at_checked(usize::from(u16::from_be_bytes(*length)))

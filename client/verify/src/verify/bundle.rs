@@ -74,7 +74,8 @@ impl ProofBundle {
     /// Returns the canonical encoding.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
-        let (genesis, receipt) = (self.genesis.clone(), self.receipt.to_bytes());
+        let genesis = self.genesis.clone();
+        let receipt = self.receipt.to_bytes();
         if self.history.is_empty() {
             return codec::encode(&BundleBytes { version: 1, genesis, receipt });
         }
@@ -90,7 +91,8 @@ impl ProofBundle {
             if raw.version != 2 {
                 return Err(BundleFileError::Version(raw.version));
             }
-            let (receipt, history) = (Receipt::from_bytes(&raw.receipt)?, History::from_bytes(&raw.history)?);
+            let receipt = Receipt::from_bytes(&raw.receipt)?;
+            let history = History::from_bytes(&raw.history)?;
             return Ok(Self { genesis: raw.genesis, receipt, history });
         }
         let raw: BundleBytes = codec::decode(bytes, BUNDLE_BYTES_MAX)?;

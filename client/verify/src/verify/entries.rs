@@ -19,8 +19,10 @@ pub fn over_entries<T>(
     mut progress: impl FnMut(u64, u64),
     read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
 ) -> Result<T, VerifyError> {
-    let (head, bundles) = (opened.checkpoint.checkpoint().head(), bundle_count(opened.size()));
-    let (mut seen, mut failure) = (TwinFrontier::new(), None);
+    let head = opened.checkpoint.checkpoint().head();
+    let bundles = bundle_count(opened.size());
+    let mut seen = TwinFrontier::new();
+    let mut failure = None;
     let mut in_order = (0..bundles)
         .map_while(|index| {
             let taken = take(opened, index, &mut seen);

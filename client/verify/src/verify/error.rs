@@ -150,7 +150,8 @@ impl VerifyError {
     #[must_use]
     pub fn other_election(pinned: ElectionId, other: &Trust) -> Self {
         let election = other.election();
-        let (title, rehearsal) = (Box::new(election.title.clone()), election.real == 0);
+        let title = Box::new(election.title.clone());
+        let rehearsal = election.real == 0;
         Self::OtherElection { pinned, found: *other.election_id(), title, rehearsal }
     }
 

@@ -38,7 +38,8 @@ pub(crate) fn extends_of(
     old: &TreeHead,
     new: &TreeHead,
 ) -> Result<TwinConsistencyProof, VerifyError> {
-    let (from, to) = (old.size, new.size);
+    let from = old.size;
+    let to = new.size;
     if from > to {
         return Err(VerifyError::NotExtended { from, to, what: "it is smaller".to_owned() });
     }

@@ -84,7 +84,9 @@ pub fn find_record(
             _ => Ok(leaf),
         };
     }
-    let (bundles, mut seen, mut cut_off) = (bundle_count(size), TwinFrontier::new(), None);
+    let bundles = bundle_count(size);
+    let mut seen = TwinFrontier::new();
+    let mut cut_off = None;
     for index in 0..bundles {
         let Bundle { entries, whole, fault } = opened.files.entries(index, size)?;
         if let Some(place) = entries.iter().position(|entry| record_in(entry) == Some(*record)) {

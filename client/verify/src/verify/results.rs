@@ -182,7 +182,8 @@ fn constituencies(state: &State, tally: &Tally) -> Vec<ConstituencyView> {
 /// Computes turnout and results from an audited state.
 #[must_use]
 pub fn results(state: &State) -> ResultsView {
-    let (counts, tally) = (state.counts(), tally(state));
+    let counts = state.counts();
+    let tally = tally(state);
     let (differences, compared) = differences(state);
     ResultsView {
         roll: counts.roll,
@@ -227,7 +228,8 @@ fn turnout(state: &State) -> Vec<HourTurnout> {
 /// Returns the cumulative turnout at each official hour, followed by the total. Future hours are included because
 /// programs address rows by index.
 fn so_far(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, now_ms: u64) -> Vec<HourTurnout> {
-    let (mut local, mut remote) = (0_u64, 0_u64);
+    let mut local = 0_u64;
+    let mut remote = 0_u64;
     let at = |(place, (own, other)): (usize, &(u64, u64))| {
         local += *own;
         remote += *other;

@@ -39,7 +39,8 @@ pub fn rolls_and_seal(
     progress: impl FnMut(u64, u64),
 ) -> Result<(BTreeMap<u32, RecordedRoll>, bool), VerifyError> {
     over_entries(opened, progress, |entries| {
-        let (mut found, mut sealed) = (BTreeMap::new(), false);
+        let mut found = BTreeMap::new();
+        let mut sealed = false;
         for (_, entry) in entries {
             // `take` skips entries that are refused, unreadable or of other kinds.
             sealed |= take(&mut found, &entry) == Some(Change::Sealed);

@@ -123,7 +123,8 @@ fn write(disk: &dyn Disk, path: &Path, label: Label, reading: &Reading, purge: L
         Frames { file: file.as_ref(), path, label, offset: SEGMENT_HEADER_BYTES, number: label.first_frame };
     frames.write(&head)?;
     let mut files = BTreeMap::new();
-    let (mut records, mut bytes) = (Vec::new(), 0);
+    let mut records = Vec::new();
+    let mut bytes = 0;
     for slot in reading.slots.range(purge.index.saturating_add(1)..).map(|(_, slot)| slot) {
         let entry = load(disk, reading, &mut files, slot)?;
         bytes += entry.payload.len();

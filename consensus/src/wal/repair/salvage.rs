@@ -42,7 +42,9 @@ pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: b
         None => return None,
     };
     let mut body = region.get(FRAME_HEADER_BYTES..end.unwrap_or(region.len()))?.to_vec();
-    let (mut bits, mut at, mut whole) = (Vec::new(), 0, true);
+    let mut bits = Vec::new();
+    let mut at = 0;
+    let mut whole = true;
     while at < body.len() {
         if end.is_none() && is_padding(&body[at..], FRAME_HEADER_BYTES + at) {
             break;

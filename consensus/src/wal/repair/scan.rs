@@ -87,7 +87,8 @@ pub(super) fn sequences(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalE
 }
 
 pub(super) fn read_log(disk: &dyn Disk, place: &LogPlace) -> Result<Reading, WalError> {
-    let (folder, mut reading) = (place.wal(), Reading::default());
+    let folder = place.wal();
+    let mut reading = Reading::default();
     let found = sequences(disk, &folder)?;
     let (Some(oldest), Some(newest)) = (found.first().copied(), found.last().copied()) else { return Ok(reading) };
     let mut expected = oldest;
@@ -164,7 +165,8 @@ impl Reading {
     fn label(&self, place: &LogPlace, sequence: u64, bytes: &[u8], newest: bool) -> Option<Label> {
         const SALT_AT: usize = 72;
         let word = |at: usize| bytes.get(at..).and_then(|rest| rest.first_chunk::<8>()).copied();
-        let (salt, created) = (u64::from_le_bytes(word(SALT_AT)?), u64::from_le_bytes(word(SALT_AT + 8)?));
+        let salt = u64::from_le_bytes(word(SALT_AT)?);
+        let created = u64::from_le_bytes(word(SALT_AT + 8)?);
         let used = frame::used_bytes(bytes);
         let label = |salt: u64, first_frame| Label {
             cluster: place.cluster,
@@ -195,7 +197,8 @@ impl Reading {
     }
 
     fn frames(&mut self, path: &Path, label: Label, bytes: &[u8], newest: bool) {
-        let (seed, used) = (label.seed(), frame::used_bytes(bytes));
+        let seed = label.seed();
+        let used = frame::used_bytes(bytes);
         let mut offset = SEGMENT_HEADER_BYTES;
         loop {
             match frame::find(seed, bytes, offset, used, newest) {

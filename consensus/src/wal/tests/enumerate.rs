@@ -40,14 +40,16 @@ impl Story {
     }
 
     async fn append(&mut self, term: u64, indexes: std::ops::Range<u64>) {
-        let (asked, mut held) = (self.disk.recorded(), self.held());
+        let asked = self.disk.recorded();
+        let mut held = self.held();
         held.entries.extend(entries(term, indexes.clone()));
         queue(&self.wal, entries(term, indexes)).await.unwrap().await.unwrap().unwrap();
         self.tell(asked, held);
     }
 
     async fn vote(&mut self, term: u64) {
-        let (asked, mut held) = (self.disk.recorded(), self.held());
+        let asked = self.disk.recorded();
+        let mut held = self.held();
         held.vote = Some(vote(term));
         self.wal.save_vote(vote(term)).await.unwrap();
         self.tell(asked, held);
@@ -55,14 +57,16 @@ impl Story {
 
     /// Truncates the log. This has no acknowledgement of its own, and is written in the next step's frame.
     fn truncate(&mut self, after: u64) {
-        let (asked, mut held) = (self.disk.recorded(), self.held());
+        let asked = self.disk.recorded();
+        let mut held = self.held();
         held.entries.retain(|entry| entry.position.index <= after);
         self.wal.truncate(Some(after)).unwrap();
         self.told.push(Told { asked, answered: usize::MAX, held });
     }
 
     async fn purge(&mut self, upto: LogPosition) {
-        let (asked, mut held) = (self.disk.recorded(), self.held());
+        let asked = self.disk.recorded();
+        let mut held = self.held();
         held.entries.retain(|entry| entry.position.index > upto.index);
         held.purged = Some(upto);
         self.wal.purge(upto).await.unwrap();

@@ -21,7 +21,8 @@ fn repair(disk: &MemDisk, applied: Option<LogPosition>) -> Result<LogRemedy, Log
 
 /// Frames of a segment: offset and length.
 fn frames(bytes: &[u8]) -> Vec<(usize, usize)> {
-    let (mut found, mut at) = (Vec::new(), 512);
+    let mut found = Vec::new();
+    let mut at = 512;
     while at < used_bytes(bytes) {
         let body = u32::from_le_bytes(bytes[at + 4..at + 8].try_into().unwrap()) as usize;
         found.push((at, frame_bytes(body)));
@@ -83,7 +84,9 @@ async fn whatever_bit_flips_no_promise_is_lost_or_guessed() {
     let sound = healthy(8_192).await;
     let whole = read(&sound, &segment(1));
     let all_entries = [entries(1, 0..20), entries(2, 20..26)].concat();
-    let (mut in_place, mut purged, mut refused) = (0, 0, 0);
+    let mut in_place = 0;
+    let mut purged = 0;
+    let mut refused = 0;
     for byte in (0..92).chain(512..used_bytes(&whole)) {
         let disk = copy(&sound);
         flip(&disk, &segment(1), byte, 1 << (byte % 8));

@@ -114,7 +114,8 @@ impl FileChange {
         let start = number * SECTOR_BYTES;
         match self {
             Self::Write { offset, bytes, .. } => {
-                let (from, to) = (start.max(*offset), (start + SECTOR_BYTES).min(offset + bytes.len() as u64));
+                let from = start.max(*offset);
+                let to = (start + SECTOR_BYTES).min(offset + bytes.len() as u64);
                 if from < to {
                     let source = &bytes[(from - offset) as usize..(to - offset) as usize];
                     sector[(from - start) as usize..(to - start) as usize].copy_from_slice(source);

@@ -123,7 +123,8 @@ impl Extents {
         if count == 0 {
             return;
         }
-        let (mut start, mut end) = (offset / PAGE_BYTES, (offset + count).div_ceil(PAGE_BYTES));
+        let mut start = offset / PAGE_BYTES;
+        let mut end = (offset + count).div_ceil(PAGE_BYTES);
         let touching: Vec<_> = self.0.range(..=end).filter(|(_, to)| **to >= start).map(|(a, b)| (*a, *b)).collect();
         for (from, to) in touching {
             self.0.remove(&from);

@@ -58,7 +58,9 @@ impl Journal {
     /// `promises` lists the journal positions ([`SimDisk::recorded`]) at which the code under test made a guarantee. A
     /// crash is skipped if it leaves the same disk as an earlier crash since the last such position.
     pub fn each_crash(&self, plan: &Plan, promises: &[usize], mut check: impl FnMut(&Crash<'_>, SimDisk)) -> usize {
-        let (mut replay, mut checked, mut seen) = (self.replay(), 0, BTreeSet::new());
+        let mut replay = self.replay();
+        let mut checked = 0;
+        let mut seen = BTreeSet::new();
         loop {
             if promises.contains(&replay.done()) {
                 seen.clear();

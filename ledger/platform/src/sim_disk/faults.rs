@@ -148,7 +148,8 @@ impl Injector {
 
     /// Chooses which sectors of a write are lost: all of them, or a contiguous range.
     fn lost(&mut self, offset: u64, count: u64) -> Fate {
-        let (from, to) = (offset / SECTOR_BYTES, (offset + count).div_ceil(SECTOR_BYTES));
+        let from = offset / SECTOR_BYTES;
+        let to = (offset + count).div_ceil(SECTOR_BYTES);
         if self.below(2) == 0 {
             return Fate::Lost { from, to };
         }

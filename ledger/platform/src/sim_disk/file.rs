@@ -70,7 +70,8 @@ impl Disk for SimDisk {
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         let mut state = self.state();
-        let (source, target) = (state.place(from)?, state.place(to)?);
+        let source = state.place(from)?;
+        let target = state.place(to)?;
         let ino = source.ino.ok_or(io::ErrorKind::NotFound)?;
         if state.volume.folders.contains_key(&ino) {
             return Err(io::Error::new(io::ErrorKind::Unsupported, "the simulated disk renames files only"));
@@ -79,7 +80,8 @@ impl Disk for SimDisk {
             return Err(io::ErrorKind::IsADirectory.into());
         }
         state.permit(Cost::Operation)?;
-        let (from_name, to_name) = ((source.folder, source.name), (target.folder, target.name));
+        let from_name = (source.folder, source.name);
+        let to_name = (target.folder, target.name);
         state.make(from.to_owned(), Action::Rename { from: from_name, to: to_name });
         Ok(())
     }
@@ -180,7 +182,9 @@ impl DiskFile for SimFile {
             return Ok(());
         }
         let mut state = self.enter_to_write()?;
-        let (path, count, was_cut) = (self.path(&state), bytes.len() as u64, state.is_cut);
+        let path = self.path(&state);
+        let count = bytes.len() as u64;
+        let was_cut = state.is_cut;
         if let Err(error) = state.permit(Cost::Write(bytes.len())) {
             if state.is_cut && !was_cut {
                 state.write_part(&path, self.ino, offset, bytes);
@@ -229,7 +233,8 @@ impl DiskFile for SimFile {
         if state.injector.strikes(|plan| plan.rot, &path) {
             let len = state.volume.files.get(&self.ino).map_or(0, |file| file.durable.len());
             if len > 0 {
-                let (offset, bit) = (state.injector.below(len), state.injector.below(8));
+                let offset = state.injector.below(len);
+                let bit = state.injector.below(8);
                 state.rot(&path, offset, 1 << bit);
             }
         }

@@ -202,7 +202,8 @@ impl State {
             files.filter(|file| file.durable.len() > 0).map(|file| (file.path.clone(), file.durable.len())).collect();
         let at = usize::try_from(self.injector.below(candidates.len() as u64)).ok()?;
         let (path, len) = candidates.get(at)?;
-        let (offset, bit) = (self.injector.below(*len), self.injector.below(8));
+        let offset = self.injector.below(*len);
+        let bit = self.injector.below(8);
         self.rot(path, offset, 1 << bit).then(|| (path.clone(), offset))
     }
 
@@ -230,7 +231,8 @@ impl State {
     pub(super) fn write_part(&mut self, path: &Path, file: Ino, offset: u64, bytes: &[u8]) {
         let part = usize::try_from(self.injector.below(bytes.len() as u64)).unwrap_or_default();
         if part > 0 {
-            let (bytes, fate) = (Arc::from(&bytes[..part]), super::change::Fate::Good);
+            let bytes = Arc::from(&bytes[..part]);
+            let fate = super::change::Fate::Good;
             self.make(path.to_owned(), Action::Write { file, offset, bytes, fate });
         }
     }

@@ -230,7 +230,8 @@ impl Volume {
                 FileChange::Write { offset, bytes, fate: Fate::Good } => file.durable.write(&bytes, offset),
                 FileChange::Write { offset, bytes, fate: Fate::Lost { from, to } } => {
                     file.durable.set_len(file.durable.len().max(offset + bytes.len() as u64));
-                    let (from, to) = (from * SECTOR_BYTES, to * SECTOR_BYTES);
+                    let from = from * SECTOR_BYTES;
+                    let to = to * SECTOR_BYTES;
                     let before = from.saturating_sub(offset).min(bytes.len() as u64) as usize;
                     let behind = to.saturating_sub(offset).min(bytes.len() as u64) as usize;
                     file.durable.write(&bytes[..before], offset);

@@ -163,7 +163,8 @@ impl UnverifiedCheckpoint {
     /// [`CheckpointVerifyError::BadSignature`] if a signature by a policy key is invalid.
     pub fn standing(&self, policy: &Policy, origin: &KeyName) -> Result<CosignatureCheck, CheckpointVerifyError> {
         if self.checkpoint.origin != *origin {
-            let (expected, found) = (origin.clone(), self.checkpoint.origin.clone());
+            let expected = origin.clone();
+            let found = self.checkpoint.origin.clone();
             return Err(CheckpointVerifyError::OtherOrigin { expected, found });
         }
         let logs: Vec<&VerifierKey> =
@@ -193,7 +194,8 @@ impl UnverifiedCheckpoint {
     fn said_by(&self, keys: &[&VerifierKey]) -> Result<Vec<Option<Option<u64>>>, CheckpointVerifyError> {
         let mut said = vec![None; keys.len()];
         for line in self.note.signatures() {
-            let (mut is_good, mut fault) = (false, None);
+            let mut is_good = false;
+            let mut fault = None;
             for (key, said) in keys.iter().zip(&mut said).filter(|(key, _)| line.claims(key)) {
                 match key.verify(self.note.text(), line) {
                     Ok(time_s) => {
@@ -224,7 +226,8 @@ impl UnverifiedCheckpoint {
             return Err(CheckpointVerifyError::NoQuorum { organisations: evaluation.organisations });
         }
         let Self { note, checkpoint } = self;
-        let (cosignatures, organisations) = (cosignatures.into(), evaluation.organisations.into());
+        let cosignatures = cosignatures.into();
+        let organisations = evaluation.organisations.into();
         Ok(VerifiedCheckpoint { note, checkpoint, cosignatures, organisations })
     }
 }

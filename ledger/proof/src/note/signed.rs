@@ -164,7 +164,8 @@ impl SignedNote {
         check_characters(note)?;
         // "The text is separated from the signatures by the last empty line in the note."
         let blank = note.rfind("\n\n").ok_or(NoteError::NoText)?;
-        let (text, lines) = (&note[..=blank], &note[blank + 2..]);
+        let text = &note[..=blank];
+        let lines = &note[blank + 2..];
         let lines = lines.strip_suffix('\n').ok_or(NoteError::NoSignatures)?;
         let mut signatures = Vec::new();
         for (number, line) in (1..).zip(lines.split('\n')) {

@@ -101,7 +101,8 @@ impl Policy {
         if minimal.is_empty() {
             return Err(IntersectionError::Unsatisfiable);
         }
-        let (mut fewest, mut worst) = (u32::MAX, (0, 0));
+        let mut fewest = u32::MAX;
+        let mut worst = (0, 0);
         for (at, a) in minimal.iter().enumerate() {
             for b in &minimal[at..] {
                 let shared = (a & b).count_ones();
@@ -141,9 +142,11 @@ impl Policy {
             let none = minimal.is_empty() || policy.quorum == Quorum::None;
             if none { Err(IntersectionError::Unsatisfiable) } else { Ok(minimal) }
         };
-        let (new_sets, old_sets) = (sets(self)?, sets(old)?);
+        let new_sets = sets(self)?;
+        let old_sets = sets(old)?;
         let liars = tolerated_liars(old.organisations.len());
-        let (mut fewest, mut worst) = (u32::MAX, (0, 0));
+        let mut fewest = u32::MAX;
+        let mut worst = (0, 0);
         for new in new_sets {
             let in_old = self.translated(new, old);
             for old in &old_sets {
@@ -156,7 +159,8 @@ impl Policy {
         if fewest as usize > liars {
             return Ok(());
         }
-        let (set_a, set_b) = (self.names(worst.0), old.names(worst.1));
+        let set_a = self.names(worst.0);
+        let set_b = old.names(worst.1);
         let shared = set_a.iter().filter(|name| set_b.contains(name)).cloned().collect();
         Err(IntersectionError::SplitsFromOld { liars, example: CounterExample { set_a, set_b, shared } })
     }

@@ -257,7 +257,8 @@ impl Reading {
 
     fn finish(self) -> Result<Policy, PolicyProblem> {
         let Self { logs, witnesses, groups, quorum, unread_logs, unread_witnesses, .. } = self;
-        let (quorum, organisations) = (quorum.ok_or(PolicyProblem::NoQuorum)?, Vec::new());
+        let quorum = quorum.ok_or(PolicyProblem::NoQuorum)?;
+        let organisations = Vec::new();
         let mut policy = Policy { logs, witnesses, groups, quorum, organisations, unread_logs, unread_witnesses };
         policy.organisations = policy.find_organisations();
         Ok(policy)
@@ -266,7 +267,8 @@ impl Reading {
     fn key(&mut self, text: &str, role: KeyRole) -> Result<VerifierKey, PolicyProblem> {
         let key: VerifierKey = text.parse()?;
         if key.role() != role {
-            let (expected, actual) = (role.type_byte(), key.role().type_byte());
+            let expected = role.type_byte();
+            let actual = key.role().type_byte();
             return Err(PolicyProblem::WrongKeyType { expected, actual });
         }
         if self.keys.insert(key.key_bytes().to_vec()) { Ok(key) } else { Err(PolicyProblem::DuplicateKey) }

@@ -24,7 +24,8 @@ pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Op
         return None;
     }
     let a = if is_negative { *a } else { -a };
-    let (d, c) = (HalfWidthScalar::from(d), HalfWidthScalar::from(c));
+    let d = HalfWidthScalar::from(d);
+    let c = HalfWidthScalar::from(c);
     Some(EdwardsPoint::vartime_triple_scalar_mul_basepoint(&d, &a, &c, &-r, &(factor * s)).is_identity())
 }
 
@@ -42,7 +43,8 @@ impl Short {
     fn of(k: &Scalar) -> Option<Self> {
         let mut order = Wide::from(&-Scalar::ONE);
         order.0[0] += 1;
-        let (mut larger, mut smaller) = ((order, 0_u128), (Wide::from(k), 1_u128));
+        let mut larger = (order, 0_u128);
+        let mut smaller = (Wide::from(k), 1_u128);
         let mut is_negative = false;
         while smaller.0.bits() > 127 {
             while larger.0 >= smaller.0 {
@@ -93,7 +95,8 @@ impl Wide {
 
     /// Returns the 64 bits starting at position `bit`.
     fn window(&self, bit: u32) -> u64 {
-        let (at, bit) = ((bit / 64) as usize, bit % 64);
+        let at = (bit / 64) as usize;
+        let bit = bit % 64;
         let next = self.0.get(at + 1).copied().unwrap_or(0);
         ((u128::from(next) << 64 | u128::from(self.0[at])) >> bit) as u64
     }

@@ -59,7 +59,8 @@ pub fn decode_bundle(bundle: &[u8]) -> Result<Vec<&[u8]>, BundleError> {
     let mut entries = Vec::new();
     let mut rest = bundle;
     while !rest.is_empty() {
-        let (place, at) = (entries.len(), bundle.len() - rest.len());
+        let place = entries.len();
+        let at = bundle.len() - rest.len();
         if place == ENTRIES_PER_BUNDLE {
             return Err(BundleError::TooManyEntries { at });
         }

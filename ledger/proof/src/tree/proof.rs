@@ -149,7 +149,8 @@ impl<H: TreeHash> InclusionProof<H> {
         index.within(size).map_err(|_| outside)?;
         let wrong_length = ProofError::WrongLength { expected: inclusion_length(index, last), actual: self.path.len() };
 
-        let (mut fn_, mut sn) = (index.get(), last.get()); // step 2
+        let mut fn_ = index.get();
+        let mut sn = last.get(); // step 2
         let mut r = leaf; // step 3
         for p in &self.path {
             if sn == 0 {
@@ -200,11 +201,13 @@ impl<H: TreeHash> ConsistencyProof<H> {
         let first = if old.get().is_power_of_two() { Some(old_root) } else { path.next() };
         let Some(first) = first else { return Err(wrong_length) };
 
-        let (mut fn_, mut sn) = (old.get() - 1, new.get() - 1); // step 3
+        let mut fn_ = old.get() - 1;
+        let mut sn = new.get() - 1; // step 3
         while fn_ & 1 == 1 {
             (fn_, sn) = (fn_ >> 1, sn >> 1); // step 4
         }
-        let (mut fr, mut sr) = (*first, *first); // step 5
+        let mut fr = *first;
+        let mut sr = *first; // step 5
         for c in path {
             if sn == 0 {
                 return Err(wrong_length); // step 6.a

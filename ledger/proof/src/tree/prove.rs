@@ -64,7 +64,8 @@ pub fn prove_inclusion<H: TreeHash, R: HashReader>(
 ) -> Result<InclusionProof<H>, ProveError<R::Error>> {
     index.within(size).map_err(|_| ProofError::IndexOutsideTree { index, size })?;
     let mut path = Vec::with_capacity(size.get().ilog2() as usize + 1);
-    let (mut low, mut high) = (0, size.get());
+    let mut low = 0;
+    let mut high = size.get();
     while high - low > 1 {
         let middle = low + split(high - low);
         if index.get() < middle {
@@ -93,7 +94,8 @@ pub fn prove_consistency<H: TreeHash, R: HashReader>(
         return Err(ProofError::Shrinks { old, new }.into());
     }
     let mut path = Vec::new();
-    let (mut low, mut high) = (0, new.get());
+    let mut low = 0;
+    let mut high = new.get();
     // SUBPROOF(m, D[low:high], low == 0), descending towards the subtree that ends at `old`.
     while !old.is_empty() && old.get() < high {
         let middle = low + split(high - low);

@@ -148,7 +148,8 @@ fn both_trees_have_to_agree() {
         log.push_entry(&entry(number)).unwrap();
         heads.push(log.head());
     }
-    let (sha256, blake3) = (Subtrees::<Sha256Tree>::of(9), Subtrees::<Blake3Tree>::of(9));
+    let sha256 = Subtrees::<Sha256Tree>::of(9);
+    let blake3 = Subtrees::<Blake3Tree>::of(9);
     let inclusion = TwinInclusionProof {
         sha256: prove_inclusion(&mut sha256.reader(), index(4), size(9)).unwrap(),
         blake3: prove_inclusion(&mut blake3.reader(), index(4), size(9)).unwrap(),
@@ -161,7 +162,8 @@ fn both_trees_have_to_agree() {
     consistency.verify(&heads[5], &heads[9]).unwrap();
 
     // Simulate a collision in only one hash function: use another entry's leaf hash in one of the two trees.
-    let (right, wrong) = (LeafHashes::of(&entry(4)), LeafHashes::of(&entry(5)));
+    let right = LeafHashes::of(&entry(4));
+    let wrong = LeafHashes::of(&entry(5));
     let sha256_broken = LeafHashes { sha256: wrong.sha256, ..right };
     let blake3_broken = LeafHashes { blake3: wrong.blake3, ..right };
     let refused = inclusion.verify_leaf(sha256_broken, index(4), &heads[9]);
@@ -195,7 +197,8 @@ proptest! {
     #[test]
     fn proofs_hold_at_any_size(a in 1..1_u64 << 53, b in 1..1_u64 << 53, bits in 0..53_u32) {
         // Cover sizes of all magnitudes, not only the largest.
-        let (small, large) = ((a >> bits).clamp(1, b), b.max(a >> bits));
+        let small = (a >> bits).clamp(1, b);
+        let large = b.max(a >> bits);
         let mut levels = vec![Sha256Tree::leaf(b"same")];
         for level in 0..53 {
             levels.push(Sha256Tree::node(&levels[level], &levels[level]));

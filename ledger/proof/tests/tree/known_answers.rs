@@ -56,7 +56,8 @@ const PINNED: [&str; 4] = [
 #[test]
 fn leaf_node_and_empty_tree_live_in_different_domains() {
     fn differ<H: TreeHash>() {
-        let (left, right) = (Hash::new([1; 32]), Hash::new([2; 32]));
+        let left = Hash::new([1; 32]);
+        let right = Hash::new([2; 32]);
         let joined = [left.to_bytes(), right.to_bytes()].concat();
         assert_ne!(H::leaf(&joined), H::node(&left, &right));
         assert_ne!(H::leaf(b""), H::empty());

@@ -19,12 +19,14 @@ fn prove<H: TreeHash>(tree: &Subtrees<H>, chosen: &BTreeSet<u64>, now: u64) -> M
 #[test]
 fn every_subset_of_small_trees_is_proven_to_the_root_of_ct_merkle() {
     for now in 1..=9_u64 {
-        let (tree, mut oracle) = (Subtrees::<Sha256Tree>::of(now), MemoryBackedTree::<sha2::Sha256, Vec<u8>>::new());
+        let tree = Subtrees::<Sha256Tree>::of(now);
+        let mut oracle = MemoryBackedTree::<sha2::Sha256, Vec<u8>>::new();
         (0..now).for_each(|number| oracle.push(entry(number)));
         let root = Hash::new(oracle.root().as_bytes().as_slice().try_into().unwrap());
         for subset in 1..1_u64 << now {
             let chosen: BTreeSet<u64> = (0..now).filter(|leaf| subset >> leaf & 1 == 1).collect();
-            let (proof, given) = (prove(&tree, &chosen, now), leaves::<Sha256Tree>(&chosen));
+            let proof = prove(&tree, &chosen, now);
+            let given = leaves::<Sha256Tree>(&chosen);
             proof.verify(&given, size(now), &root).unwrap();
             // Verification fails with a missing or extra leaf, a different order, a different hash or a different size.
             for at in 0..given.len() {

@@ -36,7 +36,8 @@ fn read(job: &Job<'_>, folders: &Folders) -> Result<Option<(Vec<u8>, bool)>, Sto
 }
 
 fn parts(bytes: &[u8]) -> Vec<Part<'_>> {
-    let (mut found, mut at) = (Vec::new(), ARCHIVE_HEADER_BYTES as usize);
+    let mut found = Vec::new();
+    let mut at = ARCHIVE_HEADER_BYTES as usize;
     let record = |at: usize| Record::parse(bytes.get(at..)?, at as u64);
     while at < bytes.len() {
         if let Some((record, note)) = record(at) {
@@ -103,12 +104,14 @@ pub(super) fn repair(
     if bytes.len() < ARCHIVE_HEADER_BYTES as usize {
         return Ok(None); // The process crashed while creating it.
     }
-    let (parts, mut out) = (parts(&bytes), archive_header());
+    let parts = parts(&bytes);
+    let mut out = archive_header();
     if readable && bytes.starts_with(&out) && parts.iter().all(|part| matches!(part, Part::Whole(..))) {
         return Ok(None);
     }
     let known: BTreeSet<u64> = whole(&parts).map(|(record, _)| record.size).collect();
-    let (mut made_again, mut dropped_after) = (0, None);
+    let mut made_again = 0;
+    let mut dropped_after = None;
     for (place, part) in parts.iter().enumerate() {
         let range = match part {
             Part::Whole(record, note) => {
@@ -117,7 +120,8 @@ pub(super) fn repair(
             }
             Part::Bad(range) => range,
         };
-        let (before, behind) = (parts.get(..place).unwrap_or_default(), parts.get(place + 1..).unwrap_or_default());
+        let before = parts.get(..place).unwrap_or_default();
+        let behind = parts.get(place + 1..).unwrap_or_default();
         let from = whole(before).last().map_or(0, |(record, _)| record.size);
         if !whole(behind).any(|(record, _)| record.synced > range.start as u64) {
             // No surviving record shows that this range was durable, so leave it for recovery to truncate.
@@ -198,7 +202,8 @@ fn from_peers(
     // The tree size stated in the damaged record, if it is plausible.
     let stated = raw.get(8..16).and_then(|word| Some(u64::from_le_bytes(*word.first_chunk()?)));
     let stated = stated.filter(|stated| sizes.contains(stated) && !known.contains(stated));
-    let (mut found, mut next) = (Vec::new(), sizes.start);
+    let mut found = Vec::new();
+    let mut next = sizes.start;
     while next < sizes.end {
         let wanted = stated.filter(|stated| *stated >= next);
         let some = asked.checkpoints(size(next)?..size(sizes.end)?, wanted, job.proofs)?;

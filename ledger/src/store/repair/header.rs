@@ -69,7 +69,8 @@ fn search(around: &Around<'_>, raw: &[u8]) -> Option<FrameHeader> {
 fn positions(around: &Around<'_>, raw: &[u8]) -> Vec<LogPosition> {
     let word = |at: usize| raw.get(at..at + 8)?.first_chunk::<8>().map(|bytes| u64::from_le_bytes(*bytes));
     let as_read = || {
-        let (term, leader) = (word(POSITION_AT)?, word(POSITION_AT + 8)?);
+        let term = word(POSITION_AT)?;
+        let leader = word(POSITION_AT + 8)?;
         Some(LogPosition { term, leader, index: word(POSITION_AT + 16)? })
     };
     let until = |behind: LogPosition| Some(LogPosition { index: behind.index.checked_sub(1)?, ..behind });

@@ -44,8 +44,11 @@ pub(super) struct Asked<'a> {
 
 impl<'a> Asked<'a> {
     pub(super) fn new(job: &Job<'a>) -> Self {
-        let (peers, progress) = (job.peers, job.progress);
-        let (names, liars, refusals) = (peers.names(), BTreeSet::new(), Vec::new());
+        let peers = job.peers;
+        let progress = job.progress;
+        let names = peers.names();
+        let liars = BTreeSet::new();
+        let refusals = Vec::new();
         Self { peers, names, progress, liars, helpful: 0, refusals, unjudged: Vec::new(), leaves: 0 }
     }
 
@@ -242,7 +245,8 @@ impl<'a> Asked<'a> {
                     if !sizes.contains(&proven.head.size) {
                         return Err(Unusable::Forged(format!("one of size {}", proven.head.size)));
                     }
-                    let (size, time_ms) = (proven.head.size, proven.time_ms);
+                    let size = proven.head.size;
+                    let time_ms = proven.time_ms;
                     found.push(ArchivedCheckpoint { size, time_ms, note });
                 }
                 found.sort_by_key(|archived| archived.size);

@@ -51,7 +51,8 @@ impl Piece {
 /// Splits a segment into pieces. For a closed segment, `next_leaf` is the first leaf of the following segment.
 pub(super) fn pieces(bytes: &[u8], segment: u32, first_leaf: u64, next_leaf: Option<u64>) -> Vec<Piece> {
     let mut found = Vec::new();
-    let (mut at, mut leaf) = (SEGMENT_HEADER_BYTES as usize, first_leaf);
+    let mut at = SEGMENT_HEADER_BYTES as usize;
+    let mut leaf = first_leaf;
     while at < bytes.len() {
         let belongs = |header: &FrameHeader| {
             (header.segment, header.offset as usize, header.first_leaf) == (segment, at, leaf)

@@ -139,7 +139,8 @@ impl<'w, 'a> Entries<'w, 'a> {
     /// all files below it, so the first remaining file gives its value. `last` is the current segment, whose bodies
     /// have never been erased.
     fn read_erased(&mut self, last: u32) -> Result<(), StoreError> {
-        let (disk, folders) = (self.job.disk, self.folders);
+        let disk = self.job.disk;
+        let folders = self.folders;
         for class in 1..=CLASS_MAX {
             let below = match read_erased_class(disk, folders, class) {
                 Err(error) if error.damage().is_some() => {
@@ -275,7 +276,8 @@ impl<'w, 'a> Entries<'w, 'a> {
         self.end = end;
         draft.out.extend_from_slice(rest.unwrap_or_default());
         let last = behind.is_none() || draft.cut;
-        let (changed, unmarked) = (draft.out != old || !readable, last && self.is_mark_lost);
+        let changed = draft.out != old || !readable;
+        let unmarked = last && self.is_mark_lost;
         if changed || unmarked {
             self.swap.stage(&path, &draft.out)?;
         }
@@ -294,7 +296,8 @@ impl<'w, 'a> Entries<'w, 'a> {
 
     /// Starts a draft with the segment's header, either kept or rebuilt.
     fn draft(&mut self, number: u32, old: &[u8]) -> Result<Draft, RepairError> {
-        let (first_leaf, position) = (self.next_leaf, self.position);
+        let first_leaf = self.next_leaf;
+        let position = self.position;
         let fits = |header: &SegmentHeader| {
             (header.number, header.first_leaf, header.position) == (number, first_leaf, position)
         };
@@ -400,7 +403,8 @@ impl<'w, 'a> Entries<'w, 'a> {
 
     fn is_published(&mut self, leaf: u64, entry: &[u8]) -> Result<bool, RepairError> {
         let hashes = LeafHashes::of(entry);
-        let (sha256, blake3) = (self.sha256.leaf(leaf, self.asked)?, self.blake3.leaf(leaf, self.asked)?);
+        let sha256 = self.sha256.leaf(leaf, self.asked)?;
+        let blake3 = self.blake3.leaf(leaf, self.asked)?;
         Ok((sha256, blake3) == (Some(hashes.sha256), Some(hashes.blake3)))
     }
 
@@ -446,7 +450,8 @@ impl<'w, 'a> Entries<'w, 'a> {
         (behind, own): (Option<LogPosition>, Option<LogPosition>),
         draft: &mut Draft,
     ) -> Result<(), RepairError> {
-        let (fetched, segment) = (self.fetch(leaves.clone())?, draft.index.number);
+        let fetched = self.fetch(leaves.clone())?;
+        let segment = draft.index.number;
         let header = |first_leaf: u64, count: usize, offset: usize, before: Option<LogPosition>| FrameHeader {
             payload_bytes: 0,
             first_leaf,
@@ -473,7 +478,8 @@ impl<'w, 'a> Entries<'w, 'a> {
             }
         }
         draft.restated += 1;
-        let (mut first, count) = (leaves.start, fetched.len());
+        let mut first = leaves.start;
+        let count = fetched.len();
         let mut fetched = fetched.into_iter();
         while first < leaves.end {
             let some: Vec<PeerEntry> = fetched.by_ref().take(LEAVES_MAX as usize).collect();
@@ -534,7 +540,8 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 
     fn allow_cut(&self) -> Result<(), RepairError> {
-        let (leaf, proven) = (self.next_leaf, self.size);
+        let leaf = self.next_leaf;
+        let proven = self.size;
         (self.job.can_apply_again)(self.position).map_err(|why| RepairError::BeyondProof { leaf, proven, why })
     }
 

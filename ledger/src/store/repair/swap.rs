@@ -168,7 +168,8 @@ fn exchange(
     path: &Path,
     replace: bool,
 ) -> Result<(), StoreError> {
-    let (new, there) = (staged(path), |path: &Path| disk.open(path, Open::Read).is_ok());
+    let new = staged(path);
+    let there = |path: &Path| disk.open(path, Open::Read).is_ok();
     let due = if replace { there(&new) } else { there(path) };
     if !due {
         return Ok(()); // Already done before a crash.

@@ -63,7 +63,8 @@ struct Trees<'w, 'a> {
 
 impl Trees<'_, '_> {
     fn run(&mut self) -> Result<(), RepairError> {
-        let (job, folders) = (self.job, self.folders);
+        let job = self.job;
+        let folders = self.folders;
         let count = list_segments(job.disk, folders)?;
         let mut swap = Swap::new(job.disk, folders, job.quarantine);
         for number in 0..count {
@@ -119,7 +120,8 @@ impl Trees<'_, '_> {
         for (_, entry) in frame.entries {
             let leaf = LeafHashes::of(entry);
             self.frontier.push(leaf)?;
-            let (sha256, blake3) = (self.sha256.push(leaf.sha256)?, self.blake3.push(leaf.blake3)?);
+            let sha256 = self.sha256.push(leaf.sha256)?;
+            let blake3 = self.blake3.push(leaf.blake3)?;
             self.done.tiles += rewrite_tiles(self.job, self.folders, &self.sha256_files, &sha256)?;
             self.done.tiles += rewrite_tiles(self.job, self.folders, &self.blake3_files, &blake3)?;
             let size = self.frontier.size();
@@ -134,7 +136,8 @@ impl Trees<'_, '_> {
     }
 
     fn index(&mut self, index: &SegmentIndex, swap: &mut Swap<'_>) -> Result<(), RepairError> {
-        let (path, bytes) = (self.folders.index(index.number), index.to_bytes());
+        let path = self.folders.index(index.number);
+        let bytes = index.to_bytes();
         if self.job.disk.read(&path, bytes.len() as u64).is_ok_and(|read| read == bytes) {
             return Ok(());
         }

@@ -231,7 +231,8 @@ fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
         let part = parts.by_index(number).map_err(broken)?;
         let name = part.name().map_err(broken)?.into_owned();
         let mut part = BufReader::with_capacity(1 << 16, part.take(room + 1));
-        let (mut size, mut marks) = (0, 0);
+        let mut size = 0;
+        let mut marks = 0;
         loop {
             let chunk = part.fill_buf().map_err(broken)?;
             if chunk.is_empty() {

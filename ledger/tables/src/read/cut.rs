@@ -87,9 +87,12 @@ impl<R: Read> Cut<R> {
     /// Starts reading, and returns the encoding if `format` or the start of the file already determines it.
     pub(super) fn new(head: Head<R>, format: &Format) -> Result<(Self, Option<Encoding>), TableError> {
         let Head { reader, bytes } = head;
-        let (mut input, mut encoding) = (Input::new(reader), format.encoding);
+        let mut input = Input::new(reader);
+        let mut encoding = format.encoding;
         input.read_bytes = bytes.len() as u64;
-        let (mut buffer, mut filled, mut used) = (bytes, 0, 0);
+        let mut buffer = bytes;
+        let mut filled = 0;
+        let mut used = 0;
         if let Some(decoder) = utf16(&buffer) {
             if encoding.is_some() {
                 return Err(TableError::Utf16);
@@ -211,7 +214,9 @@ impl<R: Read> Cut<R> {
         self.skip_line_ends()?;
         let first_line = self.line;
         self.unclosed = false;
-        let (mut written, mut cells, mut too_long) = (0, 0, false);
+        let mut written = 0;
+        let mut cells = 0;
+        let mut too_long = false;
         loop {
             let more = self.fill()?;
             if !more && !self.started {
@@ -327,8 +332,10 @@ fn likeness(head: &[u8], separator: u8, quote: Option<u8>) -> (usize, usize) {
 /// Returns the number of cells in each of the first complete rows.
 fn widths(head: &[u8], separator: u8, quote: Option<u8>) -> Vec<usize> {
     const ROWS: usize = 50;
-    let (mut parser, mut rest) = (parser(separator, quote), head);
-    let (mut output, mut ends) = (vec![0; head.len() + 1], vec![0; COLUMNS_MAX + 1]);
+    let mut parser = parser(separator, quote);
+    let mut rest = head;
+    let mut output = vec![0; head.len() + 1];
+    let mut ends = vec![0; COLUMNS_MAX + 1];
     let mut widths = Vec::new();
     while widths.len() < ROWS {
         let (result, used, _, cells) = parser.read_record(rest, &mut output, &mut ends);

@@ -135,7 +135,8 @@ impl<R: Read> Table<R> {
         }
         let found = if columns.is_empty() { guessed(&rows, is_data) } else { Some(asked(&rows, columns)?) };
         let Some((at, names, places)) = found else { return Ok(Heading::default()) };
-        let (mut end, mut names) = (at + 1, names);
+        let mut end = at + 1;
+        let mut names = names;
         while let Some(row) = rows.get(end).filter(|row| row.numbers_columns() || continues(&names, row)) {
             if !row.numbers_columns() {
                 names = merged(&[&names, &row.cells]);

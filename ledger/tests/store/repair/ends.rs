@@ -86,7 +86,9 @@ fn a_last_segment_that_ends_too_early_is_cut_or_refused() {
     let (_, _, first) = frames(&sound[last].1)[0];
     let (second_at, _, second) = frames(&sound[last].1)[1];
     let gone = None;
-    let (header, frame, part) = (Some(128), Some(second_at), Some(second_at + 30));
+    let header = Some(128);
+    let frame = Some(second_at);
+    let part = Some(second_at + 30);
     let left = [(gone, first), (Some(0), first), (Some(100), first), (header, first), (frame, second), (part, second)];
     for (length, leaf) in left {
         for with_mark in [true, false] {

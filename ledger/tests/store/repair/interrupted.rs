@@ -95,7 +95,8 @@ fn a_repair_goes_on_without_the_journal_of_the_one_before() {
     }
     let others = Others::of(&sound, &[Manner::Honest]);
     let journal = Path::new("/ledger/repair");
-    let (mut changes, mut lost) = (0, 0);
+    let mut changes = 0;
+    let mut lost = 0;
     loop {
         let disk = disk_with(&damaged);
         let failing: Arc<dyn Disk> = Arc::new(FailingDisk::after(disk.clone(), changes));

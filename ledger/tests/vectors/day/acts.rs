@@ -68,7 +68,8 @@ fn acts(day: &mut Day) {
 }
 
 fn cases(day: &mut Day) {
-    let (commission, observer) = (commission(day), record_key(3));
+    let commission = commission(day);
+    let observer = record_key(3);
     let place = Scope::Unit(unit(2));
     let case = |state: CaseState, opened_by| Case {
         category: 1,

@@ -28,7 +28,9 @@ fn handed(body: Custody, from: KeyId, to: KeyId) -> Custody {
 
 pub fn run(day: &mut Day) {
     use CustodyEvent as On;
-    let (first, second, device) = (key(710), key(711), key(720));
+    let first = key(710);
+    let second = key(711);
+    let device = key(720);
     let mut grants: Vec<KeyGrant> = [&first, &second]
         .map(|key| day.world.grant(key, HolderClass::Custodian, Scope::Election, &[Kind::Custody]))
         .to_vec();
@@ -75,7 +77,8 @@ pub fn run(day: &mut Day) {
     let beyond = Custody { checks: CHECKS_ALL + 1, ..half };
     day.record("a point that the checklist does not have", depot, &both, &beyond, &refused(107));
     let scanner = piece(Item::Scanner, "АСУ-8", On::HandOver);
-    let (a, b) = (id(&first), id(&second));
+    let a = id(&first);
+    let b = id(&second);
     day.record("handed over to nobody", depot, &both, &scanner, &refused(107));
     day.record("handed over", depot, &both, &handed(scanner.clone(), a, b), &clean());
     day.record("handed over by who has it no more", depot, &both, &handed(scanner, a, b), &flagged(&[41]));

@@ -198,15 +198,18 @@ fn roll(day: &mut Day) {
 
 fn amendment(removed: &[RollLeaf], added: &[RollLeaf], total: u32) -> RollAmendment {
     let bytes = |leaves: &[RollLeaf]| leaves.iter().flat_map(|leaf| leaf.0).collect();
-    let (removed, added) = (bytes(removed), bytes(added));
+    let removed = bytes(removed);
+    let added = bytes(added);
     let document = Maybe(Some(tamga_ledger::ids::Digest([7; 32])));
     RollAmendment { list_version: 1, basis: 1, document, removed, added, total }
 }
 
 /// Moves a voter from station 1 to station 2 and back, which leaves the rolls unchanged.
 fn amendments(day: &mut Day) {
-    let (registry, mover) = (registry_key(), tag(voter(1, 3)).roll_leaf());
-    let (other, nobody) = (tag(voter(1, 4)).roll_leaf(), tag(voter(1, 90)).roll_leaf());
+    let registry = registry_key();
+    let mover = tag(voter(1, 3)).roll_leaf();
+    let other = tag(voter(1, 4)).roll_leaf();
+    let nobody = tag(voter(1, 90)).roll_leaf();
     let pair = {
         let mut pair = [mover, other];
         pair.sort();
@@ -247,7 +250,9 @@ fn amendments(day: &mut Day) {
 
 /// The registry puts a voter on two rolls. This is checked at the seal, not when the chunks arrive.
 fn on_two_rolls(day: &mut Day) {
-    let (registry, station, twice) = (registry_key(), Scope::Station(4), tag(voter(2, 3)).roll_leaf());
+    let registry = registry_key();
+    let station = Scope::Station(4);
+    let twice = tag(voter(2, 3)).roll_leaf();
     let chunk = RollChunk { list_version: 1, number: 0, chunks: 1, total: 1, leaves: twice.0.to_vec() };
     day.record("a voter of station 2 on the roll of station 4", station, &[&registry], &chunk, &clean());
     seal(day, "the roll sealed while a voter is on two", Stage::Roll, &refused(194));

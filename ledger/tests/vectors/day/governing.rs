@@ -33,7 +33,8 @@ pub fn next_policy() -> String {
 }
 
 fn policy(k: usize, more: impl Fn(u32) -> Vec<(String, tamga_ledger::ids::PublicKey)>) -> String {
-    let (mut text, mut names) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut names = String::new();
     for organisation in 1..=3 {
         // Node 3 has left.
         let node = (format!("node{organisation}.example/cosigner"), public(&cosigner_key(organisation)));

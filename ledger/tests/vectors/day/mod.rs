@@ -194,7 +194,8 @@ impl Day {
     fn entry(&self, leaf: usize) -> Value {
         let made = &self.world.leaves[leaf];
         let entry = Entry::from_bytes(&made.entry).unwrap();
-        let (hashes, head) = (LeafHashes::of(&made.entry), &self.heads[leaf]);
+        let hashes = LeafHashes::of(&made.entry);
+        let head = &self.heads[leaf];
         let flags: Vec<[u64; 2]> =
             made.verdict.flags().iter().map(|flag| [u64::from(flag.code), flag.detail]).collect();
         let mut case = json!({

@@ -65,7 +65,8 @@ fn copies(day: &mut Day) {
         counts: counts.to_vec(),
         photo: Maybe(None),
     };
-    let (place, own) = (Scope::Unit(unit(1)), in_force(day, 1));
+    let place = Scope::Unit(unit(1));
+    let own = in_force(day, 1);
     let mut say = |what: &str, body: &Countersign, due: &super::Due| day.record(what, place, &[&observer], body, due);
     say("assent to nothing", &copy(None, Finding::Assent, &[], &[]), &refused(107));
     say("assent", &copy(Some(own), Finding::Assent, &[], &[]), &clean());
@@ -98,9 +99,13 @@ fn tables(day: &mut Day) {
         dissenting: vec![],
         scan: Maybe(None),
     };
-    let (first, second, third) = (in_force(day, 1), in_force(day, 2), in_force(day, 3));
+    let first = in_force(day, 1);
+    let second = in_force(day, 2);
+    let third = in_force(day, 3);
     let keys = [&commission];
-    let (one, two, all) = (Scope::Constituency(1), Scope::Constituency(2), Scope::Election);
+    let one = Scope::Constituency(1);
+    let two = Scope::Constituency(2);
+    let all = Scope::Election;
     day.record("a table of nothing", one, &keys, &table(&[], [0; 4], &[]), &refused(107));
     let leaking = table(&[first, second], [60, 13, 0, 13], &[8, 2, 1, 1, 0]);
     day.record("a table that shows a hidden cell: a stub", one, &keys, &leaking, &refused(171));

@@ -98,7 +98,8 @@ fn signatures(day: &mut Day, record: &Record, good: &Submission) {
     }
     // S + L is the same scalar modulo the group order.
     let order = hex::decode("edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010").unwrap();
-    let (mut malleable, mut carry) = (own, 0_u16);
+    let mut malleable = own;
+    let mut carry = 0_u16;
     for (byte, order) in malleable.0[32..].iter_mut().zip(order) {
         let sum = u16::from(*byte) + u16::from(order) + carry;
         (*byte, carry) = (sum as u8, sum >> 8);

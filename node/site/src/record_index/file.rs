@@ -71,7 +71,9 @@ mod tests {
 
     #[test]
     fn lists_come_back_as_they_were_and_only_for_their_own_ledger() {
-        let (disk, path, world) = (SimDisk::new(0), Path::new("/lists"), World::open());
+        let disk = SimDisk::new(0);
+        let path = Path::new("/lists");
+        let world = World::open();
         let store_of = |folder: &str, skipped: usize| {
             let store = Store::open(Arc::new(disk.clone()), Path::new(folder), Options::default()).unwrap().0;
             let entries = world.leaves.iter().cycle().skip(skipped).take(world.leaves.len());
@@ -79,7 +81,9 @@ mod tests {
             store.append(LogPosition { term: 1, leader: 1, index: 1 }, &entries).unwrap();
             store
         };
-        let (store, other, made) = (store_of("/ledger", 0), store_of("/other", 1), RecordIndex::default());
+        let store = store_of("/ledger", 0);
+        let other = store_of("/other", 1);
+        let made = RecordIndex::default();
         while made.advance(&store, store.size()).unwrap() {}
         made.save(&disk, path, &store).unwrap();
         let loaded = |store: &Store, published: TreeSize| {

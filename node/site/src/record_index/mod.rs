@@ -341,7 +341,8 @@ mod tests {
     #[test]
     fn pages_follow_each_other_without_gap_or_repetition() {
         let lines: Vec<Line> = [3, 5, 8, 13, 21].map(line).to_vec();
-        let (mut from, mut seen) = (0, Vec::new());
+        let mut from = 0;
+        let mut seen = Vec::new();
         loop {
             let (here, next) = page(&lines, from, 2);
             seen.extend(here.iter().map(|line| line.leaf));

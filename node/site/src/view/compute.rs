@@ -83,11 +83,13 @@ impl Views {
                     return view;
                 }
                 Err(panic) => {
-                    let (size, what) = (state.head().size, panic_text(panic.as_ref()));
+                    let size = state.head().size;
+                    let what = panic_text(panic.as_ref());
                     tracing::error!(%size, what, "public figures cannot be computed, readers see earlier ones; please report this");
                     metrics::counter!("tamga_figures_failures_total").increment(1);
                     // Discard the caches, which the panic may have left half updated.
-                    let (whole, rests_until_ms) = (last.whole.take(), state.time_ms().saturating_add(TRY_AGAIN_MS));
+                    let whole = last.whole.take();
+                    let rests_until_ms = state.time_ms().saturating_add(TRY_AGAIN_MS);
                     *last = Last { whole, supplement: Arc::clone(&last.supplement), rests_until_ms, ..Last::default() };
                 }
             }
@@ -298,7 +300,8 @@ mod tests {
 
     #[test]
     fn figures_that_cannot_be_computed_stay_as_they_were_and_say_so() {
-        let (views, state) = (Views::default(), State::empty());
+        let views = Views::default();
+        let state = State::empty();
         let first = views.compute_with(&state, |_, _| panic!("an entry that nobody foresaw"));
         assert_eq!((first.figures_of, first.head), (Some(TreeSize::ZERO), state.head()));
         // Less than a minute of sequenced time has passed, so there is no retry.

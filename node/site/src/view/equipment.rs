@@ -134,7 +134,8 @@ fn piece_view(state: &State, piece: &Piece) -> PieceView {
     let points = CHECKS.iter().enumerate();
     let missing: Vec<String> =
         points.filter(|(bit, _)| held & (1 << bit) == 0).map(|(_, name)| (*name).to_owned()).collect();
-    let (stand, key_valid) = (piece.stand(), key_valid(state, piece));
+    let stand = piece.stand();
+    let key_valid = key_valid(state, piece);
     PieceView {
         entered: piece.entered,
         leaf: piece.leaf,

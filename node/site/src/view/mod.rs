@@ -86,7 +86,8 @@ impl View {
     /// This is false before anything is counted, even if a constituency looks complete because it has no stations yet.
     #[must_use]
     pub fn is_counted(&self) -> bool {
-        let (results, rows) = (&self.results, &self.results.constituencies);
+        let results = &self.results;
+        let rows = &self.results.constituencies;
         let is_complete = !rows.is_empty() && rows.iter().all(|row| row.hand.is_complete());
         results.hand_protocols.n > 0 && is_complete && self.recounts().is_empty()
     }

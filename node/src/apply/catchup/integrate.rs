@@ -57,7 +57,8 @@ impl CatchUp {
 
     /// Finishes a transfer that has reached its target: publishes the target checkpoint and removes the marker.
     pub(super) async fn arrived(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
-        let (this, checkpoint) = (Arc::clone(self), target.clone());
+        let this = Arc::clone(self);
+        let checkpoint = target.clone();
         self.write_part(move || {
             this.archive_published(&checkpoint)?;
             // A crash before this returns may lose the last frame, but the marker still exists.
@@ -120,7 +121,8 @@ impl CatchUp {
         for checkpoint in &checkpoints {
             self.archive_published(checkpoint)?;
         }
-        let (before, after) = (frontier.size().get() - taken.len() as u64, frontier.size().get());
+        let before = frontier.size().get() - taken.len() as u64;
+        let after = frontier.size().get();
         if before / SYNC_ENTRIES != after / SYNC_ENTRIES {
             self.ledger.store.sync()?;
         }
@@ -181,7 +183,8 @@ impl CatchUp {
         metrics::counter!("tamga_entries_caught_up_total").increment(taken.len() as u64);
         let ids: Vec<_> = taken.iter().map(|(read, _)| read.id()).collect();
         for ((read, _), id) in taken.iter().zip(&ids) {
-            let (time_ms, verdict) = (read.entry.time_ms, read.entry.verdict.clone());
+            let time_ms = read.entry.time_ms;
+            let verdict = read.entry.verdict.clone();
             self.waiters.tell(id, &Judged { leaf: read.leaf, time_ms, verdict });
         }
         self.outbox.remove(ids.iter(), self.context.now_ms());

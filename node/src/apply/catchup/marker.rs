@@ -101,7 +101,8 @@ mod tests {
 
     #[test]
     fn a_mark_is_what_was_written_or_an_error() {
-        let (disk, folder) = (MemDisk::default(), Path::new("/d"));
+        let disk = MemDisk::default();
+        let folder = Path::new("/d");
         assert_eq!(read(&disk, folder).unwrap(), None);
         let marked = Marked { position: LogPosition { term: 3, leader: 2, index: 90 }, note: "a note\n".to_owned() };
         write(&disk, folder, &marked).unwrap();

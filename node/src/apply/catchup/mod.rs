@@ -162,7 +162,8 @@ impl CatchUp {
     /// Advances the ledger and state to the published checkpoint in `note`, and the log position to `position`.
     pub(crate) async fn catch_up_to(self: &Arc<Self>, position: LogPosition, note: &[u8]) -> Result<(), CatchUpError> {
         let target = self.members.verify_ahead(note).await.map_err(|error| CatchUpError::Target(error.to_string()))?;
-        let (size, wanted) = (self.ledger.store.size(), target.checkpoint().size);
+        let size = self.ledger.store.size();
+        let wanted = target.checkpoint().size;
         if wanted < size {
             return Err(CatchUpError::Shorter { target: wanted.get(), size: size.get() });
         }
@@ -178,7 +179,8 @@ impl CatchUp {
 
     /// Finishes a transfer that a crash or shutdown interrupted. Call this before starting consensus.
     pub(crate) async fn finish_catch_up(self: &Arc<Self>) -> Result<(), CoreError> {
-        let (this, failed) = (Arc::clone(self), |error: CatchUpError| CoreError::CatchUp(error.to_string()));
+        let this = Arc::clone(self);
+        let failed = |error: CatchUpError| CoreError::CatchUp(error.to_string());
         let read = self
             .context
             .seams
@@ -235,7 +237,8 @@ impl CatchUp {
             let ((), next) = futures::try_join!(write, next)?;
             progress.at(self.ledger.store.size().get());
             let Some((arrived, mut result)) = next? else { break };
-            let (peer, at) = (arrived.peer, frontier.size().get());
+            let peer = arrived.peer;
+            let at = frontier.size().get();
             if is_ahead && !matches!(&result, Ok(part) if part.is_whole()) && !matches!(result, Err(Refused::Error(_)))
             {
                 // The first check lacked the keys and decisions from the previous part, which is now in the ledger.
@@ -287,7 +290,8 @@ impl CatchUp {
         frontier: &TwinFrontier,
         checkpoint: &VerifiedCheckpoint,
     ) -> Result<Checked, Refused> {
-        let (peer, from) = (arrived.peer, arrived.part.first_leaf);
+        let peer = arrived.peer;
+        let from = arrived.part.first_leaf;
         let mut proven = self.prove_part(arrived, frontier, checkpoint).await;
         if matches!(proven, Err(Poison::Checkpoint(_))) && self.members.learn_history(peer).await.is_some() {
             // The target may satisfy an old policy as well as its own, but the checkpoints before it may not.
@@ -319,7 +323,8 @@ impl CatchUp {
         checkpoint: &VerifiedCheckpoint,
     ) -> Result<Proven, Poison> {
         let (Arrived { part, upto, .. }, frontier) = (arrived.clone(), frontier.clone());
-        let (target, trust) = (checkpoint.checkpoint().head(), self.members.trust_now());
+        let target = checkpoint.checkpoint().head();
+        let trust = self.members.trust_now();
         self.context.seams.blocking.run(move || prove(part, frontier, upto, &target, &trust)).await
     }
 
@@ -337,7 +342,9 @@ impl CatchUp {
             Ok(mut parts) => parts.message().await.ok().flatten().unwrap_or_default(),
             Err(_) => EntriesPart::default(),
         };
-        let (this, second, raw) = (Arc::clone(self), target.note().to_string(), contradiction.note.clone());
+        let this = Arc::clone(self);
+        let second = target.note().to_string();
+        let raw = contradiction.note.clone();
         let keep = move || match contradiction.claim(second, &proof) {
             Some(claim) => this.evidence.keep_evidence(claim, raw.as_bytes()),
             None => this.evidence.files.keep_raw("contradiction", this.context.now_ms(), raw.as_bytes()),
@@ -391,7 +398,8 @@ impl Progress {
     }
 
     fn end(&self) {
-        let (entries, seconds) = (self.of - self.begun, self.started.elapsed().as_secs_f64());
+        let entries = self.of - self.begun;
+        let seconds = self.started.elapsed().as_secs_f64();
         tracing::info!(entries, seconds, a_second = self.rate(), "took the entries from peers");
     }
 }

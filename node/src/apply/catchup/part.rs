@@ -151,14 +151,17 @@ fn grow(
     entries: &[&[u8]],
     checkpoints: &[VerifiedCheckpoint],
 ) -> Result<(TwinFrontier, Option<Contradiction>), Poison> {
-    let (mut due, mut contradiction) = (checkpoints.iter().peekable(), None);
+    let mut due = checkpoints.iter().peekable();
+    let mut contradiction = None;
     for entry in entries {
         frontier.push_entry(entry).map_err(|_| Poison::WrongLength)?;
         if let Some(verified) = due.next_if(|verified| verified.checkpoint().size == frontier.size())
             && verified.checkpoint().roots != frontier.roots()
         {
-            let (size, note) = (frontier.size().get(), verified.note().to_string());
-            let (roots, claimed) = (frontier.roots(), verified.checkpoint().roots);
+            let size = frontier.size().get();
+            let note = verified.note().to_string();
+            let roots = frontier.roots();
+            let claimed = verified.checkpoint().roots;
             contradiction = Some(Contradiction { size, roots, claimed, note });
         }
     }

@@ -105,7 +105,10 @@ impl Serving {
         if self.ledger.context.is_stopping() {
             return Err(ServeError::Unavailable);
         }
-        let (store, from, upto, target) = (Arc::clone(&self.ledger.store), self.next, self.upto, self.target);
+        let store = Arc::clone(&self.ledger.store);
+        let from = self.next;
+        let upto = self.upto;
+        let target = self.target;
         let part = self.ledger.context.seams.blocking.run(move || read_part(&store, from, upto, target)).await;
         let (part, end) = part.map_err(|error| {
             tracing::error!(%error, "entries for another node cannot be read");
@@ -134,7 +137,9 @@ pub(super) fn read_part(
         // There may be more checkpoints, so end here and leave them for the next part.
         end = last.size.get();
     }
-    let (mut entries, mut bodies, mut at) = (Vec::new(), Vec::new(), from);
+    let mut entries = Vec::new();
+    let mut bodies = Vec::new();
+    let mut at = from;
     let mut kept = store.bodies();
     for entry in read.iter().take((end - from) as usize) {
         let body = body_of(&mut kept, index(at), entry)?;

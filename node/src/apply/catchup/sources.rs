@@ -168,7 +168,8 @@ impl Sources {
     }
 
     fn ask(&mut self, peer: u32) {
-        let (from, upto) = (self.next, self.target.min(self.next + RANGE_LEAVES));
+        let from = self.next;
+        let upto = self.target.min(self.next + RANGE_LEAVES);
         let request = TakeEntriesRequest { from, upto, target: self.target };
         let (send, parts) = mpsc::channel(1);
         let members = Arc::clone(&self.members);

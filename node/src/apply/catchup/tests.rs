@@ -59,7 +59,8 @@ fn source() -> Source {
 fn ledger_of(election: &TestElection, records: &[Bytes], published: &[u64]) -> Source {
     let trust = Trust::from_submission(election.genesis().clone(), None).unwrap();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
-    let (mut state, mut frontiers) = (State::empty(), Vec::new());
+    let mut state = State::empty();
+    let mut frontiers = Vec::new();
     for (record, index) in records.iter().zip(1..) {
         let id = if index == 1 { ElectionId::ZERO } else { election.id() };
         let authentic = authenticate(record, &id, &state).unwrap();
@@ -106,7 +107,8 @@ fn every_range_of_the_published_ledger_is_proven() {
 #[test]
 fn no_byte_of_an_entry_can_be_another() {
     let source = source();
-    let (from, upto) = (20, 22);
+    let from = 20;
+    let upto = 22;
     let honest = source.part(from, upto);
     for at in 0..honest.entries.len() {
         let mut bytes = honest.entries.to_vec();
@@ -132,7 +134,8 @@ fn a_part_of_another_place_length_or_proof_is_refused() {
     let cut = honest.entries.slice(..honest.entries.len() - 1);
     assert_eq!(refused(EntriesPart { entries: cut, ..honest.clone() }), Poison::Malformed("entries"));
     let elsewhere = source.part(4, 7);
-    let (sha256_proof, blake3_proof) = (elsewhere.sha256_proof, elsewhere.blake3_proof);
+    let sha256_proof = elsewhere.sha256_proof;
+    let blake3_proof = elsewhere.blake3_proof;
     let other = EntriesPart { sha256_proof, blake3_proof, ..honest.clone() };
     assert!(matches!(refused(other), Poison::Unproven { .. } | Poison::ProofForm(_)));
     for proofs in [(true, false), (false, true), (true, true)] {
@@ -167,7 +170,8 @@ fn entries_that_nobody_published_do_not_reach_the_target() {
 fn source_of_another_history() -> Source {
     let mut other = source();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
-    let (mut frontier, mut frontiers) = (TwinFrontier::new(), Vec::new());
+    let mut frontier = TwinFrontier::new();
+    let mut frontiers = Vec::new();
     for leaf in (0..24).map(|leaf| tamga_ledger::tree::LeafIndex::new(leaf).unwrap()) {
         let mut entry = tamga_ledger::entry::Entry::from_bytes(&other.store.entry(leaf).unwrap()).unwrap();
         entry.time_ms += u64::from(leaf.get() > 10);

@@ -136,7 +136,8 @@ fn owner(path: &Path, config: &Config) -> Option<Check> {
     let places = [path, &config.genesis, &config.keys_dir, &config.data_dir].into_iter();
     let places: Vec<String> =
         places.filter(|place| is_closed_by_root(place)).map(|place| place.display().to_string()).collect();
-    let (folder, places) = (folder.display(), places.join(" "));
+    let folder = folder.display();
+    let places = places.join(" ");
     (!places.is_empty()).then(|| {
         Check::to_do(
             "owner",
@@ -521,7 +522,8 @@ mod tests {
     #[test]
     fn files_that_root_leaves_to_the_user_of_a_node_are_named() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, data) = (folder.path().join("node.toml"), folder.path().join("data"));
+        let path = folder.path().join("node.toml");
+        let data = folder.path().join("data");
         let any = std::net::SocketAddr::from(([127, 0, 0, 1], 0));
         let config = tamga_node::provision::loopback_config(1, Path::new("genesis.cbor"), any, Vec::new());
         let config = Config::from_toml(&config.to_toml().unwrap(), &path).unwrap();

@@ -141,7 +141,8 @@ impl Outbox {
             inventory::remove(disk.as_ref(), folder, number)?;
         }
         let old = segment::numbers(disk.as_ref(), folder)?;
-        let (mut inner, mut places) = (Inner::new(patience), BTreeMap::new());
+        let mut inner = Inner::new(patience);
+        let mut places = BTreeMap::new();
         for number in &old {
             let contents = segment::read(disk.as_ref(), &segment::path(folder, *number))?;
             if let Some(damage) = contents.damages.into_iter().next() {
@@ -327,7 +328,8 @@ impl Outbox {
         while ready.front().is_some_and(|number| !live.contains_key(number)) {
             ready.pop_front();
         }
-        let (mut taken, mut bytes) = (Vec::new(), 0);
+        let mut taken = Vec::new();
+        let mut bytes = 0;
         for number in ready.iter() {
             let Some(record) = live.get(number) else { continue };
             bytes += record.stored.bytes.len();
@@ -445,7 +447,8 @@ impl Outbox {
         mut stop: watch::Receiver<bool>,
     ) -> io::Result<()> {
         // Records numbered below `seen` had arrived by the previous timer tick.
-        let (mut seen, mut look) = (0, Instant::now() + WRITE_AFTER);
+        let mut seen = 0;
+        let mut look = Instant::now() + WRITE_AFTER;
         loop {
             let waits = !self.inner.lock().unwritten.is_empty();
             let end = tokio::select! {

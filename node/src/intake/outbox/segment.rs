@@ -233,7 +233,8 @@ impl Format {
             return Self { salt: 0, has_durable: true, is_whole: false };
         };
         let stated = u32::from_be_bytes([header[16], header[17], header[18], header[19]]);
-        let (magic, has_durable) = (&header[..8], &header[..8] != MAGIC_1);
+        let magic = &header[..8];
+        let has_durable = &header[..8] != MAGIC_1;
         let is_whole = (magic == MAGIC || magic == MAGIC_1) && crc32c::crc32c(&header[..16]) == stated;
         Self { salt: u64_at(header, 8), has_durable, is_whole }
     }
@@ -252,7 +253,8 @@ impl Format {
         let length = self.length(bytes, at)?;
         let start = at + self.head_bytes();
         let end = start + length;
-        let (head, body) = (bytes.get(at..start)?, bytes.get(start..end)?);
+        let head = bytes.get(at..start)?;
+        let body = bytes.get(start..end)?;
         let stated = u32::from_be_bytes([head[4], head[5], head[6], head[7]]);
         let accepted_ms = u64_at(head, 8);
         let durable = self.has_durable.then(|| u32::from_be_bytes([head[16], head[17], head[18], head[19]]));
@@ -303,7 +305,8 @@ mod tests {
     }
 
     fn look(bytes: &[u8]) -> (Vec<usize>, Vec<Range<usize>>) {
-        let (disk, path) = (MemDisk::default(), path(Path::new(FOLDER), 0));
+        let disk = MemDisk::default();
+        let path = path(Path::new(FOLDER), 0);
         disk.replace(&path, bytes).unwrap();
         let contents = read(&disk, &path).unwrap();
         let lengths = contents.records.iter().map(|record| record.bytes.len()).collect();
@@ -342,7 +345,8 @@ mod tests {
 
     #[test]
     fn a_group_of_which_any_sectors_are_missing_is_no_damage_and_its_whole_frames_are_kept() {
-        let (before, after) = (written(&[&[300, 200]]), written(&[&[300, 200], &[700, 40, 900, 30]]));
+        let before = written(&[&[300, 200]]);
+        let after = written(&[&[300, 200], &[700, 40, 900, 30]]);
         let end = written_bytes(&after);
         let sectors: Vec<usize> = (0..end.div_ceil(512)).collect();
         for missing in 0..1_u32 << sectors.len() {
@@ -368,7 +372,8 @@ mod tests {
 
     #[test]
     fn records_that_end_with_zeros_are_whole() {
-        let (disk, path) = (MemDisk::default(), path(Path::new(FOLDER), 0));
+        let disk = MemDisk::default();
+        let path = path(Path::new(FOLDER), 0);
         for zeros in [1, 2, 19, 600, 5_000] {
             let mut segment = Segment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
             let mut body = vec![0x61; 300];

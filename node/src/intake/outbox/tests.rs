@@ -94,14 +94,16 @@ fn a_promised_record_that_rots_keeps_the_outbox_from_opening_until_it_is_repaire
         outbox.put(*id, bytes.clone(), 7);
         writer = write(&outbox, writer);
     }
-    let (folder, quarantine) = (Path::new(FOLDER), Path::new("/d/quarantine"));
+    let folder = Path::new(FOLDER);
+    let quarantine = Path::new("/d/quarantine");
     let path = segment::path(folder, 0);
     let second = 24 + FRAME_BYTES + records[0].1.len();
     disk.open(&path, Open::ReadWrite).unwrap().write_all_at(b"rot", second as u64 + 60).unwrap();
     drop((outbox, writer));
     let entropy = Arc::new(SeededEntropy::new(5));
     let opened = || {
-        let (disk, entropy) = (Arc::new(disk.clone()), Arc::clone(&entropy));
+        let disk = Arc::new(disk.clone());
+        let entropy = Arc::clone(&entropy);
         Outbox::open(disk, Arc::new(Inline), entropy as _, folder, 1 << 20, PATIENCE, |_| false)
     };
     let refused = opened().unwrap_err().to_string();
@@ -195,7 +197,9 @@ fn a_segment_whose_records_are_applied_is_deleted() {
 /// `tamga-node recover` adds records again when it is rerun after an interruption.
 #[test]
 fn records_that_are_added_again_are_written_once() {
-    let (disk, folder, entropy) = (MemDisk::default(), Path::new(FOLDER), SeededEntropy::new(5));
+    let disk = MemDisk::default();
+    let folder = Path::new(FOLDER);
+    let entropy = SeededEntropy::new(5);
     let records: Vec<Vec<u8>> = (1..=3).map(|number| submission(number).1.to_vec()).collect();
     let add = |records: &[Vec<u8>]| add(&disk, folder, &entropy, records, 7).unwrap();
     // The first attempt dies before the sync.

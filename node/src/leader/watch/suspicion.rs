@@ -149,7 +149,8 @@ mod tests {
     ) -> Option<(u64, &'static str)> {
         let mut growth = Growth::default();
         let mut waiting = Waiting::new(1, 1, RecordId([1; 32]), growth);
-        let (began, mut last) = (Instant::now(), Instant::now());
+        let began = Instant::now();
+        let mut last = Instant::now();
         while began.elapsed() < 120 * SECOND {
             tokio::time::advance(SECOND / 4).await;
             if bytes != NONE && last.elapsed() >= every {

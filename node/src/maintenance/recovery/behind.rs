@@ -32,9 +32,11 @@ pub(super) fn resubmit(recovery: &Recovery, old: &Store) -> Result<Behind, Recov
         }
     }
     records.extend(from_log(recovery, old)?);
-    let (config, seams) = (&recovery.config, &recovery.seams);
+    let config = &recovery.config;
+    let seams = &recovery.seams;
     let folder = config.data_dir.join("outbox");
-    let (disk, entropy) = (seams.disk.as_ref(), seams.entropy.as_ref());
+    let disk = seams.disk.as_ref();
+    let entropy = seams.entropy.as_ref();
     let added = outbox::add(disk, &folder, entropy, &records, seams.clock.now_ms());
     let added = added.map_err(io("write", &folder))?;
     behind.resubmitted = added;

@@ -96,7 +96,9 @@ fn with_body<'a>(entry: &'a [u8], body: &'a Confidential) -> NewEntry<'a> {
 }
 
 fn begin_log(recovery: &Recovery, old: &Store, places: &Places) -> Result<(), RecoverError> {
-    let (disk, epoch, config) = (&recovery.seams.disk, &recovery.epoch, &recovery.config);
+    let disk = &recovery.seams.disk;
+    let epoch = &recovery.epoch;
+    let config = &recovery.config;
     let size = recovery.size()?;
     let note = old.checkpoint_at(size)?.map(|archived| archived.note);
     let note = note.ok_or_else(|| RecoverError::Refused(format!("the checkpoint of size {size} is gone")))?;

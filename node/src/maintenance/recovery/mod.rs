@@ -208,7 +208,8 @@ impl Recovery {
     /// Checks that the decision matches this node's ledger and is signed by a quorum of organisations.
     fn check(&self, old: &Store) -> Result<(), RecoverError> {
         let refuse = |what: String| Err(RecoverError::Refused(what));
-        let (epoch, size) = (&self.epoch, self.size()?);
+        let epoch = &self.epoch;
+        let size = self.size()?;
         let published = old.checkpoint_latest()?.map_or(TreeSize::ZERO, |latest| latest.size);
         if old.size() < size {
             return refuse(format!(

@@ -77,7 +77,8 @@ impl Places {
     /// Moves the old folders aside and the new ones in. After a crash here the marker remains, and [`Places::finish`]
     /// resumes.
     pub(super) fn change(&self, disk: &dyn Disk) -> Result<(), RecoverError> {
-        let (building, before) = (self.building(), self.before());
+        let building = self.building();
+        let before = self.before();
         disk.create_dir_all(&before).map_err(io("create", &before))?;
         let waiting = disk.list(&building).map_err(io("list", &building))?;
         for name in RENEWED.iter().filter(|name| waiting.iter().any(|waits| waits == *name)) {
@@ -93,7 +94,8 @@ impl Places {
             disk.sync_dir(&self.data).map_err(io("sync", &self.data))?;
             disk.sync_dir(&building).map_err(io("sync", &building))?;
         }
-        let (mark, kept) = (building.join(EPOCH_FILE), self.data.join(EPOCH_FILE));
+        let mark = building.join(EPOCH_FILE);
+        let kept = self.data.join(EPOCH_FILE);
         disk.rename(&mark, &kept).map_err(io("move into", &kept))?;
         disk.sync_dir(&self.data).map_err(io("sync", &self.data))?;
         disk.sync_dir(&building).map_err(io("sync", &building))
@@ -150,7 +152,8 @@ mod tests {
 
     fn decision(byte: u8) -> NewEpoch {
         let roots = Roots { sha256: Hash::new([0; 32]), blake3: Hash::new([0; 32]) };
-        let (voters, learners) = (vec![1], Vec::new());
+        let voters = vec![1];
+        let learners = Vec::new();
         NewEpoch { number: 2, size: 7, roots, voters, learners, id: RecordId([byte; 32]), bytes: vec![byte; 9].into() }
     }
 

@@ -45,7 +45,8 @@ pub async fn ask_peers(config: &Config, seams: &Seams) -> Result<Vec<AskedPeer>,
     let dialer = TlsDialer::new(&Shown::new(&identity.tls)?, &pins, Arc::clone(&seams.dialer), TIMEOUT)?;
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
     let asked = known.addresses.into_iter().map(|(node, address)| {
-        let (dialer, clock) = (Arc::clone(&dialer), Arc::clone(&seams.clock));
+        let dialer = Arc::clone(&dialer);
+        let clock = Arc::clone(&seams.clock);
         async move {
             let channel = channel(NodeId(u64::from(node)), address.clone(), dialer);
             let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);

@@ -245,7 +245,8 @@ impl fmt::Display for Report {
             writeln!(f, "REPAIRED {} tiles, computed again", ledger.tiles)?;
         }
         if ledger.leaves_fetched + ledger.bodies_fetched > 0 {
-            let (leaves, bodies) = (ledger.leaves_fetched, ledger.bodies_fetched);
+            let leaves = ledger.leaves_fetched;
+            let bodies = ledger.bodies_fetched;
             writeln!(f, "from peers: {leaves} entries, {bodies} confidential bodies, each proven")?;
         }
         if let Some(size) = ledger.cut_to {

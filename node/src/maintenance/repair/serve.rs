@@ -132,7 +132,8 @@ fn entries(store: &Store, first: u64, count: u64) -> Result<RepairEntriesReply, 
     let leaf = |index| LeafIndex::new(index).map_err(StoreError::from);
     let found = store.entries(leaf(first)?..leaf(end)?, REPLY_BYTES / 2)?;
     let mut reply = RepairEntriesReply::default();
-    let (mut bytes, mut bodies) = (0, store.bodies());
+    let mut bytes = 0;
+    let mut bodies = store.bodies();
     for (index, entry) in (first..).zip(found) {
         let body = match bodies.read(leaf(index)?)? {
             Confidential::Kept { body, .. } => body,

@@ -59,7 +59,8 @@ pub(super) async fn connect(config: &Config, seams: &Seams, runtime: Handle) -> 
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
     ask_around(&mut known, &trust, &pins, &dialer).await;
     known.check_own(config, &identity)?;
-    let (mut peers, mut told) = (Vec::new(), Vec::new());
+    let mut peers = Vec::new();
+    let mut told = Vec::new();
     // Skip removed nodes. They no longer accept connections and would only be reported as failures.
     for (id, address) in known.addresses.iter().filter(|(id, _)| known.roster.get(**id).is_some()) {
         let channel = channel(NodeId(u64::from(*id)), address.clone(), Arc::clone(&dialer));
@@ -128,7 +129,8 @@ pub(super) fn channel(node: NodeId, address: String, dialer: Arc<dyn Dialer>) ->
     // The dialer handles the real address; HTTP just needs a host name.
     let endpoint = Endpoint::from_static("http://peer").connect_timeout(TIMEOUT).tcp_nodelay(true);
     endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-        let (dialer, address) = (Arc::clone(&dialer), address.clone());
+        let dialer = Arc::clone(&dialer);
+        let address = address.clone();
         async move { dialer.dial(node, &address).await.map(TokioIo::new) }
     }))
 }

@@ -211,12 +211,15 @@ impl Witnesses {
 
     async fn ask_one(&self, core: &Arc<Core>, place: usize) {
         let mut published = core.published();
-        let (mut known, mut asked, mut pause) = (TreeSize::ZERO, None::<(Milestones, u64)>, RETRY);
+        let mut known = TreeSize::ZERO;
+        let mut asked = None::<(Milestones, u64)>;
+        let mut pause = RETRY;
         let mut due = Instant::now();
         loop {
             let latest = published.borrow_and_update().clone();
             if let Some(latest) = latest {
-                let (milestones, size) = (Milestones::of(&latest.view), latest.checkpoint.size);
+                let milestones = Milestones::of(&latest.view);
+                let size = latest.checkpoint.size;
                 let news = asked.as_ref().is_none_or(|(_, asked)| *asked != size.get());
                 let milestone = asked.as_ref().is_none_or(|(before, _)| *before != milestones);
                 if news && (milestone || Instant::now() >= due) {
@@ -370,7 +373,8 @@ mod tests {
 
     #[test]
     fn a_witness_that_is_away_for_weeks_is_asked_once_in_each_interval() {
-        let (mut pause, interval) = (RETRY, Duration::from_secs(60));
+        let mut pause = RETRY;
+        let interval = Duration::from_secs(60);
         for _ in 0..50_000 {
             pause = longer(pause, interval);
         }

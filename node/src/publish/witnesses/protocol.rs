@@ -191,7 +191,8 @@ mod tests {
 
     #[test]
     fn only_verified_cosignatures_of_the_witness_are_taken() {
-        let (own, other) = (cosigner(1).cosign(&note(), 7).unwrap(), cosigner(2).cosign(&note(), 7).unwrap());
+        let own = cosigner(1).cosign(&note(), 7).unwrap();
+        let other = cosigner(2).cosign(&note(), 7).unwrap();
         let elsewhere = SignedNote::unsigned(TEXT.replace("163", "164")).unwrap();
         let stale = cosigner(1).cosign(&elsewhere, 7).unwrap();
         assert_eq!(answer(200, "", &format!("{other}\n{own}\n{own}\n")), Answer::Cosigned(vec![own]));

@@ -49,7 +49,8 @@ impl Answers {
 
     /// Returns whether either condition in the module documentation holds.
     pub(super) fn is_enough(&self) -> bool {
-        let (others, voter) = (self.others().count(), self.voters.contains(&self.own));
+        let others = self.others().count();
+        let voter = self.voters.contains(&self.own);
         let taking_part = self.others().filter(|id| self.yes.get(*id) == Some(&true)).count();
         2 * taking_part > others || voter && self.said_yes() >= at_the_beginning(others)
     }
@@ -71,7 +72,8 @@ const fn at_the_beginning(others: usize) -> usize {
 
 impl fmt::Display for Answers {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (yes, others) = (self.said_yes(), self.others().count());
+        let yes = self.said_yes();
+        let others = self.others().count();
         write!(out, "waits to be witnessed by the other voters: yes from {yes} of {others}, ")?;
         write!(out, "{} that take part themselves are needed", others / 2 + 1)?;
         if self.voters.contains(&self.own) {

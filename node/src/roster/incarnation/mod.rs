@@ -100,7 +100,8 @@ impl Incarnations {
         let Some(own) = table.get(node) else {
             return Err(CoreError::Setup(format!("the table of incarnations does not have node {node} itself")));
         };
-        let (table, waits) = (Mutex::new(table), Mutex::default());
+        let table = Mutex::new(table);
+        let waits = Mutex::default();
         Ok(Self { own, table, waits, asked: Notify::new(), stale: AtomicBool::new(false) })
     }
 

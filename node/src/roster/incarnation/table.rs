@@ -199,7 +199,8 @@ mod tests {
 
     #[test]
     fn a_table_is_what_was_written_or_an_error() {
-        let (disk, folder) = (MemDisk::default(), Path::new(FOLDER));
+        let disk = MemDisk::default();
+        let folder = Path::new(FOLDER);
         assert_eq!(Table::read(&disk, folder, 3).unwrap(), None);
         table().write(&disk, folder).unwrap();
         disk.power_loss();
@@ -240,7 +241,8 @@ mod tests {
 
     #[test]
     fn every_crash_leaves_what_was_told_to_others() {
-        let (disk, folder) = (SimDisk::new(1), Path::new(FOLDER));
+        let disk = SimDisk::new(1);
+        let folder = Path::new(FOLDER);
         disk.create_dir_all(folder).unwrap();
         disk.record();
         let mut tables = vec![(disk.recorded(), None)];

@@ -57,7 +57,9 @@ impl Folder {
         names.sort_unstable();
         let has = |name: &str| names.iter().any(|known| known == name);
         let election = ["election", "election.toml"].into_iter().find(|name| has(name)).map(|name| path.join(name));
-        let (mut cards, mut nodes, mut shares) = (Vec::new(), Vec::new(), Vec::new());
+        let mut cards = Vec::new();
+        let mut nodes = Vec::new();
+        let mut shares = Vec::new();
         for name in &names {
             let file = path.join(name);
             if name.ends_with(SHARE) {
@@ -73,7 +75,8 @@ impl Folder {
         }
         let first = |card: &OrganisationCard| card.nodes.iter().map(|node| node.id).min().unwrap_or(u32::MAX);
         cards.sort_by_key(|(_, card)| (first(card), card.name.clone()));
-        let (drafted, founded) = (has(DRAFT), has(GENESIS));
+        let drafted = has(DRAFT);
+        let founded = has(GENESIS);
         Ok(Self { path: path.to_owned(), election, cards, nodes, shares, drafted, founded })
     }
 
@@ -232,7 +235,8 @@ impl Folder {
         }
         if self.cards.is_empty() {
             standing.stage = Stage::Cards;
-            let (rest, who) = (language.say("none"), everybody);
+            let rest = language.say("none");
+            let who = everybody;
             standing.lines.push(line("–", language.say("cards"), rest));
             for node in &self.nodes {
                 let rest = language.say("goes onto its organisation's card");
@@ -323,7 +327,8 @@ fn quoted(path: &Path) -> String {
 
 /// Returns the message printed after signing: either that the genesis file is complete, or who has yet to sign.
 pub(super) fn after_signing(missing: &[String], out: &Path, language: Language) -> String {
-    let (out, names) = (out.display(), missing.join(", "));
+    let out = out.display();
+    let names = missing.join(", ");
     match missing.is_empty() {
         true => say!(language, "everybody has signed: {out} is every node's genesis file", out),
         false => say!(language, "signed: {out}; still to sign: {names}", out, names),

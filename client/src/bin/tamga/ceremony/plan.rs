@@ -82,7 +82,8 @@ impl Held {
             return Err(said!("the files of --part are not the parts of {path}: name one of both", path));
         }
         let plan = election.file().genesis_plan(Vec::new());
-        let (parts, stated) = (election.parts().to_vec(), Some(Stated::by_plan(&plan)));
+        let parts = election.parts().to_vec();
+        let stated = Some(Stated::by_plan(&plan));
         Ok(Self { cards, parts, stated, plan: Some(plan) })
     }
 

@@ -25,7 +25,8 @@ struct Copied<'a> {
 }
 
 pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let (code, out) = (&arguments.code, &arguments.out);
+    let code = &arguments.code;
+    let out = &arguments.out;
     let Some(shipped) = shipped_election(code) else {
         let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
         return Err(said!("“{code}” does not come with the program; these do: {known}", code, known));

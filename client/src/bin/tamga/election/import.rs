@@ -124,7 +124,8 @@ pub(crate) fn refused(command: &str, table: &Path, error: ImportError, output: &
         ImportError::Rows(faults) => faults,
         other => return unfit(table, other),
     };
-    let (language, table) = (output.language(), table.display());
+    let language = output.language();
+    let table = table.display();
     let content = Faults { table: table.to_string(), faults: &faults };
     output.print(command, "faults", &content, || {
         let row = language.say("row");
@@ -215,7 +216,8 @@ impl Taken {
             let _ = writeln!(text, "{}: {}", language.say("written"), self.files.join(", "));
         }
         if !self.problems.is_empty() {
-            let (problems, total) = (language.fault(&self.problems.to_string()), self.problems.total);
+            let problems = language.fault(&self.problems.to_string());
+            let total = self.problems.total;
             text += language.say("The definition is not sound yet:\n");
             text += &say!(language, "{problems}\nFaults: {total}", problems, total);
         }

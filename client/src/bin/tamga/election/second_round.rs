@@ -51,7 +51,8 @@ pub(super) fn run(arguments: &SecondRoundArguments, disk: &Arc<dyn Disk>, output
 
 fn text(made: &SecondRound, arguments: &SecondRoundArguments, rules_version: u32, language: Language) -> String {
     let SecondRound { stations, voters, keys, .. } = made;
-    let (out, candidates) = (arguments.out.display(), made.candidates.join(", "));
+    let out = arguments.out.display();
+    let candidates = made.candidates.join(", ");
     let mut text = say!(
         language,
         "{out}: a second round, {candidates}; {stations} stations, {voters} voters on their rolls",

@@ -216,7 +216,8 @@ impl<'a> Shown<'a> {
     pub(super) fn text(&self, language: Language) -> String {
         let mut text = self.summary.text(language);
         let hours = self.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
-        let (number, date) = (&self.decree.number, &self.decree.date);
+        let number = &self.decree.number;
+        let date = &self.decree.date;
         let embargo = format!("{} ({})", by_clock(self.embargo_ms, BISHKEK_MINUTES), language.say("Bishkek time"));
         let members = self.rules.member_quorum;
         let cell = self.rules.cell_papers_min;
@@ -241,7 +242,8 @@ impl<'a> Shown<'a> {
                 writeln!(text, "{}", say!(language, "At most {most} of one sex are elected in a constituency", most));
         }
         for Voting { opens_ms, closes_ms, offset_minutes: ahead, stations } in self.hours {
-            let (opens, closes) = (by_clock(*opens_ms, BISHKEK_MINUTES), by_clock(*closes_ms, BISHKEK_MINUTES));
+            let opens = by_clock(*opens_ms, BISHKEK_MINUTES);
+            let closes = by_clock(*closes_ms, BISHKEK_MINUTES);
             let line = if *ahead == BISHKEK_MINUTES {
                 say!(
                     language,

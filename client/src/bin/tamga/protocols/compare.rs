@@ -114,7 +114,10 @@ pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &O
     let form = the_form(known, arguments.form.as_deref())?;
     let (typed, left_out) = read_typed((&arguments.table, &arguments.of.format()), (known, form), true, disk, output)?;
     let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, output.language(), output)?;
-    let (mut differing, mut without_protocol, mut compared, mut with_votes) = (Vec::new(), Vec::new(), 0, 0);
+    let mut differing = Vec::new();
+    let mut without_protocol = Vec::new();
+    let mut compared = 0;
+    let mut with_votes = 0;
     for copy in &typed.protocols {
         let Some(one) = differences(copy, form, &state) else {
             let unit = copy.unit.to_string();
@@ -158,7 +161,9 @@ fn differences(copy: &TypedProtocol, form: &Form, state: &State) -> Option<Diffe
     let home = home(copy.unit, state);
     let papers = protocol.cells.get(&home).map_or(0, |(papers, _)| u64::from(*papers));
     let figures = apart(copy, form, (&protocol.lines, &protocol.counts), (home, papers));
-    let (row, unit, leaf) = (copy.row, copy.unit.to_string(), protocol.leaf);
+    let row = copy.row;
+    let unit = copy.unit.to_string();
+    let leaf = protocol.leaf;
     Some(Differing { row, unit, id: copy.unit, leaf, figures, same_as: None })
 }
 
@@ -250,7 +255,8 @@ fn figure_word(figure: &Figure, unit: UnitId, known: &Definition, form: &Form, l
 
 impl Content {
     fn text(&self, known: &Definition, form: &Form, language: Language) -> String {
-        let (compared, differing) = (self.compared, self.differing.len());
+        let compared = self.compared;
+        let differing = self.differing.len();
         let mut text = format!("{}\n  {}\n", standing(true, language), self.checkpoint.line_in(language));
         let _ =
             writeln!(text, "{}", say!(language, "{compared} copies compared, {differing} differ", compared, differing));
@@ -271,7 +277,9 @@ impl Content {
             let _ = writeln!(text, "{what}");
         }
         for one in self.differing.iter().take(SHOWN) {
-            let (unit, row, leaf) = (&one.unit, one.row, one.leaf);
+            let unit = &one.unit;
+            let row = one.row;
+            let leaf = one.leaf;
             let _ = writeln!(text, "{}", say!(language, "unit {unit} (row {row}; entry {leaf})", unit, row, leaf));
             for Apart { figure, copy, ledger } in &one.figures {
                 let figure = figure_word(figure, one.id, known, form, language);

@@ -157,7 +157,8 @@ fn scans(
     disk: &Arc<dyn Disk>,
 ) -> Result<Result<Vec<PathBuf>, ImportError>, Failure> {
     let names = disk.list(folder).map_err(|error| unread(folder, error))?;
-    let (mut found, mut missing) = (Vec::new(), RowFaults::default());
+    let mut found = Vec::new();
+    let mut missing = RowFaults::default();
     for TypedProtocol { row, unit: UnitId { station, unit }, .. } in protocols {
         let short = (*unit == 1).then(|| format!("{station}."));
         let called = [Some(format!("{station}-{unit}.")), short];

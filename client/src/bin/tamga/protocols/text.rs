@@ -89,7 +89,8 @@ fn of_relation(relation: &RelationContent, rows: u64, language: Language) -> Str
         let _ = writeln!(text, "  {}: {why}", language.say("NOT TESTED"));
         return text;
     }
-    let (broken, tested) = (report.broken, report.tested);
+    let broken = report.broken;
+    let tested = report.tested;
     if tested == 0 {
         let _ = writeln!(text, "  {}: {}", language.say("NOT TESTED"), language.say("no row has the figures for it"));
         return text;

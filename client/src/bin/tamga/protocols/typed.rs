@@ -74,7 +74,8 @@ pub(super) fn read_typed(
     let typed = opened.and_then(|rows| read_protocols(rows, known, form, several));
     let (typed, omitted) = typed.map_err(|error| unusable_table(table, error, output))?;
     if typed.protocols.is_empty() {
-        let (table, columns) = (table.display(), typed.unused.join(", "));
+        let table = table.display();
+        let columns = typed.unused.join(", ");
         return Err(said!("{table}: no row has a figure; columns that were not read: {columns}", table, columns));
     }
     let left_out = LeftOut::new(&typed, omitted);

@@ -103,7 +103,8 @@ struct Seen<'a> {
 }
 
 fn paint(frame: &mut Frame<'_>, seen: &Seen<'_>, lines: &VecDeque<(bool, String)>) {
-    let (round, language) = (seen.round, seen.language);
+    let round = seen.round;
+    let language = seen.language;
     let sources = u16::try_from(round.sources.len()).unwrap_or(u16::MAX).saturating_add(3);
     let areas = Layout::vertical([
         Constraint::Length(5),
@@ -131,8 +132,11 @@ fn summary<'a>(seen: &Seen<'a>) -> Paragraph<'a> {
         let ago_s = (round.at_ms / 1_000).saturating_sub(time_s);
         say!(language, ", latest cosignature {ago_s} s ago", ago_s)
     });
-    let (size, signed, of) = (round.size, round.organisations.len(), round.organisations_of);
-    let (who, judged) = (round.organisations.join(", "), round.followed);
+    let size = round.size;
+    let signed = round.organisations.len();
+    let of = round.organisations_of;
+    let who = round.organisations.join(", ");
+    let judged = round.followed;
     let published = say!(
         language,
         "{size} entries, confirmed by {signed} of {of} organisations ({who}){cosigned}; {judged} judged here",
@@ -186,7 +190,8 @@ pub(super) fn line(event: &Event, language: Language) -> String {
             }
         },
         Event::Checkpoint { size, organisations, source, at_ms } => {
-            let (at, by) = (utc(*at_ms), organisations.join(", "));
+            let at = utc(*at_ms);
+            let by = organisations.join(", ");
             say!(language, "{at} published {size} entries, confirmed by {by} ({source})", at, size, by, source)
         }
     }

@@ -156,7 +156,8 @@ fn ledger(about: &Page<'_>, language: Language) -> Vec<(&'static str, String)> {
 }
 
 fn digests(about: &Page<'_>, language: Language) -> Vec<(&'static str, String)> {
-    let (report, roots) = (about.report, about.report.head.roots);
+    let report = about.report;
+    let roots = about.report.head.roots;
     vec![
         (language.say("Genesis digest"), about.election.to_owned()),
         (language.say("Checkpoints that fit"), report.checkpoints_confirmed.to_string()),

@@ -200,11 +200,13 @@ fn walk(
     mut keeping: Keeping<'_>,
     progress: &mut (impl FnMut(u64, u64) + Send),
 ) -> Result<Audited, VerifyError> {
-    let (size, roots) = (opened.size(), opened.checkpoint.checkpoint().roots);
+    let size = opened.size();
+    let roots = opened.checkpoint.checkpoint().roots;
     add_checkpoints(opened, &mut auditor)?;
     let mut sha256 = TileSide::<Sha256Tree>::new(opened.files, Tree::Sha256, size, &roots.sha256)?;
     let mut blake3 = TileSide::<Blake3Tree>::new(opened.files, Tree::Blake3, size, &roots.blake3)?;
-    let (mut unused, mut held) = (None, None);
+    let mut unused = None;
+    let mut held = None;
     while auditor.state().size() < size {
         // Work in spans, so that progress can be saved between them. Within a span, reading and judging overlap.
         let mut found = Vec::new();
@@ -259,7 +261,8 @@ fn relied_on(auditor: &Auditor) -> Result<(), VerifyError> {
 /// Gives the auditor every published checkpoint that the source has: those in the policy history, those in the archive,
 /// and the latest.
 fn add_checkpoints(opened: &Opened<'_>, auditor: &mut Auditor) -> Result<(), VerifyError> {
-    let (after, size) = (auditor.state().size(), opened.size());
+    let after = auditor.state().size();
+    let size = opened.size();
     let covered = |note: &&str| {
         let claimed = UnverifiedCheckpoint::from_bytes(note.as_bytes()).map(|note| note.claimed().size);
         claimed.is_ok_and(|claimed| claimed > after && claimed <= size)

@@ -60,8 +60,10 @@ impl Reading {
             return Ok(None);
         }
         let (sha256, blake3) = sides;
-        let (first, bundles) = (self.next / TILE_WIDTH, bundle_count(size));
-        let (mut chunk, mut bytes) = (Chunk::default(), 0);
+        let first = self.next / TILE_WIDTH;
+        let bundles = bundle_count(size);
+        let mut chunk = Chunk::default();
+        let mut bytes = 0;
         for index in first..(first + BUNDLES_AT_ONCE).min(bundles) {
             if self.ended && held.is_none() {
                 break;
@@ -120,7 +122,8 @@ impl Reading {
         }
         let hashes = hashes.filter(|_| !self.unsound).map(|(sha256, blake3)| leaf_hashes(&sha256, &blake3));
         self.unsound |= hashes.is_none();
-        let (mut entries, mut bodies) = (entries.into_iter(), bodies.into_iter());
+        let mut entries = entries.into_iter();
+        let mut bodies = bodies.into_iter();
         let mut hashes = hashes.unwrap_or_default().into_iter();
         if skip > 0 {
             let _ = (entries.nth(skip - 1), bodies.nth(skip - 1), hashes.nth(skip - 1));

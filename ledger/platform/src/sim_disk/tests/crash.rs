@@ -54,7 +54,9 @@ fn each_unsynced_sector_is_old_or_new_and_each_combination_occurs() {
     let disk = disk();
     let file = durable(&disk, FILE, &[1; 1_024]);
     file.write_all_at(&[2; 512], 256).unwrap();
-    let (old, half, new) = (vec![1; 256], vec![2; 256], vec![1; 256]);
+    let old = vec![1; 256];
+    let half = vec![2; 256];
+    let new = vec![1; 256];
     let expected = |first: bool, second: bool| {
         let first = if first { [old.clone(), half.clone()].concat() } else { vec![1; 512] };
         let second = if second { [half.clone(), new.clone()].concat() } else { vec![1; 512] };

@@ -29,9 +29,12 @@ const PATHS: [&str; 7] = ["a", "b", "c/a", "c/b", "c/d/a", "e/x", "a/below"];
 const FOLDERS: [&str; 5] = ["c", "c/d", "e", "a", ""];
 
 fn call() -> impl Strategy<Value = Call> {
-    let (path, folder, slot) = (0..PATHS.len(), 0..FOLDERS.len(), 0..4_usize);
+    let path = 0..PATHS.len();
+    let folder = 0..FOLDERS.len();
+    let slot = 0..4_usize;
     let how = prop_oneof![1 => Just(Open::Read), 3 => Just(Open::ReadWrite), 1 => Just(Open::CreateNew)];
-    let (offset, count) = (0..9_000_u64, 0..9_000_usize);
+    let offset = 0..9_000_u64;
+    let count = 0..9_000_usize;
     prop_oneof![
         4 => (path.clone(), how, slot.clone()).prop_map(|(path, how, slot)| Call::Open { path, how, slot }),
         1 => slot.clone().prop_map(|slot| Call::Close { slot }),

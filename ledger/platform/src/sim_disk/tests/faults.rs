@@ -110,7 +110,8 @@ fn an_unreadable_sector_stays_so_until_it_is_written() {
 fn faults_strike_only_where_they_are_meant_to() {
     let disk = disk();
     disk.create_dir_all(Path::new("/other")).unwrap();
-    let (here, there) = (open(&disk, FILE), open(&disk, "/other/file"));
+    let here = open(&disk, FILE);
+    let there = open(&disk, "/other/file");
     disk.set_faults(Faults { failed_writes: ALWAYS, only_below: vec!["/other".into()], ..Faults::default() });
     here.write_all_at(b"x", 0).unwrap();
     assert!(there.write_all_at(b"x", 0).is_err());

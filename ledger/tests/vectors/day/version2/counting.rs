@@ -142,7 +142,8 @@ fn elect(day: &mut Day, what: &str, constituency: u32) {
 /// Covers what is still accepted after the Archive seal: changes to nodes and keys, and statements.
 fn kept(day: &mut Day) {
     let commission = record_key(1);
-    let (all, keys) = (Scope::Election, [&commission]);
+    let all = Scope::Election;
+    let keys = [&commission];
     let grant = day.world.grant(&key(60), HolderClass::Observer, all, &[Kind::Countersign, Kind::Statement]);
     day.record("a key after the archive", all, &keys, &KeyRegistration { grants: vec![grant] }, &clean());
     let revoke = KeyRevocation { keys: vec![id(&key(60))], reason: 1 };

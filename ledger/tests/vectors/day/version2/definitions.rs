@@ -12,7 +12,9 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 
 pub fn ledgers() -> Value {
-    let (one_seat, two_seats, rule) = (constituencies(1), constituencies(2), parts()[3].clone());
+    let one_seat = constituencies(1);
+    let two_seats = constituencies(2);
+    let rule = parts()[3].clone();
     let majority = |rule: u8| DefinitionPart { part_kind: 5, number: 0, content: codec::encode(&[rule]) };
     let mut first = ledger(1, vec![majority(1)], &[refused(107)]);
     unknown(&mut first);

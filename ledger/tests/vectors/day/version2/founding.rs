@@ -10,7 +10,8 @@ use tamga_ledger::record::Scope;
 
 pub fn run(day: &mut Day, parts: &[DefinitionPart]) {
     let commission = record_key(1);
-    let (signers, one) = ([&commission], Scope::Unit(unit(1)));
+    let signers = [&commission];
+    let one = Scope::Unit(unit(1));
     let early = statement(3, None, "");
     day.record("a statement before the definition", Scope::Election, &[&record_key(2)], &early, &clean());
     day.record("a statement about a unit that nothing defines yet", one, &[&record_key(2)], &early, &refused(106));
@@ -35,7 +36,8 @@ fn keys(day: &mut Day) {
     )];
     for (station, ..) in PLACES {
         let scope = Scope::Unit(unit(station));
-        let (device, scanner) = (device_key(station), scanner_key(station));
+        let device = device_key(station);
+        let scanner = scanner_key(station);
         grants.push(day.world.grant(&device, HolderClass::Device, scope, &[Kind::Identification, Kind::Statement]));
         grants.push(day.world.grant(&scanner, HolderClass::Scanner, scope, &[Kind::BallotBatch]));
         for member in 1..=2 {
@@ -50,8 +52,10 @@ fn keys(day: &mut Day) {
 }
 
 fn statements(day: &mut Day) {
-    let (all, one) = (Scope::Election, Scope::Unit(unit(1)));
-    let (node, member) = (promise_key(1), member_key(1, 1));
+    let all = Scope::Election;
+    let one = Scope::Unit(unit(1));
+    let node = promise_key(1);
+    let member = member_key(1, 1);
     let mut say = |what: &str, scope: Scope, key: &SigningKey, body: &Statement, due: &Due| {
         day.record(what, scope, &[key], body, due);
     };

@@ -20,7 +20,9 @@ pub fn run(rules: u32) -> Day {
 /// Under version 3, no author can use up a limit: an organisation may use half, and a station's observer much less.
 fn authors(day: &mut Day, rules: u32) {
     let up_to = |most: u32, number: u32| if rules < 3 || number <= most { clean() } else { refused(221) };
-    let (one, other, observer) = (record_key(2), record_key(3), key(70));
+    let one = record_key(2);
+    let other = record_key(3);
+    let observer = key(70);
     let kinds = [Kind::Countersign, Kind::Case];
     let grants = vec![day.world.grant(&observer, HolderClass::Observer, Scope::Station(1), &kinds)];
     day.record("an observer", Scope::Election, &[&record_key(1)], &KeyRegistration { grants }, &clean());
