@@ -8,7 +8,7 @@
 //!
 //! # Method
 //! A real election is founded, with the whole roll and all device keys in its ledger. The roll is imported and the
-//! service is started with the commands of docs/REGISTRY.md, as a separate process with encrypted keys. It reads the
+//! service is started with the commands of docs/guides/registry.md, as a separate process with encrypted keys. It reads the
 //! ledger from a local copy, and keeps polling it. Only its rate limit is raised.
 //!
 //! The load comes from the stations' own client, over loopback. Every request has a new TCP connection, a full TLS 1.3

@@ -16,7 +16,7 @@ fn definition(desk: &Desk, from: &str, to: &str) {
     desk.write("election/election.toml", &changed);
 }
 
-/// A plan as CEREMONY.md showed it before the definition was the only source, with the figures of `example-small`.
+/// A plan as docs/guides/founding.md showed it before the definition was the only source, with the figures of `example-small`.
 const PLAN: &str = r#"
 real = false
 origin_prefix = "rehearsal.small.example"

@@ -37,9 +37,9 @@ fn tamga(folder: &Path, arguments: &str) -> Command {
     command
 }
 
-/// A command of docs/STATION.md without its first word, with these values in place of the page's.
+/// A command of docs/guides/station.md without its first word, with these values in place of the page's.
 fn of_page(begins: &str, values: &[(&str, &str)]) -> String {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/STATION.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/guides/station.md");
     let page = String::from_utf8(OsDisk.read(Path::new(page), 1 << 20).unwrap()).unwrap().replace("\\\n", " ");
     let mut blocks = page.split("```sh\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines());
     let command = blocks.find(|line| line.starts_with(begins)).unwrap_or_else(|| panic!("no {begins} on the page"));

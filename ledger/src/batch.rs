@@ -28,7 +28,7 @@ pub struct Batch {
     /// The election.
     #[n(1)]
     pub election: ElectionId,
-    /// Cluster epoch (docs/WHY-NODES.md).
+    /// Cluster epoch (docs/design/nodes.md).
     #[n(2)]
     pub epoch: u32,
     /// The Raft term in which the proposer was leader.

@@ -1,6 +1,6 @@
 # Alerts for a Tamga node. Load this file in Prometheus (rule_files), and scrape each node's admin listener: /metrics.
 # The scrape job's name has to begin with "tamga": by that a node is missed that does not answer.
-# docs/OPERATIONS.md, "What a node says about itself", explains the metrics. `tamga-node doctor` says what to do.
+# docs/guides/operations.md, "What a node says about itself", explains the metrics. `tamga-node doctor` says what to do.
 groups:
   - name: tamga
     rules:

@@ -1,5 +1,5 @@
 // @ts-check
-// The page /en/verify over ledgers with planted errors (docs/AUDITORS.md), without a browser: the page's own scripts, a form that is
+// The page /en/verify over ledgers with planted errors (docs/guides/test-an-auditor.md), without a browser: the page's own scripts, a form that is
 // only values, and the files of a copy as the answers of a node.
 //
 //   node planted.mjs LEDGERS COPY:LEAF…     prints a line a copy: its name, the page's verdict, why

@@ -1,5 +1,5 @@
 // @ts-check
-// A rehearsal of three organisations with real programs, founded as docs/CEREMONY.md says, and a polling station in it that can open.
+// A rehearsal of three organisations with real programs, founded as docs/guides/founding.md says, and a polling station in it that can open.
 // Its line can be cut, its power too, and a node can be killed. Everything ends with this process.
 import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -193,7 +193,7 @@ export async function rehearsal(tamga, tamgaNode) {
     });
   });
 
-  // As docs/STATION.md says: the pin is the station's only source of node addresses.
+  // As docs/guides/station.md says: the pin is the station's only source of node addresses.
   const publicPorts = ["1", "2", "3"].map((node) => ports.get(`800${node}`) ?? "");
   const doors = await Promise.all(publicPorts.map(door));
   await run(tamga, "trust", "add", "kg", id, ...doors.map((port) => `https://127.0.0.1:${port}`));

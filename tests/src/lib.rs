@@ -32,7 +32,7 @@
 //! | `faults_disk` | with full disks, nodes refuse cleanly, stay readable and recover |
 //! | `faults_syscalls` | a failed write, sync, rename or open stops the node, and nothing is lost |
 //! | `founding_cli` | commands submit and amend the definition and the voter roll |
-//! | `reliability` | every test that docs/RELIABILITY.md names exists |
+//! | `reliability` | every test that docs/reference/reliability.md names exists |
 //! | `pages` | every command on a page of the manual does what the page says |
 //! | `manual` | the programs accept every documented command; the manual's `node.toml` has every key |
 //! | `api` | the HTTP API: pagination, tags, budgets, and conformance to the OpenAPI document |

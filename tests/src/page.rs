@@ -250,7 +250,7 @@ impl Reader {
         steps
     }
 
-    /// Follows a page of the repository (`docs/CEREMONY.md`) below a heading; `""` is all of it. Returns what each command did.
+    /// Follows a page of the repository (`docs/guides/founding.md`) below a heading; `""` is all of it. Returns what each command did.
     ///
     /// # Panics
     /// If a command does not do what the page says.

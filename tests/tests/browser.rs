@@ -179,7 +179,7 @@ async fn annul(rehearsal: &Rehearsal) {
     rehearsal.published(1, judged.leaf.get() + 1).await;
 }
 
-/// `station.mjs` starts the programs itself, as docs/CEREMONY.md and docs/STATION.md say.
+/// `station.mjs` starts the programs itself, as docs/guides/founding.md and docs/guides/station.md say.
 #[tokio::test]
 async fn a_station_goes_through_its_day_with_the_keyboard_while_everything_fails_once() {
     let driver = folder().join("node_modules/playwright-core/package.json");

@@ -363,7 +363,7 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
     let mut reader = Reader::new();
     let folder = format!("cd '{}'", one.secret("node"));
     reader.does(&Step { place: "the test".to_owned(), command: folder, code: 0, prints: Vec::new() }).await.unwrap();
-    reader.follows("docs/OPERATIONS.md", "The doctor").await;
+    reader.follows("docs/guides/operations.md", "The doctor").await;
     let text = std::fs::read_to_string(&bundle).unwrap();
     for part in ["\"published_size\"", "tamga_published_size", "keys_dir = ", "node started", "the last line"] {
         assert!(text.contains(part), "{part} is missing: {text}");

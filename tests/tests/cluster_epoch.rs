@@ -144,7 +144,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     assert!(standing["size"].as_u64().unwrap() >= published.size.get() + 10, "{standing:#}");
     let mut reader = Reader::new();
     reader.writes("anew.record", &decision);
-    let steps = reader.steps("docs/OPERATIONS.md", "No majority is left, or the nodes contradict each other");
+    let steps = reader.steps("docs/guides/operations.md", "No majority is left, or the nodes contradict each other");
     for node in LEFT {
         let done = recover(&rehearsal, node, &decision).await.ended_with(0).json();
         assert_eq!((&done["size"], &done["cluster_epoch"]), (&published.size.get().into(), &2.into()), "{done:#}");

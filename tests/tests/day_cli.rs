@@ -272,7 +272,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     assert!(small["error"].as_str().unwrap().contains("small-cell"), "one paper would be shown: {small:#}");
     reader.writes("parts/1.part parts/2.part parts/3.part kg-2025", &format!("parts/*.part {}", desk.url));
     reader.writes("--constituency 7", &format!("--constituency 1 --genesis {}", desk.genesis));
-    reader.follows("docs/DAY.md", "Votes that were cast elsewhere").await;
+    reader.follows("docs/guides/election-day.md", "Votes that were cast elsewhere").await;
     desk.recorded(&[&commission], &["--constituency", "1"], &all, "accepted").await;
     by_hand(&desk, &commission, &units).await;
 
@@ -291,7 +291,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let config = rehearsal.data(1).parent().unwrap().join("node.toml");
     assert!(rehearsal.node_mut(1).end_in_order().await.is_some_and(|status| status.success()));
     reader.writes("node.toml", config.to_str().unwrap());
-    reader.follows("docs/OPERATIONS.md", "The confidential bodies are erased").await;
+    reader.follows("docs/guides/operations.md", "The confidential bodies are erased").await;
 }
 
 /// Drafts a stage's seal; what the program said.
@@ -363,9 +363,9 @@ async fn stages_sealed(desk: &Desk<'_>) {
     assert_eq!(desk.shown(&["results"]).await.ended_with(0).json()["results"]["sealed"], true);
 }
 
-/// As docs/HOLDERS.md says: a drill, each unit's part checked and sealed, two holders who open them.
+/// As docs/guides/holders.md says: a drill, each unit's part checked and sealed, two holders who open them.
 async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader {
-    let page = "docs/HOLDERS.md";
+    let page = "docs/guides/holders.md";
     let mut reader = Reader::new();
     reader.writes("DIGEST", &desk.genesis);
     reader.writes("http://HOST:PORT", &desk.url);
@@ -606,7 +606,7 @@ async fn a_bad_key_is_named_before_anybody_signs() {
 /// The manual's own commands: whoever has never seen the programs does the day from the page.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_commission_does_its_day_from_the_manual() {
-    const PAGE: &str = "docs/DAY.md";
+    const PAGE: &str = "docs/guides/election-day.md";
     let rehearsal = Rehearsal::start(Plan::closing_early(3)).await;
     let world = &rehearsal.world;
     for record in [world.definition_records(), world.key_records(), world.roll_records()].concat() {

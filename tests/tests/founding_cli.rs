@@ -24,9 +24,9 @@ async fn definition_and_roll_reach_the_ledger_by_command() {
     roll(&desk, &mut reader).await;
 }
 
-/// As docs/ELECTION.md says, from its own text.
+/// As docs/guides/election-files.md says, from its own text.
 async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
-    const PAGE: &str = "docs/ELECTION.md";
+    const PAGE: &str = "docs/guides/election-files.md";
     let mut parts = Vec::new();
     for (number, record) in desk.rehearsal.world.definition_records().iter().enumerate() {
         let path = desk.path(&format!("part-{number}.cbor"));
@@ -65,9 +65,9 @@ fn number(one: u32) -> String {
     format!("2{one:013}")
 }
 
-/// As docs/ROLL.md says, from its own text.
+/// As docs/guides/voter-roll.md says, from its own text.
 async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
-    const PAGE: &str = "docs/ROLL.md";
+    const PAGE: &str = "docs/guides/voter-roll.md";
     let registry = desk.person("registry").await;
     desk.registered(&[(&registry, "registry", &[])]).await;
     for (name, byte) in [("registry.hex", "5a"), ("commission.hex", "c3")] {

@@ -1,5 +1,5 @@
 //! Five organisations replace a node with the programs alone, each with its own key file: the commands of
-//! docs/OPERATIONS.md, from the new node's keys to the removal of the old one.
+//! docs/guides/operations.md, from the new node's keys to the removal of the old one.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -175,10 +175,10 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     the_manual_leads_organisations_to_the_same(&desk, &rehearsal).await;
 }
 
-/// What docs/OPERATIONS.md tells operators and organisations to do, from its own text: one more node is added, and what else can be
+/// What docs/guides/operations.md tells operators and organisations to do, from its own text: one more node is added, and what else can be
 /// decided is drafted.
 async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Rehearsal) {
-    const PAGE: &str = "docs/OPERATIONS.md";
+    const PAGE: &str = "docs/guides/operations.md";
     const NAMES: [(&str, &str); 4] =
         [("cec", "org-1"), ("university", "org-2"), ("observers-1", "org-3"), ("observers-2", "org-4")];
     let mut reader = Reader::new();

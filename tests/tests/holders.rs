@@ -18,8 +18,8 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_tests::page::{Reader, Step};
 use tamga_tests::program::Ran;
 
-const HOLDERS: &str = "docs/HOLDERS.md";
-const DAY: &str = "docs/DAY.md";
+const HOLDERS: &str = "docs/guides/holders.md";
+const DAY: &str = "docs/guides/election-day.md";
 const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
@@ -54,7 +54,7 @@ async fn choose_closing_ms() -> u64 {
     (SystemClock.now_ms() + VOTING_MS).next_multiple_of(MINUTE_MS)
 }
 
-/// Founds `example-small-v4` as docs/CEREMONY.md says, and pins it.
+/// Founds `example-small-v4` as docs/guides/founding.md says, and pins it.
 async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     let minutes = (closes_ms + BISHKEK_OFFSET_MS) % DAY_MS / MINUTE_MS;
     let election = format!("example-small-v4 --closes {:02}:{:02}", minutes / 60, minutes % 60);
@@ -62,7 +62,7 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("XDG_CACHE_HOME", reader.desk().join("cache").to_str().unwrap());
     let mut id = String::new();
-    for mut step in reader.steps("docs/CEREMONY.md", "A rehearsal on one machine") {
+    for mut step in reader.steps("docs/guides/founding.md", "A rehearsal on one machine") {
         step.command = step.command.replace("example-small", &election);
         let printed = run_step(reader, &step).await.out;
         if step.command.starts_with("tamga-node init") {

@@ -156,13 +156,13 @@ async fn a_watcher_is_silent_over_honest_nodes_and_convicts_a_quorum_that_shows_
     assert_eq!(convicting.len(), 1);
     let told = told(&rehearsal, &convicting[0]).await.ended_with(0);
     assert!(told.out.contains("What follows"), "{told:?}");
-    // A reader does what docs/VERIFY.md says, from its own text.
+    // A reader does what docs/guides/verify.md says, from its own text.
     let mut reader = Reader::new();
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("TAMGA_GENESIS", &rehearsal.world.trust.election_id().to_string());
     reader.writes("FILE.evidence", convicting[0].to_str().unwrap());
     reader.writes("--source copy", &format!("--source {}", nodes[0]));
-    reader.follows("docs/VERIFY.md", "Evidence").await;
+    reader.follows("docs/guides/verify.md", "Evidence").await;
 
     // A mirror that has shown the newest and then replays an old one.
     let mirror = mirror_of(old.note().to_string()).await;

@@ -1,5 +1,5 @@
 //! The manual against the programs: every command in README.md and docs/*.md is one that `tamga` and `tamga-node` take, and the
-//! `node.toml` of docs/OPERATIONS.md has every key with its default.
+//! `node.toml` of docs/guides/operations.md has every key with its default.
 //!
 //! Nothing is run here. The programs' own definitions of their arguments are compiled into this test, and only parse. Stories run
 //! the commands from the pages' text (`tamga_tests::page`); a test here finds those that no story runs.
@@ -174,30 +174,30 @@ fn every_command_of_the_manual_is_one_that_the_programs_take() {
 
 /// Commands that no story runs from the page: the page, how the command begins, and why.
 const NOT_RUN: &[(&str, &str, &str)] = &[
-    ("docs/AUDITORS.md", "tamga audit honest", "`tamga-planted` makes the copies: simulations/planted/tests/audit.rs"),
-    ("docs/AUDITORS.md", "for copy in", "as above"),
-    ("docs/CEREMONY.md", "tamga-node run --config node/node.toml", "one node of three waits for the others for ever"),
-    ("docs/DAY.md", "tamga protocols enter kg-2025 protocols.xlsx", "needs a workbook: client/tests/cli/protocols.rs"),
-    ("docs/DAY.md", "tamga record submit drafts/protocols.drafts", "as above; the story of the holders runs it too"),
-    ("docs/ELECTION.md", "tamga election import", "needs a commission's own lists: client/tests/definition.rs"),
-    ("docs/ELECTION.md", "tamga election second-round", "needs a whole first round: client/tests/second_round.rs"),
-    ("docs/ELECTION.md", "tamga election verify-second-round", "as above: client/tests/legal_choices.rs"),
-    ("docs/ELECTION.md", "tamga election revocations", "as above"),
-    ("docs/ELECTION.md", "tamga election copy-revocations", "as above"),
-    ("docs/ELECTION.md", "tamga ceremony draft draft.cbor --election second", "as above"),
-    ("docs/ELECTION.md", "tamga roll import voters.csv --genesis NEW_DIGEST", "as above"),
-    ("docs/OPERATIONS.md", "tamga-node keygen --node 3", "needs a device: ledger/keys/tests/softhsm.rs"),
-    ("docs/OPERATIONS.md", "tamga-node run", "one node of several waits for the others: CEREMONY.md starts them all"),
-    ("docs/OPERATIONS.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
-    ("docs/PROTOCOLS.md", "tamga protocols compare", "needs an observer's copies: client/tests/cli/protocols.rs"),
-    ("docs/REGISTRY.md", "tamga ", "client/tests/registry_service.rs runs them from the page, without nodes"),
-    ("docs/STATION.md", "tamga station card", "client/tests/station.rs runs it from the page, without nodes"),
-    ("docs/STATION.md", "tamga registry pack", "as above"),
-    ("docs/STATION.md", "tamga station run", "as above"),
-    ("docs/STATION.md", "tamga registry serve", "as above"),
+    ("docs/guides/test-an-auditor.md", "tamga audit honest", "`tamga-planted` makes the copies: simulations/planted/tests/audit.rs"),
+    ("docs/guides/test-an-auditor.md", "for copy in", "as above"),
+    ("docs/guides/founding.md", "tamga-node run --config node/node.toml", "one node of three waits for the others for ever"),
+    ("docs/guides/election-day.md", "tamga protocols enter kg-2025 protocols.xlsx", "needs a workbook: client/tests/cli/protocols.rs"),
+    ("docs/guides/election-day.md", "tamga record submit drafts/protocols.drafts", "as above; the story of the holders runs it too"),
+    ("docs/guides/election-files.md", "tamga election import", "needs a commission's own lists: client/tests/definition.rs"),
+    ("docs/guides/election-files.md", "tamga election second-round", "needs a whole first round: client/tests/second_round.rs"),
+    ("docs/guides/election-files.md", "tamga election verify-second-round", "as above: client/tests/legal_choices.rs"),
+    ("docs/guides/election-files.md", "tamga election revocations", "as above"),
+    ("docs/guides/election-files.md", "tamga election copy-revocations", "as above"),
+    ("docs/guides/election-files.md", "tamga ceremony draft draft.cbor --election second", "as above"),
+    ("docs/guides/election-files.md", "tamga roll import voters.csv --genesis NEW_DIGEST", "as above"),
+    ("docs/guides/operations.md", "tamga-node keygen --node 3", "needs a device: ledger/keys/tests/softhsm.rs"),
+    ("docs/guides/operations.md", "tamga-node run", "one node of several waits for the others: docs/guides/founding.md starts them all"),
+    ("docs/guides/operations.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
+    ("docs/guides/check-protocols.md", "tamga protocols compare", "needs an observer's copies: client/tests/cli/protocols.rs"),
+    ("docs/guides/registry.md", "tamga ", "client/tests/registry_service.rs runs them from the page, without nodes"),
+    ("docs/guides/station.md", "tamga station card", "client/tests/station.rs runs it from the page, without nodes"),
+    ("docs/guides/station.md", "tamga registry pack", "as above"),
+    ("docs/guides/station.md", "tamga station run", "as above"),
+    ("docs/guides/station.md", "tamga registry serve", "as above"),
 ];
 
-/// Every command below a heading that a story names beside the page, or of the whole page (`("docs/AUDIT.md", "")`).
+/// Every command below a heading that a story names beside the page, or of the whole page (`("docs/reference/audit.md", "")`).
 fn run_by_stories(page: &str, text: &str) -> Vec<Step> {
     let tests = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")).unwrap();
     let stories = tests.map(|file| file.unwrap().path()).filter(|path| !path.ends_with("manual.rs"));
@@ -256,9 +256,9 @@ fn a_wrong_command_is_named_with_its_page_and_line() {
     assert!(faults[1].contains("--memroy"), "{}", faults[1]);
 }
 
-/// The file in docs/OPERATIONS.md: as it stands, and with the keys that it has behind `#`.
+/// The file in docs/guides/operations.md: as it stands, and with the keys that it has behind `#`.
 fn configuration() -> [String; 2] {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/OPERATIONS.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/operations.md");
     let page = std::fs::read_to_string(page).unwrap();
     let file = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
     let shown = |line: &str| {
@@ -283,7 +283,7 @@ fn the_configuration_of_the_manual_states_the_defaults() {
 /// Each open page has a live stream, and behind a proxy all of them come from one address.
 #[test]
 fn a_proxy_may_have_all_connections_of_a_node() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/PUBLISHING.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/publishing.md");
     let page = std::fs::read_to_string(page).unwrap();
     let changes: toml::Table = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap().parse().unwrap();
     let mut file: toml::Table = configuration()[0].parse().unwrap();
@@ -311,7 +311,7 @@ fn the_configuration_of_the_manual_has_every_key() {
         let error = read(&toml::to_string(&file).unwrap()).unwrap_err();
         let known = error.split("expected").nth(1).unwrap_or_else(|| panic!("{error}"));
         for key in known.split('`').skip(1).step_by(2) {
-            assert!(keys.contains_key(key), "docs/OPERATIONS.md: [{name}] lacks {key}");
+            assert!(keys.contains_key(key), "docs/guides/operations.md: [{name}] lacks {key}");
         }
     }
 }

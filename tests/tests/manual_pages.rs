@@ -12,7 +12,7 @@ fn besides(command: String) -> Step {
 /// Three organisations, each in a folder of its own, from their keys to nodes that know each other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organisations_found_an_election_as_the_ceremony_says() {
-    const PAGE: &str = "docs/CEREMONY.md";
+    const PAGE: &str = "docs/guides/founding.md";
     const ALL: [(&str, &str); 3] = [("1", "cec"), ("2", "university"), ("3", "observers")];
     let mut reader = Reader::new();
     let desk = reader.desk().display().to_string();
@@ -43,7 +43,7 @@ async fn organisations_found_an_election_as_the_ceremony_says() {
         }
     }
     // The operator's page has the same steps, in the node's own folder.
-    const OPERATIONS: &str = "docs/OPERATIONS.md";
+    const OPERATIONS: &str = "docs/guides/operations.md";
     let node = format!("'{desk}/observers/node'");
     reader
         .does(&besides(format!("cp '{desk}'/founding/{{genesis.cbor,*.json}} {node} && mkdir new && cd new")))
@@ -66,7 +66,7 @@ async fn a_table_gets_a_mapping_and_is_checked() {
     reader.brings("client/data");
     reader.set("EDITOR", "cp client/data/mappings/sample-utf8.toml");
     reader.does(&besides("cp client/data/samples/protocols-utf8.csv table.csv".to_owned())).await.unwrap();
-    let steps = reader.steps("docs/PROTOCOLS.md", "Checking tables of protocols");
+    let steps = reader.steps("docs/guides/check-protocols.md", "Checking tables of protocols");
     for mut step in steps.into_iter().take_while(|step| !step.command.starts_with("cd ")) {
         // The sample has faults.
         step.code = i32::from(step.command.contains("protocols check"));

@@ -316,7 +316,7 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
     assert_eq!((moved.status, moved.header("location")), (308, Some("/ru/results?at=21-00")));
 }
 
-/// What docs/VERIFY.md tells citizens and courts to do, from its own text, with a node that shows its own certificate.
+/// What docs/guides/verify.md tells citizens and courts to do, from its own text, with a node that shows its own certificate.
 async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     let mut reader = Reader::new();
     let home = reader.desk().display().to_string();
@@ -331,10 +331,10 @@ async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     reader.writes("LEAF", &day.hand_protocols[0].to_string());
     reader.writes("RECORD", &day.identifications[0].0.signed.id().to_string());
     for part in ["Name the election", "A file", "The whole ledger", "For a court", "Other people's tools"] {
-        reader.follows("docs/VERIFY.md", part).await;
+        reader.follows("docs/guides/verify.md", part).await;
     }
-    reader.follows("docs/AUDIT.md", "").await;
-    reader.follows("docs/EXPORTS.md", "").await;
+    reader.follows("docs/reference/audit.md", "").await;
+    reader.follows("docs/reference/exports.md", "").await;
     // One round of what goes on until it is stopped.
     let nodes = [("https://ONE:PORT", 1), ("https://TWO:PORT", 2), ("https://MIRROR:PORT", 3)];
     for (word, id) in nodes {
@@ -342,13 +342,13 @@ async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     }
     reader.writes("https://HOST/alarm", "http://127.0.0.1:9/alarm");
     reader.writes("--state", "--once --state");
-    reader.follows("docs/VERIFY.md", "Watch the nodes").await;
+    reader.follows("docs/guides/verify.md", "Watch the nodes").await;
     reader.writes("HOST:PORT", &story.rehearsal.public(1).to_string());
     reader.writes("--every 10", "");
     reader.writes("/srv/tamga", "published");
-    reader.follows("docs/PUBLISHING.md", "A static mirror").await;
+    reader.follows("docs/guides/publishing.md", "A static mirror").await;
     reader.writes("4711", &day.hand_protocols[0].to_string());
-    let steps = reader.steps("docs/API.md", "HTTP and gRPC");
+    let steps = reader.steps("docs/reference/api.md", "HTTP and gRPC");
     // `/events` has no end.
     for step in steps.iter().filter(|step| !step.command.contains("/events")) {
         reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"));

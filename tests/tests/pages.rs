@@ -59,7 +59,7 @@ async fn a_reader_says_page_and_line_of_a_command_that_does_something_else() {
 async fn tables_of_protocols_are_checked() {
     let mut reader = Reader::new();
     reader.brings("client/data");
-    reader.follows("docs/PROTOCOLS.md", "Try it").await;
+    reader.follows("docs/guides/check-protocols.md", "Try it").await;
 }
 
 #[tokio::test]
@@ -74,14 +74,14 @@ async fn somebody_tests_an_auditor_with_planted_errors() {
     reader.brings("tests/checker/tamga_check");
     reader.set("CHECKER", reader.desk().join("tests/checker").to_str().unwrap());
     reader.writes("python3", &python);
-    reader.follows("docs/AUDITORS.md", "").await;
+    reader.follows("docs/guides/test-an-auditor.md", "").await;
 }
 
 /// From an empty folder to the first open polling station, with nothing but the page: at most 15 commands, 3 files written by hand,
 /// and the id typed once.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
-    let page = "docs/CEREMONY.md";
+    let page = "docs/guides/founding.md";
     let mut reader = Reader::new();
     reader.has_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
     let steps = reader.steps(page, "A rehearsal on one machine");

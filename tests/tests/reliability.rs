@@ -1,4 +1,4 @@
-//! docs/RELIABILITY.md and SECURITY.md say which test shows which claim. Here: every file they link to is there, and holds the
+//! docs/reference/reliability.md and SECURITY.md say which test shows which claim. Here: every file they link to is there, and holds the
 //! test it names.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
@@ -49,7 +49,7 @@ fn named_tests(document: &str) -> (String, usize) {
 
 #[test]
 fn every_test_that_the_table_of_faults_names_exists() {
-    let (_, named) = named_tests("docs/RELIABILITY.md");
+    let (_, named) = named_tests("docs/reference/reliability.md");
     assert!(named >= 30, "only {named} tests are named");
 }
 

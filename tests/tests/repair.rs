@@ -141,7 +141,7 @@ async fn each_kind_of_rot_is_repaired_from_the_running_nodes() {
     // The first is repaired with the commands of the manual.
     let mut reader = Reader::new();
     reader.writes("node.toml", config(&rehearsal, VICTIM).to_str().unwrap());
-    let mut page = reader.steps("docs/OPERATIONS.md", "A disk is damaged");
+    let mut page = reader.steps("docs/guides/operations.md", "A disk is damaged");
     page[0].code = 1;
     for damage in &DAMAGES {
         let what = damage.what;

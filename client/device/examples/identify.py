@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An identification device that asks the station's desk what to do (docs/STATION.md).
+"""An identification device that asks the station's desk what to do (docs/guides/station.md).
 
 Reads personal numbers, one a line, as a fingerprint reader's program would give them, and says which ballot to print:
 

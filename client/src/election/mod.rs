@@ -1,4 +1,4 @@
-//! Reads and validates the files in which a commission defines an election. See docs/ELECTION.md for the format.
+//! Reads and validates the files in which a commission defines an election. See docs/guides/election-files.md for the format.
 //!
 //! ```text
 //! election.toml ─┬─ include: lists of constituencies and stations

@@ -1,4 +1,4 @@
-//! Parses a mapping file, which assigns a table's columns to a form's lines. See docs/PROTOCOLS.md for the format.
+//! Parses a mapping file, which assigns a table's columns to a form's lines. See docs/guides/check-protocols.md for the format.
 
 use crate::document::{At, Document, Item, Problems, Section};
 use std::ops::Range;

@@ -299,7 +299,7 @@ impl Desk {
         Ok(self.book().change(choose)?)
     }
 
-    /// Starts a correction of the protocol in the ledger. `explanation` is a reason code from 1 to 7 (docs/DAY.md).
+    /// Starts a correction of the protocol in the ledger. `explanation` is a reason code from 1 to 7 (docs/guides/election-day.md).
     ///
     /// # Errors
     /// [`DeskError::Book`] if the station's files cannot be written.

@@ -1,7 +1,7 @@
 //! Picks sequence numbers for members who sign on several machines, which cannot coordinate while offline.
 //!
 //! Each of an author's records needs a unique number, and the ledger accepts numbers up to 255 below the highest it has
-//! seen (docs/RULES.md §3). If two machines pick the same number, one report is refused. If that was the report of
+//! seen (docs/reference/RULES.md §3). If two machines pick the same number, one report is refused. If that was the report of
 //! going offline, voters who were legitimately identified offline get flagged. Each machine therefore uses its own
 //! lane:
 //!

@@ -83,7 +83,7 @@ impl Drop for StationPack {
 }
 
 impl StationPack {
-    /// Builds a station's list from the registry's table of voters (docs/ROLL.md), skipping other stations' voters.
+    /// Builds a station's list from the registry's table of voters (docs/guides/voter-roll.md), skipping other stations' voters.
     ///
     /// # Errors
     /// [`PackError::Table`] for the first error in the table, or [`PackError::NoVoters`] or [`PackError::TooMany`] if

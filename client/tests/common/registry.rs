@@ -1,4 +1,4 @@
-//! A real election's registry, set up and started with the commands of docs/REGISTRY.md.
+//! A real election's registry, set up and started with the commands of docs/guides/registry.md.
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared with the benchmark")]
 
@@ -18,7 +18,7 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tempfile::TempDir;
 
-const PAGE: &str = include_str!("../../../docs/REGISTRY.md");
+const PAGE: &str = include_str!("../../../docs/guides/registry.md");
 
 /// The registry's folder, and the ledger that it reads as the copy `copy`.
 pub struct Installation {

@@ -1,6 +1,6 @@
 //! Governance records: the organisations' decisions about which nodes exist, their roles and keys, and who must cosign.
 //!
-//! Raft membership has no legal meaning (docs/WHY-NODES.md). These records do, and nodes adjust Raft membership to
+//! Raft membership has no legal meaning (docs/design/nodes.md). These records do, and nodes adjust Raft membership to
 //! match them.
 
 use crate::codec::CodecError;

@@ -115,7 +115,7 @@ byte_id!(
     /// A 32-byte digest. The hash function and context are documented wherever it is used.
     Digest, 32);
 byte_id!(
-    /// A voter tag: a keyed hash of the voter's personal number (docs/HOW-IT-WORKS.md). It is opaque to this crate and
+    /// A voter tag: a keyed hash of the voter's personal number (docs/design/how-it-works.md). It is opaque to this crate and
     /// belongs to confidentiality class V.
     Tag, 32);
 byte_id!(

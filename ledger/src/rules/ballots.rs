@@ -1,6 +1,6 @@
 //! Ballot batches, and the opening of summed commitments.
 //!
-//! To protect ballot secrecy (docs/HOW-IT-WORKS.md), a cell is opened individually only if it belongs to the unit's own
+//! To protect ballot secrecy (docs/design/how-it-works.md), a cell is opened individually only if it belongs to the unit's own
 //! constituency and has at least `cell_papers_min` ballots. All other cells of a constituency (remote ballots, and own
 //! cells that are too small to show) form one nationwide total. That total is opened once every unit's cell has been
 //! recorded.
@@ -384,7 +384,7 @@ fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, ba
 
 /// Checks that a total may be opened again. This requires units to have been annulled or reinstated, and the difference
 /// from *each* earlier total must cover enough cells and ballots. Subtracting two totals reveals that difference, so it
-/// is effectively an opening too (docs/HOW-IT-WORKS.md).
+/// is effectively an opening too (docs/design/how-it-works.md).
 fn check_reopening(
     state: &State,
     earlier: &[RemoteOpening],

@@ -11,7 +11,7 @@
 //! Every body is an array of fixed length. Adding a field requires a new version of the body (FORMAT.md §5).
 //!
 //! The genesis record permanently fixes the version of the rules for a ledger. Wherever a later version differs, the
-//! code checks [`State::rules`], and the behaviour of earlier versions never changes (docs/RULES.md §16, §17). A
+//! code checks [`State::rules`], and the behaviour of earlier versions never changes (docs/reference/RULES.md §16, §17). A
 //! comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it too.
 
 /// Declares a type to be the body of a record kind.

@@ -3,7 +3,7 @@
 //! Ids are stored in blocks that never move, and the hash table is split into 256 small ones, so growth never causes a
 //! long pause. At two million records, doubling a single table would stall the apply stage for about 100 ms. The blocks
 //! can be spilled to a file ([`SpillFile`]), because an audit of eight million records must fit in 256 MiB
-//! (docs/AUDIT.md).
+//! (docs/reference/audit.md).
 //!
 //! The tables are custom because they all grow at about the same time: a general-purpose table doubles, whereas these
 //! grow by an eighth. Each slot stores four bytes of the id next to the leaf, so neither growth nor a lookup miss has

@@ -86,10 +86,10 @@ fn a_recount_of_few_papers_is_recorded() {
     assert_eq!(count(&mut world, 3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
     assert_eq!(open_total(&mut world, 11, &[(2, 1), (3, 1)]), clean());
     assert!(count(&mut world, 1, &paper(1, 9, false)).is_accepted());
-    assert_eq!(votes(&world), 11, "nine papers are in no sum (docs/RULES.md §18)");
+    assert_eq!(votes(&world), 11, "nine papers are in no sum (docs/reference/RULES.md §18)");
     assert!(count(&mut world, 1, &paper(1, 10, true)).is_accepted());
     assert!(count(&mut world, 2, &paper(2, 10, true)).is_accepted());
-    assert_eq!(votes(&world), 10 + 10 + 11, "nine papers count twice (docs/RULES.md §18)");
+    assert_eq!(votes(&world), 10 + 10 + 11, "nine papers count twice (docs/reference/RULES.md §18)");
     assert!(count(&mut world, 2, &paper(2, 10, false)).is_accepted(), "they need not be shown");
     assert_eq!(votes(&world), 10 + 11);
     check_story(&world);

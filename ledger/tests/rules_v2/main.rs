@@ -1,4 +1,4 @@
-//! Versions 2 and 3 of the rules (docs/RULES.md §16, §17), told as stories. Each quotes the promise that the version before broke.
+//! Versions 2 and 3 of the rules (docs/reference/RULES.md §16, §17), told as stories. Each quotes the promise that the version before broke.
 //!
 //! | file | what |
 //! |---|---|

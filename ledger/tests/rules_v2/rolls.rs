@@ -27,7 +27,7 @@ pub(crate) fn amend(world: &mut World, basis: AmendmentBasis, removed: &[u32], a
     world.record(Scope::Station(1), &[&registry_key()], &body)
 }
 
-/// SECURITY.md and docs/WHY-RULES.md both promise that nobody votes until the roll is sealed.
+/// SECURITY.md and docs/design/rules.md both promise that nobody votes until the roll is sealed.
 #[test]
 fn nobody_votes_before_the_roll_is_sealed() {
     let mut world = World::enrolled_2();

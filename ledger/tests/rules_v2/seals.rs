@@ -10,7 +10,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 const ONE_NEVER_OPENED: (FlagCode, u64) = (FlagCode::UnitsNeverOpened, 1);
 
-/// As docs/WHY-RULES.md explains, the Voting seal does not wait for a unit that never opens.
+/// As docs/design/rules.md explains, the Voting seal does not wait for a unit that never opens.
 #[test]
 fn a_remark_about_a_unit_that_never_opened_does_not_keep_voting_from_being_sealed() {
     for remarked in [false, true] {

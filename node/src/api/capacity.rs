@@ -1,7 +1,7 @@
 //! How much memory and how many threads the public may use at once.
 //!
 //! Each kind of traffic has its own quota, so slow downloads cannot block pages, and neither can block the receipts of
-//! polling devices. Submissions use none of these: the intake limits them. docs/API.md lists the same numbers.
+//! polling devices. Submissions use none of these: the intake limits them. docs/reference/api.md lists the same numbers.
 
 use std::sync::Arc;
 use std::time::Duration;

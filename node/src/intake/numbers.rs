@@ -23,7 +23,7 @@ use crate::proto::{ClaimNumbersReply, ClaimNumbersRequest};
 
 /// How far beyond the ledger's highest used number allocations may go.
 ///
-/// The ledger accepts numbers up to 255 below the highest one used (docs/RULES.md §3). Whichever allocated number is
+/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). Whichever allocated number is
 /// used first, the others therefore remain valid, and an attacker who keeps requesting numbers cannot push them so far
 /// that pending drafts are refused.
 pub(crate) const NUMBERS_AHEAD: u64 = 192;

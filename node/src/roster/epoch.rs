@@ -1,5 +1,5 @@
 //! Cluster epochs. If so many nodes are lost or in conflict that no majority can continue, the organisations decide
-//! that some nodes restart from the last published size (docs/WHY-NODES.md).
+//! that some nodes restart from the last published size (docs/design/nodes.md).
 //!
 //! 1. The organisations sign the decision outside the cluster.
 //! 2. `tamga-node recover` runs on each remaining node. It truncates the ledger to `size`, starts a new log after the

@@ -22,7 +22,7 @@ const PEER_DRAIN: Duration = Duration::from_millis(500);
 const PEER_STREAMS_MAX: u32 = 1_024;
 /// The HTTP/2 flow-control window for peers. It is large because appends of several megabytes are in flight at once.
 const PEER_WINDOW_BYTES: u32 = 16 << 20;
-/// The memory that public connections may hold for what their clients have sent. docs/API.md lists the same number.
+/// The memory that public connections may hold for what their clients have sent. docs/reference/api.md lists the same number.
 const INBOUND_BYTES_MAX: usize = 48 << 20;
 /// The maximum number of connections to the admin listener.
 const ADMIN_CONNECTIONS_MAX: u32 = 64;

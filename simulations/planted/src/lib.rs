@@ -1,4 +1,4 @@
-//! Ledgers with planted errors, so that auditors and their programs can be tested (docs/AUDITORS.md).
+//! Ledgers with planted errors, so that auditors and their programs can be tested (docs/guides/test-an-auditor.md).
 //!
 //! ```text
 //! seed ─► an election day ─► honest copy ─► numbered copies, one error each ─► folder to hand over

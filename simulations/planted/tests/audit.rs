@@ -120,9 +120,9 @@ fn first_columns(line: &str) -> String {
     line.split('\t').take(3).collect::<Vec<_>>().join("\t")
 }
 
-/// The rows of docs/AUDITORS.md that begin with an error's name.
+/// The rows of docs/guides/test-an-auditor.md that begin with an error's name.
 fn manual() -> BTreeMap<String, Vec<String>> {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/AUDITORS.md")).unwrap();
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides/test-an-auditor.md")).unwrap();
     let cells = |line: &str| line.split('|').map(|cell| cell.trim().replace('`', "")).skip(1).collect::<Vec<_>>();
     let rows = page.lines().filter(|line| line.starts_with("| `")).map(cells);
     rows.map(|row| (row[0].clone(), row)).collect()
@@ -132,7 +132,7 @@ fn manual() -> BTreeMap<String, Vec<String>> {
 fn the_manual_lists_every_error() {
     let manual = manual();
     for error in ERRORS.iter().chain(&ERRORS_V4) {
-        let row = &manual.get(error.name).unwrap_or_else(|| panic!("docs/AUDITORS.md lacks {}", error.name))[1..];
+        let row = &manual.get(error.name).unwrap_or_else(|| panic!("docs/guides/test-an-auditor.md lacks {}", error.name))[1..];
         match error.due {
             Due::Found(check) => assert_eq!(row[..2], [error.class, &check.number().to_string()], "{}", error.name),
             Due::Nothing(why) => {

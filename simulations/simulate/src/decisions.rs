@@ -91,7 +91,7 @@ impl World<'_> {
                     let change = Governance::NodeRemove { node, reason };
                     Stage::Removing(self.decide(&format!("n{node} is removed"), &change))
                 }
-                // Raft may still need the old node's vote, so keep it running until then, as docs/OPERATIONS.md
+                // Raft may still need the old node's vote, so keep it running until then, as docs/guides/operations.md
                 // advises.
                 Stage::Removing(record) if self.model.is_judged(&record) && self.is_out(node) => {
                     self.take_away(node);

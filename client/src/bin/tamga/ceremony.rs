@@ -1,4 +1,4 @@
-//! `tamga ceremony`: the organisations create an election's genesis record, each on its own machine (docs/CEREMONY.md).
+//! `tamga ceremony`: the organisations create an election's genesis record, each on its own machine (docs/guides/founding.md).
 //!
 //! ```text
 //! card (each organisation) ─► draft (one) ─► show, compare aloud ─► sign --id … (each) ─► merge ─► check (each)

@@ -10,7 +10,7 @@ use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::say;
 
-/// How long voting can be extended beyond the station's closing time: docs/RULES.md §16.
+/// How long voting can be extended beyond the station's closing time: docs/reference/RULES.md §16.
 const EXTENSION_MS_MAX: u64 = 604_800_000;
 /// How far from election day an act may take effect. Appeals end long before this.
 const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;

@@ -1,5 +1,5 @@
 //! `tamga holders` up to rules version 3: every unit's counts are encrypted for three key holders, any two of whom can
-//! decrypt them. A drill confirms that their keys work (docs/HOLDERS.md). [`share_holder`] has version 4.
+//! decrypt them. A drill confirms that their keys work (docs/guides/holders.md). [`share_holder`] has version 4.
 
 use crate::args::{HolderKey, HoldersCommand, Place};
 use crate::counts::embargoed;

@@ -1,4 +1,4 @@
-//! `tamga registry`: the services that the population registry provides to polling stations (docs/REGISTRY.md).
+//! `tamga registry`: the services that the population registry provides to polling stations (docs/guides/registry.md).
 
 mod serve;
 pub(crate) mod tag_key;

@@ -1,4 +1,4 @@
-//! `tamga station`: the program that a polling station runs (docs/STATION.md).
+//! `tamga station`: the program that a polling station runs (docs/guides/station.md).
 
 mod saved;
 mod startup;

@@ -1,4 +1,4 @@
-//! The local API for a country's existing identification devices: JSON over HTTP on this machine (docs/STATION.md). The
+//! The local API for a country's existing identification devices: JSON over HTTP on this machine (docs/guides/station.md). The
 //! device recognises the person and supplies their personal number, and the desk replies with what to do.
 
 use super::Site;

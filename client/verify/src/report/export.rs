@@ -1,5 +1,5 @@
 //! Exports results as tables, for both spreadsheets and programs. Each row cites the checkpoint that it is based on.
-//! The columns are documented in docs/EXPORTS.md.
+//! The columns are documented in docs/reference/exports.md.
 
 mod certain;
 

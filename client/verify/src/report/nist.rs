@@ -1,7 +1,7 @@
 //! Exports results as JSON in NIST SP 1500-100 version 2 (Election Results Reporting Common Data Format).
 //!
 //! Only the classes that these results need are used: a report with one election, its contests (constituencies),
-//! candidates and reporting units (the nation, constituencies, stations and units). docs/EXPORTS.md describes the
+//! candidates and reporting units (the nation, constituencies, stations and units). docs/reference/exports.md describes the
 //! conventions for what the format cannot express:
 //! - Machine counts have a `DeviceClass`, and hand counts do not.
 //! - Remote ballots are reported for the constituency with the type `other`.

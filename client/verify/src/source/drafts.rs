@@ -28,7 +28,7 @@ pub struct DraftAnswer {
 /// A refusal or flag, as reported by a node.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Objection {
-    /// Its numeric code (docs/RULES.md §15).
+    /// Its numeric code (docs/reference/RULES.md §15).
     pub code: u16,
     /// Its machine-readable name.
     #[serde(default)]
@@ -36,7 +36,7 @@ pub struct Objection {
     /// A description in English.
     #[serde(default)]
     pub text: Option<String>,
-    /// The flag's detail value (docs/RULES.md). `None` for a refusal.
+    /// The flag's detail value (docs/reference/RULES.md). `None` for a refusal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<u64>,
 }

@@ -134,7 +134,7 @@ impl VerifyError {
         super::weight::of(self)
     }
 
-    /// Returns the audit check (docs/AUDIT.md) that this error corresponds to, for checks that fail before any entry is
+    /// Returns the audit check (docs/reference/audit.md) that this error corresponds to, for checks that fail before any entry is
     /// read.
     #[must_use]
     pub const fn check(&self) -> Option<Check> {

@@ -62,7 +62,7 @@ pub struct View {
     /// Whether the Voting seal is included, which makes class V bodies public.
     pub voting_sealed: bool,
     /// When the first polling station opens, in Unix milliseconds. Only set while the roll must be sealed by then and
-    /// is not (docs/RULES.md §16).
+    /// is not (docs/reference/RULES.md §16).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
     /// Set if the figures could not be computed at this size. Turnout, results, decisions, equipment and units then

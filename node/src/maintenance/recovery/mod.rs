@@ -19,7 +19,7 @@
 //! Nothing is deleted. The old ledger and log stay in `before-epoch-N/`, as evidence and in case something turns out to
 //! be missing. The last-signed state still applies: a key that has cosigned beyond the size would contradict itself, so
 //! it signs nothing more ([`RecoveryReport::silenced`]), and its organisation continues with another key
-//! (docs/OPERATIONS.md).
+//! (docs/guides/operations.md).
 
 mod behind;
 mod build;

@@ -1,4 +1,4 @@
-//! `tamga registry serve`: attests voters to the stations' devices (docs/REGISTRY.md).
+//! `tamga registry serve`: attests voters to the stations' devices (docs/guides/registry.md).
 
 use super::tag_key::{check_fingerprint, require_encrypted, tag_keys};
 use super::{NAME, card};

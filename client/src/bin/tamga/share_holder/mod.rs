@@ -1,4 +1,4 @@
-//! `tamga holders` under rules version 4 (docs/HOLDERS.md). The logic is in [`tamga_client::holder`].
+//! `tamga holders` under rules version 4 (docs/guides/holders.md). The logic is in [`tamga_client::holder`].
 //!
 //! | module | commands |
 //! |---|---|

@@ -2,7 +2,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `words` | the sentence for each check, class and limitation (docs/AUDIT.md explains them in full) |
+//! | `words` | the sentence for each check, class and limitation (docs/reference/audit.md explains them in full) |
 //! | `page` | the HTML page |
 
 mod page;

@@ -1,4 +1,4 @@
-//! Ledgers under rules versions 2 and 3 (docs/RULES.md §16, §17). The expected verdicts were derived from that text
+//! Ledgers under rules versions 2 and 3 (docs/reference/RULES.md §16, §17). The expected verdicts were derived from that text
 //! before any implementation judged the records.
 //!
 //! | file | covers |
