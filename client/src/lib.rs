@@ -26,18 +26,11 @@
 //! - It trusts nothing that is not derived from the pinned genesis digest.
 //! - Time, randomness and disks are injected.
 
-pub mod author;
-pub mod counting;
-pub mod document;
-pub mod election;
-pub mod holder;
-pub mod protocols;
-pub mod registry;
 pub mod site;
-pub mod station;
-pub mod streams;
 
+pub use tamga_author::{author, counting, document, drafting, election, holder, protocols, registry, streams};
 /// The `tamga-device` crate and two of its modules.
 pub use tamga_device::{self as device, pin, proto};
+pub use tamga_station as station;
 /// Modules re-exported from the `tamga-verify` crate.
 pub use tamga_verify::{court, evidence, mirror, monitor, report, source, verify};

@@ -1,0 +1,124 @@
+//! Ballot secrecy on the scanner's side: counts are committed cell by cell, and only their sums are ever opened.
+//!
+//! | module | used by | purpose |
+//! |---|---|---|
+//! | `batch` | a scanner | [`BatchBuilder`]: builds batches, and the openings that its unit may reveal later |
+//! | `cells` | members, at the hand count | commits the cells of a protocol |
+//! | `hidden` | members, under rules version 4 | commits cells so that they can be proven; [`ShareRecipients`] |
+//! | `file` | a scanner's operator | parses the counts for each time window, reporting errors by line |
+//! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file for the commission |
+//! | `holders` | the three holders | their keys, and the drill that tests them in advance |
+//! | `hpke` | | public-key encryption |
+//! | `sealed` | a unit, after closing | [`SealedPart`]: its part, encrypted so that any two holders can decrypt it |
+//! | `aggregate` | the commission | [`Aggregator`]: the nationwide sum of the cells that are not shown individually |
+//!
+//! Parts, their holders and the aggregator belong to rules versions 1 to 3. Version 4 has [`crate::holder`] instead.
+//!
+//! Every blinding factor derives from the unit's seed, which is kept under physical seal with the ballots. This module
+//! never writes the seed anywhere: a part contains only sums of blinding factors.
+
+mod aggregate;
+mod batch;
+mod cells;
+mod file;
+mod hidden;
+mod holders;
+mod hpke;
+mod part;
+mod sealed;
+
+pub use aggregate::Aggregator;
+pub use batch::{BatchBuilder, UnitSeed};
+pub use cells::{commit_cells, protocol_number};
+pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
+pub use hidden::{ShareRecipients, hide_cells};
+#[doc(hidden)]
+pub use holders::seal as seal_to;
+pub use holders::{Answer, ConfirmedHolders, HOLDERS, HolderCard, HolderError, Holders, OpeningKey};
+pub use part::{PART_BYTES_MAX, Part, PartError};
+pub use sealed::{Contribution, SEALED_BYTES_MAX, SealedPart};
+
+use std::collections::BTreeMap;
+use tamga_ledger::commitment::{Blinding, Counts, CountsError};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{Basis, TotalOpening};
+
+/// Counts by constituency. A constituency that is absent has no ballots.
+pub type CountsByConstituency = BTreeMap<u32, Vec<u64>>;
+
+/// The opening of a commitment, or of a sum of commitments. Anyone who has it can read the cell's counts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Opening {
+    /// Whether the counts come from scanner batches or from hand-count protocols.
+    pub basis: Basis,
+    /// The constituency that the ballots belong to.
+    pub constituency: u32,
+    /// The counts by ballot position.
+    pub counts: Counts,
+    /// The sum of the blinding factors.
+    pub blinding: Blinding,
+}
+
+impl Opening {
+    /// Returns the number of ballots.
+    #[must_use]
+    pub fn papers(&self) -> u64 {
+        self.counts.total()
+    }
+
+    /// Returns the body of the record that publishes this opening.
+    #[must_use]
+    pub fn body(&self) -> TotalOpening {
+        TotalOpening {
+            basis: self.basis as u8,
+            constituency: self.constituency,
+            counts: self.counts.as_slice().to_vec(),
+            blinding: Digest(self.blinding.reveal()),
+        }
+    }
+}
+
+/// Why counts cannot be committed or added.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum CountingError {
+    /// The election has no such constituency.
+    #[error("constituency {0} does not exist in this election")]
+    UnknownConstituency(u32),
+    /// The number of counts differs from the number of positions on the ballot.
+    #[error("constituency {constituency}: {found} counts, but its ballot has {due} positions")]
+    Positions {
+        /// The constituency's number.
+        constituency: u32,
+        /// The number of counts given.
+        found: usize,
+        /// The number of positions: the candidates, "against all" and "invalid".
+        due: usize,
+    },
+    /// The counts are too large.
+    #[error("constituency {constituency}: {error}")]
+    Counts {
+        /// The constituency's number.
+        constituency: u32,
+        /// The underlying error.
+        error: CountsError,
+    },
+    /// There are more ballots than a cell can represent.
+    #[error("constituency {0}: more papers than a cell can state")]
+    Papers(u32),
+    /// The unit's last batch has already been built.
+    #[error("the unit's last batch has been made already")]
+    AfterLast,
+    /// The openings have different constituencies or bases, so they cannot be added.
+    #[error("an opening of constituency {found} ({found_basis:?}) cannot be added to one of {due} ({due_basis:?})")]
+    Mixed {
+        /// Constituency of the opening.
+        found: u32,
+        /// Basis of the opening.
+        found_basis: Basis,
+        /// Constituency of the sum.
+        due: u32,
+        /// Basis of the sum.
+        due_basis: Basis,
+    },
+}

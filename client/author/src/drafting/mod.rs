@@ -1,0 +1,1 @@
+//! The rules for drafting records, shared by every front end.

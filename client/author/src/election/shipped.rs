@@ -1,0 +1,79 @@
+//! The forms and elections that are built into the program.
+
+/// A built-in file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Shipped {
+    /// The code that selects it.
+    pub code: &'static str,
+    /// Its file name.
+    pub name: &'static str,
+    /// Its text.
+    pub text: &'static str,
+}
+
+/// A built-in election with all its files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ShippedElection {
+    /// The code that selects it.
+    pub code: &'static str,
+    /// The name and contents of each file.
+    pub files: &'static [(&'static str, &'static [u8])],
+}
+
+/// The name of a built-in election's main file.
+pub(super) const ELECTION_FILE: &str = "election.toml";
+
+macro_rules! forms {
+    ($($code:literal),* $(,)?) => {
+        &[$(Shipped {
+            code: $code,
+            name: concat!($code, ".toml"),
+            text: include_str!(concat!("../../../data/forms/", $code, ".toml")),
+        }),*]
+    };
+}
+
+macro_rules! elections {
+    ($($code:literal: [$($file:literal),* $(,)?]),* $(,)?) => {
+        &[$(ShippedElection {
+            code: $code,
+            files: &[$(($file, include_bytes!(concat!("../../../data/elections/", $code, "/", $file)))),*],
+        }),*]
+    };
+}
+
+const FORMS: &[Shipped] = forms!["ru-20fz-12", "kg-2025-rehearsal", "kg-president-rehearsal"];
+
+const ELECTIONS: &[ShippedElection] = elections![
+    "kg-2025-11-30": ["election.toml", "constituencies.toml", "stations.toml", "decree.txt"],
+    "example-small": ["election.toml"],
+    "example-president": ["election.toml"],
+    "example-local": ["election.toml"],
+    "example-small-v4": ["election.toml"],
+    "example-president-small": ["election.toml"],
+    "kg-2027-president": ["election.toml", "territories.toml", "stations.toml"],
+];
+
+/// Returns all built-in protocol forms.
+#[must_use]
+pub const fn shipped_forms() -> &'static [Shipped] {
+    FORMS
+}
+
+/// Returns the built-in protocol form with the given code.
+#[must_use]
+pub fn shipped_form(code: &str) -> Option<Shipped> {
+    FORMS.iter().find(|form| form.code == code).copied()
+}
+
+/// Returns all built-in elections.
+#[must_use]
+pub const fn shipped_elections() -> &'static [ShippedElection] {
+    ELECTIONS
+}
+
+/// Returns the built-in election with the given code.
+#[must_use]
+pub fn shipped_election(code: &str) -> Option<ShippedElection> {
+    ELECTIONS.iter().find(|election| election.code == code).copied()
+}

@@ -1,0 +1,211 @@
+//! Looks up key registrations and revocations in the ledger without auditing it.
+//!
+//! Every record that is acted on is proven against a cosigned checkpoint, so a source cannot invent a key or a
+//! revocation. It can withhold one, as it can by serving an old checkpoint, so the registry reads every node.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::sync::{Arc, Mutex, PoisonError};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::{Body as _, HolderClass, KeyGrant, KeyRegistration, KeyRevocation, Kind};
+use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::submission::record_of;
+use tamga_ledger::tree::{LeafIndex, TILE_WIDTH};
+use tamga_verify::source::LeafPage;
+use tamga_verify::verify::{Opened, VerifyError, definition, prove_entry};
+
+/// A key that a Key record registered, or that the definition carried over from the first round.
+#[derive(Debug, Clone, Copy)]
+#[doc(hidden)]
+pub struct RegisteredKey {
+    pub key: PublicKey,
+    pub class: HolderClass,
+    pub scope: Scope,
+    valid_from_ms: u64,
+    valid_until_ms: u64,
+}
+
+impl RegisteredKey {
+    #[doc(hidden)]
+    pub const fn is_valid_at(&self, time_ms: u64) -> bool {
+        self.valid_from_ms <= time_ms && time_ms <= self.valid_until_ms
+    }
+}
+
+/// Returns the keys that an accepted record registers, if any.
+pub(crate) fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
+    let registration = (record.kind == Kind::Key as u16).then(|| KeyRegistration::from_bytes(&record.body).ok());
+    let register = |KeyGrant { key, class, scope, valid_from_ms, valid_until_ms, .. }| {
+        Some(RegisteredKey { key, class: HolderClass::from_number(class)?, scope, valid_from_ms, valid_until_ms })
+    };
+    registration.flatten().into_iter().flat_map(|registration| registration.grants).filter_map(register).collect()
+}
+
+/// Returns the keys that an accepted record revokes, if any. This includes revocations copied from the first round.
+pub(crate) fn revoked_keys(record: &Record) -> Vec<KeyId> {
+    if record.kind != Kind::KeyRevocation as u16 {
+        return Vec::new();
+    }
+    KeyRevocation::from_any_version(&record.body).map(|revocation| revocation.keys).unwrap_or_default()
+}
+
+/// Returns the keys that the definition carries over from the first round, or `None` if it is not complete yet.
+pub(crate) fn carried_keys(opened: &Opened<'_>) -> Result<Option<Vec<RegisteredKey>>, VerifyError> {
+    if opened.trust.election().rules_version < 4 {
+        return Ok(Some(Vec::new()));
+    }
+    let Some(definition) = definition(opened)? else { return Ok(None) };
+    let Some(carried) = definition.carried_keys() else { return Ok(Some(Vec::new())) };
+    let keys = carried.keys.iter().map(|key| RegisteredKey {
+        key: key.key,
+        class: key.class,
+        scope: key.scope,
+        valid_from_ms: carried.valid_from_ms,
+        valid_until_ms: carried.valid_until_ms,
+    });
+    Ok(Some(keys.collect()))
+}
+
+/// The keys that the ledger is known to have revoked. Clones share one set, which only grows.
+#[derive(Debug, Clone, Default)]
+pub struct RevokedKeys(Arc<Mutex<BTreeSet<KeyId>>>);
+
+impl RevokedKeys {
+    /// Whether this key is known to be revoked.
+    #[must_use]
+    pub fn contains(&self, key: &KeyId) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(key)
+    }
+
+    /// Adds the revocations from leaf `from` up to the source's checkpoint, and returns the leaf to continue from. Keep
+    /// that position for each source separately, or one source could make you skip what it has withheld. `progress`
+    /// receives the number of entries covered and their total.
+    ///
+    /// # Errors
+    /// [`VerifyError`], if the source cannot be read or a proof fails.
+    pub fn update(&self, opened: &Opened<'_>, from: u64, progress: impl FnMut(u64, u64)) -> Result<u64, VerifyError> {
+        let new_keys = |record: &Record| {
+            let keys = revoked_keys(record);
+            keys.iter().any(|key| !self.contains(key)).then_some(keys)
+        };
+        let add = |keys| {
+            self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(keys);
+            ControlFlow::Continue(())
+        };
+        visit_accepted(opened, Kind::KeyRevocation, from, new_keys, add, progress)?;
+        Ok(from.max(opened.size().get()))
+    }
+}
+
+/// Whether the commission has registered this key for the registry, and it has neither expired nor been revoked as of
+/// the source's checkpoint. `progress` receives the number of entries covered and their total.
+///
+/// # Errors
+/// [`VerifyError`], if the source cannot be read or a proof fails.
+pub fn is_registry_key(
+    opened: &Opened<'_>,
+    key: &PublicKey,
+    mut progress: impl FnMut(u64, u64),
+) -> Result<bool, VerifyError> {
+    let signed_s = opened.checkpoint.cosignatures().iter().map(|cosignature| cosignature.time_s).min();
+    let checkpoint_ms = signed_s.unwrap_or(0).saturating_mul(1_000);
+    let find = |keys: Vec<RegisteredKey>| keys.into_iter().find(|registered| registered.key == *key);
+    let mut grant = carried_keys(opened)?.and_then(find);
+    if grant.is_none() {
+        // A key is registered only once.
+        let keep = |found| {
+            grant = Some(found);
+            ControlFlow::Break(())
+        };
+        visit_accepted(opened, Kind::Key, 0, |record| find(granted_keys(record)), keep, &mut progress)?;
+    }
+    if !grant.is_some_and(|grant| grant.class == HolderClass::Registry && checkpoint_ms <= grant.valid_until_ms) {
+        return Ok(false);
+    }
+    let mut is_revoked = false;
+    let revokes_key = |record: &Record| revoked_keys(record).contains(&key.id()).then_some(());
+    let stop = |()| {
+        is_revoked = true;
+        ControlFlow::Break(())
+    };
+    visit_accepted(opened, Kind::KeyRevocation, 0, revokes_key, stop, progress)?;
+    Ok(!is_revoked)
+}
+
+/// Calls `visit` for each accepted record of this kind for which `select` returns a value, after verifying its proof.
+fn visit_accepted<T>(
+    opened: &Opened<'_>,
+    kind: Kind,
+    from: u64,
+    select: impl Fn(&Record) -> Option<T>,
+    mut visit: impl FnMut(T) -> ControlFlow<()>,
+    progress: impl FnMut(u64, u64),
+) -> Result<(), VerifyError> {
+    let prove_and_visit = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
+        let Some(selected) = select(record) else { return Ok(ControlFlow::Continue(())) };
+        prove_entry(opened, leaf, entry)?;
+        Ok(visit(selected))
+    };
+    scan_accepted(opened, &[kind], from, prove_and_visit, progress)
+}
+
+/// Calls `visit` with the leaf, the entry and the record of each accepted record of these kinds, in order. Nothing is
+/// proven yet: pass the entry to [`prove_entry`] before acting on it.
+///
+/// A node lists the records of a kind, so only their bundles are read. A copy or a mirror is read in full.
+pub(crate) fn scan_accepted(
+    opened: &Opened<'_>,
+    kinds: &[Kind],
+    from: u64,
+    mut visit: impl FnMut(LeafIndex, Vec<u8>, &Record) -> Result<ControlFlow<()>, VerifyError>,
+    mut progress: impl FnMut(u64, u64),
+) -> Result<(), VerifyError> {
+    let accepted_record = |entry: &[u8]| {
+        let entry = Entry::from_bytes(entry).ok().filter(|entry| entry.verdict.is_accepted())?;
+        record_of(&entry).filter(|record| kinds.iter().any(|kind| *kind as u16 == record.kind))
+    };
+    let size = opened.size().get();
+    let mut next = from;
+    let mut has_lists = true;
+    while next < size {
+        let page = if has_lists { list_leaves(opened, kinds, next)? } else { None };
+        has_lists = page.is_some();
+        let (leaves, end) = match page {
+            Some(page) if page.end > next => (page.leaves, page.end),
+            // There is no list, or it lags behind the checkpoint.
+            _ => (vec![next], (next / TILE_WIDTH + 1) * TILE_WIDTH),
+        };
+        let range = next..end.min(size);
+        let bundles: BTreeSet<u64> =
+            leaves.into_iter().filter(|leaf| range.contains(leaf)).map(|leaf| leaf / TILE_WIDTH).collect();
+        for index in bundles {
+            let bundle = opened.files.entries(index, opened.size())?;
+            if let Some(fault) = bundle.fault {
+                return Err(fault.into());
+            }
+            for (leaf, entry) in (index * TILE_WIDTH..).zip(bundle.entries).filter(|(leaf, _)| range.contains(leaf)) {
+                if let Some(record) = accepted_record(&entry)
+                    && let Ok(leaf) = LeafIndex::new(leaf)
+                    && visit(leaf, entry, &record)?.is_break()
+                {
+                    return Ok(());
+                }
+            }
+        }
+        next = range.end;
+        progress(next, size);
+    }
+    Ok(())
+}
+
+/// Merges one page of the source's list for each kind. The result ends where the shortest page does.
+fn list_leaves(opened: &Opened<'_>, kinds: &[Kind], from: u64) -> Result<Option<LeafPage>, VerifyError> {
+    let mut merged = LeafPage { leaves: Vec::new(), end: u64::MAX };
+    for kind in kinds {
+        let Some(page) = opened.files.source().leaves_of_kind(*kind, from)? else { return Ok(None) };
+        merged.leaves.extend(page.leaves);
+        merged.end = merged.end.min(page.end);
+    }
+    Ok(Some(merged))
+}

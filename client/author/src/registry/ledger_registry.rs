@@ -1,0 +1,242 @@
+//! A registry that follows the ledger's keys, revocations and roll amendments.
+//!
+//! It reads only the records of those kinds and trusts their cosigned verdicts, so that it can start quickly on
+//! election day. Each record is proven against a checkpoint before it is applied. A source can withhold a record but
+//! cannot invent one, so the service follows several sources.
+
+use super::adapter::{RegistryAdapter, RegistryError, RollEntry};
+use super::amended_roll::{AmendedRoll, Comparison};
+use super::import::{ImportedRoll, ImportedRollError};
+use super::ledger_keys::{RegisteredKey, carried_keys, granted_keys, revoked_keys, scan_accepted};
+use super::number::PersonalNumber;
+use super::tag::TagKeys;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::ops::ControlFlow;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use tamga_ledger::ids::{KeyId, RollLeaf};
+use tamga_ledger::kinds::{Body as _, HolderClass, Kind, RollAmendment, RollChunk, Seal, Stage};
+use tamga_ledger::record::Record;
+use tamga_ledger::tree::LeafIndex;
+use tamga_platform::clock::Clock;
+use tamga_verify::verify::{Opened, VerifyError, prove_entry};
+
+/// An imported roll, kept up to date from the ledger together with the keys of devices and of the registry. Clones
+/// share their state.
+#[derive(Clone)]
+pub struct LedgerRegistry {
+    tags: Arc<TagKeys>,
+    clock: Arc<dyn Clock>,
+    state: Arc<RwLock<FollowedState>>,
+}
+
+struct FollowedState {
+    roll: AmendedRoll,
+    keys: BTreeMap<KeyId, RegisteredKey>,
+    has_carried_keys: bool,
+    revoked: BTreeSet<KeyId>,
+    /// The positions of the records that have been applied, so that other sources need not prove them again.
+    applied: BTreeSet<u64>,
+    amendments: u64,
+    ledger_size: u64,
+    updated_ms: Option<u64>,
+}
+
+/// A summary of what a [`LedgerRegistry`] knows. It says nothing about any voter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RegistrySummary {
+    /// The number of voters, after amendments.
+    pub voters: u64,
+    /// The number of amendment records applied.
+    pub amendments: u64,
+    /// The number of device keys that are registered and not revoked.
+    pub devices: usize,
+    /// The size of the largest checkpoint read.
+    pub ledger_size: u64,
+    /// When a source last had a checkpoint of that size, by the local clock.
+    pub updated_ms: Option<u64>,
+}
+
+/// The differences between an imported roll and the ledger that no amendment explains.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RollDifference {
+    /// Voters whom only the ledger lists. The registry would turn them away.
+    pub missing: u64,
+    /// Voters whom the ledger does not list at their imported station. Nodes would refuse their identifications.
+    pub surplus: u64,
+}
+
+impl LedgerRegistry {
+    /// Creates a registry that knows no keys or amendments until the first [`update`](Self::update).
+    ///
+    /// # Errors
+    /// [`ImportedRollError::OtherElection`] if the keys are for another election.
+    pub fn new(roll: &ImportedRoll, tags: TagKeys, clock: Arc<dyn Clock>) -> Result<Self, ImportedRollError> {
+        if roll.election() != tags.election() {
+            return Err(ImportedRollError::OtherElection { found: *roll.election(), asked: *tags.election() });
+        }
+        let state = FollowedState {
+            roll: AmendedRoll::new(roll),
+            keys: BTreeMap::new(),
+            has_carried_keys: false,
+            revoked: BTreeSet::new(),
+            applied: BTreeSet::new(),
+            amendments: 0,
+            ledger_size: 0,
+            updated_ms: None,
+        };
+        Ok(Self { tags: Arc::new(tags), clock, state: Arc::new(RwLock::new(state)) })
+    }
+
+    /// Applies the records from leaf `from` up to the source's checkpoint, and returns the leaf to continue from. Keep
+    /// that position for each source separately, or one source could make you skip what it has withheld. `progress`
+    /// receives the number of entries covered and their total.
+    ///
+    /// # Errors
+    /// [`VerifyError`] if the source cannot be read or a proof fails. Records that were already proven stay applied.
+    pub fn update(&self, opened: &Opened<'_>, from: u64, progress: impl FnMut(u64, u64)) -> Result<u64, VerifyError> {
+        let has_carried_keys = self.read().has_carried_keys;
+        if !has_carried_keys && let Some(keys) = carried_keys(opened)? {
+            let mut state = self.write();
+            state.add_keys(keys);
+            state.has_carried_keys = true;
+        }
+        let apply = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
+            let is_applied = self.read().applied.contains(&leaf.get());
+            if !is_applied {
+                prove_entry(opened, leaf, entry)?;
+                self.write().apply(leaf.get(), record);
+            }
+            Ok(ControlFlow::Continue(()))
+        };
+        scan_accepted(opened, &[Kind::Key, Kind::KeyRevocation, Kind::RollAmendment], from, apply, progress)?;
+        let size = opened.size().get();
+        let mut state = self.write();
+        // A source that lags behind does not show that the registry is up to date.
+        if size >= state.ledger_size {
+            state.ledger_size = size;
+            state.updated_ms = Some(self.clock.now_ms());
+        }
+        Ok(from.max(size))
+    }
+
+    /// Compares the imported roll with the rolls in the ledger, and returns `None` if they agree. Call it after an
+    /// [`update`](Self::update) from the same checkpoint.
+    ///
+    /// This catches an operator's mistake, such as an outdated file. The rolls that it reads are not proven, and
+    /// nothing is taken from them.
+    ///
+    /// # Errors
+    /// [`VerifyError`] if the source cannot be read.
+    pub fn compare_roll(
+        &self,
+        opened: &Opened<'_>,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<Option<RollDifference>, VerifyError> {
+        let mut comparison = Comparison::default();
+        let compare = |_: LeafIndex, _: Vec<u8>, record: &Record| {
+            // Nodes do not list roll chunks, so the ledger is read in order. No chunk can follow the Roll seal.
+            if record.kind == Kind::Seal as u16 {
+                let is_roll_seal = Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Roll as u8);
+                return Ok(if is_roll_seal { ControlFlow::Break(()) } else { ControlFlow::Continue(()) });
+            }
+            let voters = RollChunk::from_bytes(&record.body).ok().and_then(|chunk| chunk.roll_leaves());
+            if let Some((station, voters)) = record.scope.station().zip(voters) {
+                self.read().roll.compare(station, &voters, &mut comparison);
+            }
+            Ok(ControlFlow::Continue(()))
+        };
+        scan_accepted(opened, &[Kind::RollChunk, Kind::Seal], 0, compare, progress)?;
+        let difference = RollDifference { missing: comparison.missing, surplus: self.read().roll.surplus(&comparison) };
+        Ok((difference.missing > 0 || difference.surplus > 0).then_some(difference))
+    }
+
+    /// Returns the current totals.
+    #[must_use]
+    pub fn summary(&self) -> RegistrySummary {
+        let state = self.read();
+        let devices =
+            state.keys.iter().filter(|(id, key)| key.class == HolderClass::Device && !state.revoked.contains(id));
+        RegistrySummary {
+            voters: state.roll.voters(),
+            amendments: state.amendments,
+            devices: devices.count(),
+            ledger_size: state.ledger_size,
+            updated_ms: state.updated_ms,
+        }
+    }
+
+    /// Returns whether this key is registered for the registry and not revoked. Its validity period is not checked.
+    #[must_use]
+    pub fn has_registry_key(&self, id: &KeyId) -> bool {
+        self.key(id).is_some_and(|key| key.class == HolderClass::Registry) && !self.is_revoked(id)
+    }
+
+    /// Returns a registered key of a device or of the registry, even if it has been revoked.
+    #[doc(hidden)]
+    pub fn key(&self, id: &KeyId) -> Option<RegisteredKey> {
+        self.read().keys.get(id).copied()
+    }
+
+    #[doc(hidden)]
+    pub fn is_revoked(&self, id: &KeyId) -> bool {
+        self.read().revoked.contains(id)
+    }
+
+    #[doc(hidden)]
+    pub fn clock(&self) -> Arc<dyn Clock> {
+        Arc::clone(&self.clock)
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, FollowedState> {
+        self.state.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write(&self) -> RwLockWriteGuard<'_, FollowedState> {
+        self.state.write().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl FollowedState {
+    fn add_keys(&mut self, keys: Vec<RegisteredKey>) {
+        let needed = keys.into_iter().filter(|key| matches!(key.class, HolderClass::Device | HolderClass::Registry));
+        self.keys.extend(needed.map(|key| (key.key.id(), key)));
+    }
+
+    fn apply(&mut self, position: u64, record: &Record) {
+        if !self.applied.insert(position) {
+            return;
+        }
+        self.add_keys(granted_keys(record));
+        self.revoked.extend(revoked_keys(record));
+        if record.kind == Kind::RollAmendment as u16
+            && let Some(station) = record.scope.station()
+            && let Some((removed, added)) =
+                RollAmendment::from_bytes(&record.body).ok().and_then(|body| body.roll_leaves())
+        {
+            removed.into_iter().for_each(|voter| self.roll.amend(position, station, voter, false));
+            added.into_iter().for_each(|voter| self.roll.amend(position, station, voter, true));
+            self.amendments += 1;
+        }
+    }
+}
+
+impl RegistryAdapter for LedgerRegistry {
+    fn find(&self, number: &PersonalNumber) -> Result<Option<RollEntry>, RegistryError> {
+        let tag = self.tags.tag(number);
+        let voter = tag.roll_leaf();
+        Ok(self.read().roll.station_of(voter).map(|home_station| RollEntry { tag, home_station }))
+    }
+
+    fn rolls(&self) -> Result<BTreeMap<u32, Vec<RollLeaf>>, RegistryError> {
+        Ok(self.read().roll.by_station())
+    }
+}
+
+impl fmt::Debug for LedgerRegistry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("LedgerRegistry").field(&self.summary()).finish()
+    }
+}

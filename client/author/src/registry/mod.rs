@@ -1,0 +1,44 @@
+//! The population register's side of an election: who is on the roll, under which tag, and attesting that a voter is
+//! present at a unit.
+//!
+//! | file | purpose |
+//! |---|---|
+//! | `number` | [`PersonalNumber`]: 14 digits (ПИН) |
+//! | `tag` | [`TagKeys`]: derives a voter's tag from their number, using the registry's *and* the commission's key |
+//! | `roll_file` | streams a roll from a table; reports errors by line and never imports partially |
+//! | `roll_fault` | the errors that such a table can have, in three languages |
+//! | `import` | [`ImportedRoll`]: a file of roll leaves by station, written atomically |
+//! | `adapter` | [`RegistryAdapter`] and its file-backed implementation, [`FileRegistry`] |
+//! | `attest` | [`Registry`], [`AttestationSigner`]: single-use attestations for one voter, unit and device |
+//! | `amended_roll` | an imported roll with the ledger's amendments applied |
+//! | `ledger_keys` | [`RevokedKeys`], [`is_registry_key`]: key lookups in the ledger |
+//! | `ledger_registry` | [`LedgerRegistry`]: follows the ledger's keys, revocations and amendments |
+//!
+//! Keys and personal numbers never reach a node and are never printed.
+
+mod adapter;
+mod amended_roll;
+mod attest;
+mod import;
+mod ledger_keys;
+mod ledger_registry;
+mod number;
+mod roll_fault;
+mod roll_file;
+mod tag;
+
+pub use adapter::{FileRegistry, RegistryAdapter, RegistryError, RollEntry};
+pub use attest::{AttestationSigner, Registry};
+pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError};
+#[doc(hidden)]
+pub use ledger_keys::RegisteredKey;
+pub use ledger_keys::{RevokedKeys, is_registry_key};
+pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
+pub use number::{NumberError, PersonalNumber};
+pub use roll_fault::{RollFault, RollFaultKind};
+pub use roll_file::{
+    FAULTS_LISTED_MAX, LINE_BYTES_MAX, RollColumns, RollFile, RollFileError, RollLine, RollRead, VOTERS_MAX, read_roll,
+};
+#[doc(hidden)]
+pub use roll_file::{named_voters, number as number_in_table};
+pub use tag::{CommissionKey, RegistryKey, TagKeys};

@@ -1,0 +1,490 @@
+//! Reads a voter roll from a table with one voter per row. The table has the header `pin,station`, or the user names
+//! the two columns.
+//!
+//! `tamga_tables` handles the file format, and rows are streamed. Errors are collected by line, including duplicates
+//! anywhere in the file, and a single error fails the whole import. Error messages never include a personal number.
+
+use super::number::PersonalNumber;
+use super::roll_fault::{RollFault, RollFaultKind};
+use super::tag::TagKeys;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead, Read};
+use tamga_ledger::ids::RollLeaf;
+use tamga_tables::read::{
+    Column, Defect, Format, Marks, NotWhole, Noun, Omissions, Role, Row, Screen, Table, TableError, Usage, plain,
+};
+use zeroize::Zeroizing;
+
+/// The maximum length of a line. A valid one has 14 digits, a comma and a station number.
+pub const LINE_BYTES_MAX: usize = 256;
+/// The maximum number of voters in one file.
+pub const VOTERS_MAX: usize = 50_000_000;
+/// The maximum number of errors listed. All errors are counted.
+pub const FAULTS_LISTED_MAX: usize = 100;
+
+pub(super) const HEADER: &str = "pin,station";
+
+/// One line of the file.
+#[derive(Debug, Clone)]
+pub struct RollLine {
+    /// The one-based line number, counting the header.
+    pub line: u64,
+    /// The voter's personal number.
+    pub number: PersonalNumber,
+    /// The voter's station.
+    pub station: u32,
+}
+
+/// An error that fails the import of a roll file.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RollFileError {
+    /// The file cannot be read.
+    #[error("the roll file cannot be read after line {line}: {error}")]
+    Io {
+        /// The last line that was read completely.
+        line: u64,
+        /// The underlying error.
+        error: io::Error,
+    },
+    /// Some lines are invalid.
+    #[error("{total} lines of the roll file are wrong, nothing was imported; {}", listed(.faults))]
+    Faults {
+        /// The first [`FAULTS_LISTED_MAX`] errors, in line order.
+        faults: Vec<RollFault>,
+        /// The total number of errors.
+        total: u64,
+    },
+    /// The file exceeds the limit on voters.
+    #[error("the roll file has more than {VOTERS_MAX} voters")]
+    TooManyVoters,
+    /// The file cannot be read as a table.
+    #[error(transparent)]
+    Table(TableError),
+}
+
+fn listed(faults: &[RollFault]) -> String {
+    faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+}
+
+/// Selects a table's two columns, each by one-based number or by heading. In a heading, `*` matches any characters.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RollColumns {
+    /// The column of personal numbers.
+    pub pin: String,
+    /// The column of station numbers.
+    pub station: String,
+}
+
+/// The columns and rows that were read, for the user to review.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RollRead {
+    /// Number and heading of the column with the personal numbers.
+    pub pin: (usize, String),
+    /// Number and heading of the column with the stations.
+    pub station: (usize, String),
+    /// The line of the first voter.
+    pub first_line: u64,
+    /// The line of the last voter.
+    pub last_line: u64,
+    /// The line numbers of the first few totals, which were skipped.
+    pub sums: Vec<u64>,
+}
+
+const PINS: &[&str] =
+    &["pin", "ПИН*", "*(ПИН)", "ИНН*", "ЖИН*", "Персональный*номер*", "Жеке*номер*", "Personal*number*"];
+const STATIONS: &[&str] = &[
+    "station",
+    "УИК",
+    "*УИК",
+    "УИК №",
+    "ШУК",
+    "*ШУК",
+    "ШУК №",
+    "Участок",
+    "Избирательный участок",
+    "*участка",
+    "Шайлоо участкасы",
+    "Участка",
+    "Участоктун номери",
+    "Polling station",
+];
+
+/// Headings for a full-name column. The first one that a table has is used.
+const NAMES: &[&str] =
+    &["name", "ФИО", "ФИО*", "Фамилия*имя*", "Аты-жөнү", "*аты-жөнү*", "Фамилиясы*аты*", "Full name"];
+const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "Last name"];
+const GIVEN_NAMES: &[&str] = &["Имя", "Аты", "Given name", "First name"];
+const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", "Patronymic", "Middle name"];
+
+/// The maximum number of totals whose line numbers are kept.
+const SUMS_LISTED_MAX: usize = 100;
+
+/// An iterator over the rows of a roll file that uses bounded memory.
+#[derive(Debug)]
+pub struct RollFile<R> {
+    /// The input, until the table has been opened.
+    reader: Option<R>,
+    table: Option<Table<R>>,
+    format: Format,
+    columns: Option<RollColumns>,
+    /// The zero-based indexes of the personal-number and station columns.
+    places: [usize; 2],
+    read: RollRead,
+    /// Present from the heading to the last row.
+    screen: Option<Screen>,
+    /// Unread columns that the user has confirmed.
+    ignored: Vec<String>,
+    omitted: Option<Omissions>,
+    /// Errors that can only be detected after the last row, in reverse order.
+    late_faults: Vec<RollFault>,
+}
+
+impl<R: Read> RollFile<R> {
+    /// Starts reading a table of two columns with the header `pin,station`.
+    pub const fn new(reader: R) -> Self {
+        let format = Format { encoding: None, separator: None, quote: None, sheet: None };
+        Self::with_columns(reader, format, None)
+    }
+
+    /// Starts reading a table, with the given format and choice of columns.
+    pub const fn with_columns(reader: R, format: Format, columns: Option<RollColumns>) -> Self {
+        let pin = (0, String::new());
+        let read = RollRead { pin, station: (0, String::new()), first_line: 0, last_line: 0, sums: Vec::new() };
+        Self {
+            reader: Some(reader),
+            table: None,
+            format,
+            columns,
+            places: [0, 1],
+            read,
+            screen: None,
+            ignored: Vec::new(),
+            omitted: None,
+            late_faults: Vec::new(),
+        }
+    }
+
+    /// Confirms that these columns, given by heading or number, may be ignored although they look like a status.
+    #[must_use]
+    pub fn ignoring_columns(self, ignored: Vec<String>) -> Self {
+        Self { ignored, ..self }
+    }
+
+    fn line(&self) -> u64 {
+        self.table.as_ref().map_or(0, Table::line)
+    }
+
+    fn bytes(&self) -> u64 {
+        self.table.as_ref().map_or(0, Table::read_bytes)
+    }
+
+    /// Detects the file format and finds the two columns. An error here ends the iteration, because it affects every
+    /// row.
+    fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
+        let mut table = match Table::open(reader, &self.format) {
+            Ok(table) => table,
+            Err(error) => return unusable(error),
+        };
+        let mut first = Vec::new();
+        if let Err(error) = table.look(|row| {
+            first = (0..row.width()).map(|place| plain(&row.text(place))).collect();
+            first.iter().all(String::is_empty)
+        }) {
+            return unusable(error);
+        }
+        let fault = |line, what| Ok(Err(RollFault { line, what }));
+        if first.iter().all(String::is_empty) {
+            return fault(1, RollFaultKind::Empty);
+        }
+        let columns = self.columns.as_ref().map(|columns| [columns.pin.as_str(), columns.station.as_str()]);
+        // A number always selects a column by position, whatever the heading says.
+        let number = |name: &&str| name.trim().parse::<usize>().ok().filter(|number| *number > 0);
+        let names = columns.map(|columns| columns.map(|name| [name]));
+        let wanted: Vec<Column<'_>> = match &names {
+            Some(names) => {
+                names.iter().filter(|[name]| number(name).is_none()).map(|name| Column::due("", name)).collect()
+            }
+            None => vec![Column::due("pin", PINS), Column::due("station", STATIONS)],
+        };
+        let is_data = |cells: &[String]| cells.iter().any(|cell| self::number(cell).is_ok());
+        let heading = match table.heading_unless(&wanted, is_data) {
+            Ok(heading) => heading,
+            Err(TableError::Columns { line, .. } | TableError::Twice { line, .. }) => {
+                return fault(
+                    line,
+                    match first.iter().filter(|name| !name.is_empty()).count() {
+                        _ if columns.is_some() => RollFaultKind::NoColumns,
+                        // A two-column table just lacks its header. With more columns it is probably a different table.
+                        0..=2 => RollFaultKind::NoHeader,
+                        _ => RollFaultKind::OtherTable,
+                    },
+                );
+            }
+            Err(error) => return unusable(error),
+        };
+        let mut found = heading.places.iter().flatten().copied();
+        let mut place = |name: Option<&str>| match name.as_ref().and_then(number) {
+            Some(number) => number - 1,
+            None => found.next().unwrap_or_default(),
+        };
+        self.places = [place(columns.map(|columns| columns[0])), place(columns.map(|columns| columns[1]))];
+        // Extra columns may hold names and addresses, so the user must say which two to read.
+        if self.columns.is_none() && heading.names.iter().filter(|name| !name.is_empty()).count() > 2 {
+            return fault(heading.line, RollFaultKind::OtherTable);
+        }
+        let [pin, station] =
+            self.places.map(|place| (place + 1, heading.names.get(place).cloned().unwrap_or_default()));
+        (self.read.pin, self.read.station) = (pin, station);
+        let mut usage = Usage::default();
+        usage.required = self.places.to_vec();
+        match Screen::new(&mut table, &heading, usage) {
+            Ok(screen) => self.screen = Some(screen),
+            Err(error) => return unusable(error),
+        }
+        self.table = Some(table);
+        Ok(Ok(()))
+    }
+
+    fn next_voter(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
+        if let Some(reader) = self.reader.take()
+            && let Err(fault) = self.open(reader)?
+        {
+            return Ok(Some(Err(fault)));
+        }
+        let (Some(table), Some(screen)) = (&mut self.table, &mut self.screen) else {
+            return Ok(self.late_faults.pop().map(Err));
+        };
+        let mapped = self.columns.is_some();
+        loop {
+            let row = match table.next_row() {
+                Ok(Some(row)) => row,
+                Ok(None) => return self.finish(),
+                Err(error) => {
+                    self.table = None;
+                    return unusable(error).map(|fault: Result<(), _>| fault.err().map(Err));
+                }
+            };
+            let line = row.line;
+            // An unclosed quotation mark has swallowed the following voters into one cell.
+            if row.too_long && row.lines > 1 && row.defect().is_none() {
+                return Err(RollFileError::Table(TableError::TooLong { line }));
+            }
+            let parsed = match screen.inspect(&row) {
+                Ok(Role::Data) => parse(&row, self.places, mapped),
+                Ok(_) => continue,
+                // With two columns nothing can shift unnoticed, and `parse` names the cause more exactly.
+                Err(Defect::Width { .. } | Defect::NoHeading { .. }) if !mapped => parse(&row, self.places, mapped),
+                Err(defect) => Err(RollFaultKind::Row(defect)),
+            };
+            let parsed = parsed.map_err(|what| RollFault { line, what });
+            if parsed.is_ok() {
+                self.read.last_line = line;
+                if self.read.first_line == 0 {
+                    self.read.first_line = line;
+                }
+            }
+            return Ok(Some(parsed));
+        }
+    }
+
+    /// Checks the table as a whole after its last row, and returns the first fault that this finds.
+    fn finish(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
+        let Some((omitted, defects)) = self.screen.take().map(Screen::finish) else { return Ok(None) };
+        omitted.require_confirmation(&[], &self.ignored).map_err(RollFileError::Table)?;
+        self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
+        self.omitted = Some(omitted);
+        let fault = |(line, defect)| RollFault { line, what: RollFaultKind::Row(defect) };
+        self.late_faults = defects.into_iter().rev().map(fault).collect();
+        Ok(self.late_faults.pop().map(Err))
+    }
+}
+
+/// Returns the column of personal numbers and the columns of names. A name is either in one column, or split into
+/// several as in population registers.
+#[doc(hidden)]
+pub fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
+    let mut columns = [
+        Column::due("pin", PINS),
+        Column::due("name", NAMES),
+        Column::optional("surname", SURNAMES),
+        Column::optional("given name", GIVEN_NAMES),
+        Column::optional("father's name", FATHERS_NAMES),
+    ];
+    let heading = match table.heading(&columns) {
+        // No rows have been consumed yet, so the search can be retried.
+        Err(error @ TableError::Columns { .. }) => {
+            (columns[1].due, columns[2].due) = (false, true);
+            table.heading(&columns).map_err(|_| error)?
+        }
+        found => found?,
+    };
+    let mut places = heading.places.into_iter();
+    let pin = places.next().flatten();
+    let whole = places.next().flatten();
+    let names = whole.map_or_else(|| places.flatten().collect(), |whole| vec![whole]);
+    Ok((pin.unwrap_or_default(), names))
+}
+
+/// Converts the error for a file that cannot be read or is not a table.
+fn unusable<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
+    match error {
+        TableError::Read { line, error } => Err(RollFileError::Io { line, error }),
+        TableError::Empty => Ok(Err(RollFault { line: 1, what: RollFaultKind::Empty })),
+        error => Err(RollFileError::Table(error)),
+    }
+}
+
+fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<RollLine, RollFaultKind> {
+    if row.too_long || (!mapped && row.bytes().len() > LINE_BYTES_MAX) {
+        return Err(RollFaultKind::TooLong);
+    }
+    if row.width() <= pin.max(station) {
+        return Err(RollFaultKind::OneField);
+    }
+    let number = number(&row.text(pin))?;
+    if !mapped && (0..row.width()).any(|place| place != pin && place != station && !row.text(place).is_empty()) {
+        return Err(RollFaultKind::MoreFields);
+    }
+    let station = row.kind(station).marks(Marks::default()).read_as(Noun::Station, &row.text(station)).map_err(
+        |why| match why {
+            NotWhole::Date => RollFaultKind::Date,
+            _ => RollFaultKind::Station,
+        },
+    )?;
+    let station = u32::try_from(station).ok().filter(|station| *station > 0).ok_or(RollFaultKind::Station)?;
+    Ok(RollLine { line: row.line, number, station })
+}
+
+/// Parses a personal number that is written plainly, in groups (`1 0101 1990 00001`), or in a spreadsheet's number
+/// format.
+#[doc(hidden)]
+pub fn number(text: &str) -> Result<PersonalNumber, RollFaultKind> {
+    if let Ok(number) = PersonalNumber::typed(text) {
+        return Ok(number);
+    }
+    match Marks::default().read(text) {
+        Ok(number) => {
+            let digits = Zeroizing::new(number.to_string());
+            // Do not restore leading zeros: the missing digit could be anywhere.
+            let short = if digits.len() < 14 { RollFaultKind::Short } else { RollFaultKind::Number };
+            digits.parse().map_err(|_| short)
+        }
+        Err(NotWhole::Rounded) => Err(RollFaultKind::Rounded),
+        Err(_) => Err(RollFaultKind::Number),
+    }
+}
+
+impl<R: Read> Iterator for RollFile<R> {
+    type Item = Result<Result<RollLine, RollFault>, RollFileError>;
+
+    /// Returns the next row. The inner error is an invalid row; the outer one is a fatal error that ends the file.
+    fn next(&mut self) -> Option<Self::Item> {
+        self.next_voter().transpose()
+    }
+}
+
+/// Roll leaves in ascending order, each with its station. Takes 20 bytes per voter.
+pub(super) type SortedRoll = Vec<(RollLeaf, u32)>;
+
+/// Reads a whole file into sorted roll leaves, each with its station.
+///
+/// # Errors
+/// [`RollFileError`] if the file is unreadable or has invalid lines. Nothing is imported in that case.
+pub fn read_roll(reader: impl BufRead, keys: &TagKeys) -> Result<Vec<(RollLeaf, u32)>, RollFileError> {
+    Ok(read_roll_with(RollFile::new(reader), keys, None, Vec::new(), |_, _| {})?.0)
+}
+
+/// The number of lines between progress reports.
+const PROGRESS_LINES: u64 = 4_096;
+
+/// Like [`read_roll`], with more checks. If `known` is given, a voter at any other station is an error. `earlier` has
+/// the voters from previous tables, who may reappear only at the same station. `progress` receives the number of lines
+/// and bytes read.
+pub(super) fn read_roll_with(
+    mut file: RollFile<impl Read>,
+    keys: &TagKeys,
+    known: Option<&BTreeSet<u32>>,
+    earlier: SortedRoll,
+    mut progress: impl FnMut(u64, u64),
+) -> Result<(SortedRoll, RollRead, Omissions), RollFileError> {
+    let mut faults = Faults::default();
+    // Each voter with their line number, which is 0 for those imported earlier.
+    let mut voters: Vec<(RollLeaf, u32, u32)> = earlier.into_iter().map(|(leaf, station)| (leaf, station, 0)).collect();
+    while let Some(line) = file.next() {
+        if file.line().is_multiple_of(PROGRESS_LINES) {
+            progress(file.line(), file.bytes());
+        }
+        match line? {
+            Ok(_) if voters.len() == VOTERS_MAX => return Err(RollFileError::TooManyVoters),
+            Ok(voter) => {
+                if known.is_some_and(|known| !known.contains(&voter.station)) {
+                    let what = RollFaultKind::UnknownStation(voter.station);
+                    faults.add(RollFault { line: voter.line, what });
+                }
+                // The cast fits: there are at most VOTERS_MAX valid lines, and invalid ones fail the import.
+                voters.push((keys.tag(&voter.number).roll_leaf(), voter.station, voter.line as u32));
+            }
+            Err(fault) => faults.add(fault),
+        }
+    }
+    progress(file.line(), file.bytes());
+    if voters.is_empty() && faults.total == 0 {
+        faults.add(RollFault { line: file.line() + 1, what: RollFaultKind::NoVoters });
+    }
+    voters.sort_unstable_by_key(|(leaf, _, line)| (*leaf, *line));
+    for pair in voters.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
+        let [(_, before, first), (_, station, line)] = [pair[0], pair[1]];
+        let what = match (first, before == station) {
+            (0, true) => continue,
+            (first, true) => RollFaultKind::SameVoter { first },
+            (first, false) => RollFaultKind::TwoRolls { first, before, station },
+        };
+        faults.add(RollFault { line: line.into(), what });
+    }
+    faults.into_result()?;
+    voters.dedup_by_key(|(leaf, ..)| *leaf);
+    Ok((
+        voters.into_iter().map(|(leaf, station, _)| (leaf, station)).collect(),
+        file.read,
+        file.omitted.unwrap_or_default(),
+    ))
+}
+
+/// The first errors in line order, and the total number of errors.
+#[derive(Default)]
+struct Faults {
+    listed: BTreeMap<u64, RollFault>,
+    /// Kinds of error already listed. Spreadsheet damage affects a whole column, so it is listed only once.
+    told: Vec<RollFaultKind>,
+    total: u64,
+}
+
+impl Faults {
+    fn add(&mut self, fault: RollFault) {
+        self.total += 1;
+        if matches!(
+            fault.what,
+            RollFaultKind::Rounded
+                | RollFaultKind::Short
+                | RollFaultKind::Date
+                | RollFaultKind::Row(Defect::Uncomputed)
+        ) {
+            if self.told.contains(&fault.what) {
+                return;
+            }
+            self.told.push(fault.what);
+        }
+        self.listed.insert(fault.line, fault);
+        if self.listed.len() > FAULTS_LISTED_MAX {
+            self.listed.pop_last();
+        }
+    }
+
+    fn into_result(self) -> Result<(), RollFileError> {
+        if self.total == 0 {
+            return Ok(());
+        }
+        Err(RollFileError::Faults { faults: self.listed.into_values().collect(), total: self.total })
+    }
+}

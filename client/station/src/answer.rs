@@ -1,0 +1,195 @@
+//! The answer that the desk shows for a voter: a large headline saying what to do, with the reason below it.
+
+use super::{Desk, hour};
+use tamga_ledger::verdict::Refusal;
+use tamga_words::{Language, say};
+
+/// The instruction that the desk shows for a voter.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Answer {
+    /// Admitted now: hand out the ballot of this constituency.
+    Ballot {
+        /// The constituency whose ballot the voter gets.
+        constituency: u32,
+        /// Whether the voter is registered in another constituency.
+        remote: bool,
+    },
+    /// Admitted earlier, at this desk, and the ballot was not handed out.
+    StillDue {
+        /// When the voter was admitted, in Unix milliseconds.
+        at_ms: u64,
+        /// The constituency whose ballot the voter gets.
+        constituency: u32,
+    },
+    /// Admitted earlier at this desk, and already given the ballot.
+    HadBallot {
+        /// When the voter was admitted, in Unix milliseconds.
+        at_ms: u64,
+    },
+    /// Admitted earlier, at another station.
+    Elsewhere,
+    /// Admitted earlier in this unit, on the machine that this one replaced. Only the paper list shows whether the
+    /// voter received the ballot.
+    SeePaperList {
+        /// The constituency whose ballot the voter gets if they have not signed the paper list.
+        constituency: u32,
+    },
+    /// On the list of another station of this constituency.
+    OtherStation {
+        /// The station's number.
+        station: u32,
+        /// The station's title.
+        title: String,
+    },
+    /// The voter is not on any roll.
+    NotListed,
+    /// The input is not a personal number.
+    NotANumber,
+    /// The unit has not opened, or voting is suspended.
+    NotOpen,
+    /// The unit has closed.
+    Closed,
+    /// The registry or all nodes are unreachable. Nothing was submitted for this voter.
+    NoLine,
+    /// The identification was sent, but its verdict is not known yet.
+    NoAnswer,
+    /// The station is offline and has no offline voter list.
+    NoPack,
+    /// The station is offline, so it can only identify its own voters.
+    OnlyOwn,
+    /// The election's limit on offline identifications has been reached.
+    OfflineLimit(u32),
+    /// The ledger refused the identification.
+    Refused(Refusal),
+    /// Every node rejected the record, with this message.
+    NotTaken(String),
+    /// The device's disk has failed or is full, with this message.
+    Disk(String),
+}
+
+impl Answer {
+    /// Whether a ballot is to be handed out now.
+    #[must_use]
+    pub const fn is_ballot(&self) -> bool {
+        matches!(self, Self::Ballot { .. } | Self::StillDue { .. })
+    }
+
+    /// Returns a machine-readable name for the answer.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Ballot { .. } => "ballot",
+            Self::StillDue { .. } => "still-due",
+            Self::HadBallot { .. } => "had-ballot",
+            Self::Elsewhere => "elsewhere",
+            Self::SeePaperList { .. } => "see-paper-list",
+            Self::OtherStation { .. } => "other-station",
+            Self::NotListed => "not-listed",
+            Self::NotANumber => "not-a-number",
+            Self::NotOpen | Self::Closed => "not-open",
+            Self::NoLine => "no-line",
+            Self::NoAnswer => "no-answer",
+            Self::NoPack => "no-pack",
+            Self::OnlyOwn => "only-own",
+            Self::OfflineLimit(_) => "offline-limit",
+            Self::Refused(_) => "refused",
+            Self::NotTaken(_) => "not-taken",
+            Self::Disk(_) => "disk",
+        }
+    }
+
+    /// Returns the constituency whose ballot to hand out, either now or after checking the paper list.
+    #[must_use]
+    pub const fn constituency(&self) -> Option<u32> {
+        match self {
+            Self::Ballot { constituency, .. }
+            | Self::StillDue { constituency, .. }
+            | Self::SeePaperList { constituency } => Some(*constituency),
+            _ => None,
+        }
+    }
+
+    /// Returns the headline, which is shown in large type.
+    #[must_use]
+    pub fn headline(&self, language: Language) -> String {
+        match self {
+            Self::Ballot { constituency, .. } | Self::StillDue { constituency, .. } => {
+                say!(language, "Ballot of constituency {constituency}", constituency)
+            }
+            Self::HadBallot { .. } | Self::Elsewhere => language.say("No ballot: was admitted already").to_owned(),
+            Self::SeePaperList { .. } => language.say("Look for the signature in the paper list").to_owned(),
+            Self::OtherStation { station, .. } => say!(language, "Belongs to station {station}", station),
+            Self::NotListed => language.say("On no list of voters").to_owned(),
+            Self::NotANumber => language.say("A personal number has 14 digits").to_owned(),
+            Self::NotOpen => language.say("This unit is not open").to_owned(),
+            Self::Closed => language.say("This unit is closed").to_owned(),
+            Self::NoLine | Self::NoAnswer => language.say("No line: no ballot yet").to_owned(),
+            Self::NoPack | Self::OnlyOwn | Self::OfflineLimit(_) => {
+                language.say("Not possible without a line").to_owned()
+            }
+            Self::Refused(_) | Self::NotTaken(_) => language.say("No ballot: not admitted").to_owned(),
+            Self::Disk(_) => language.say("This device cannot write: stop").to_owned(),
+        }
+    }
+
+    /// Returns the headline and the explanation in the words that fit this desk's election. With only one constituency,
+    /// its number is left out.
+    pub(crate) fn text_at(&self, desk: &Desk, language: Language) -> [String; 2] {
+        let has_one_ballot = desk.has_rules_4() && desk.definition().constituencies().len() == 1;
+        let headline = match self.is_ballot() && has_one_ballot {
+            true => language.say("Ballot").to_owned(),
+            false => self.headline(language),
+        };
+        let reason = match self {
+            Self::Ballot { remote: true, .. } if desk.serves_everybody() || has_one_ballot => {
+                language.say("Admitted. On the list of another station.").to_owned()
+            }
+            _ => self.reason(language),
+        };
+        [headline, reason]
+    }
+
+    /// Returns the explanation shown below the headline.
+    #[must_use]
+    pub fn reason(&self, language: Language) -> String {
+        match self {
+            Self::Ballot { remote: false, .. } => language.say("Admitted. On the list of this station.").to_owned(),
+            Self::Ballot { remote: true, .. } => language.say("Admitted. A voter of another constituency.").to_owned(),
+            Self::StillDue { at_ms, .. } => {
+                say!(language, "Was here at {time}. The ballot is still due.", time = hour(*at_ms))
+            }
+            Self::HadBallot { at_ms } => {
+                say!(language, "Was here at {time} and got the ballot.", time = hour(*at_ms))
+            }
+            Self::Elsewhere => language.say("Was admitted at another desk or station.").to_owned(),
+            Self::SeePaperList { constituency } => {
+                say!(
+                    language,
+                    "Admitted here, on the machine that failed. If the list has no signature, the voter signs and gets the ballot of constituency {constituency}.",
+                    constituency
+                )
+            }
+            Self::OtherStation { title, .. } => say!(language, "The voter votes there: {title}", title),
+            Self::NotListed => {
+                language.say("Compare the number with the document. Then ask the commission about the list.").to_owned()
+            }
+            Self::NotANumber => language.say("Type it again, or scan the document.").to_owned(),
+            Self::NotOpen => language.say("Members open it on the page “The day”.").to_owned(),
+            Self::Closed => language.say("Voting here has ended.").to_owned(),
+            Self::NoLine => language
+                .say("Try again. If it lasts, members declare work without a line on the page “The day”.")
+                .to_owned(),
+            Self::NoAnswer => language.say("The question is kept. Type the same number again in a minute.").to_owned(),
+            Self::NoPack => language.say("This device has no list of the station's voters.").to_owned(),
+            Self::OnlyOwn => {
+                language.say("Not on the list of this station. Ask the voter to wait for the line.").to_owned()
+            }
+            Self::OfflineLimit(limit) => {
+                say!(language, "{limit} voters were identified without a line: more are not allowed.", limit)
+            }
+            Self::Refused(refusal) => language.say(refusal.text()).to_owned(),
+            Self::NotTaken(text) | Self::Disk(text) => language.fault(text),
+        }
+    }
+}

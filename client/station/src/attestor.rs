@@ -1,0 +1,67 @@
+//! The interface for getting the registry's attestation that a voter is present, from a server ([`super::line`]) or
+//! from a country's own system.
+
+use std::pin::Pin;
+use tamga_author::registry::{PersonalNumber, Registry, RegistryAdapter, RegistryError, RollEntry};
+use tamga_ledger::ids::KeyId;
+use tamga_ledger::kinds::{Attestation, AttestedVoter};
+use tamga_ledger::record::UnitId;
+
+/// The source of an attestation request, and how the voter was recognised.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Asking {
+    /// The unit where the voter is present.
+    pub unit: UnitId,
+    /// The device.
+    pub device: KeyId,
+    /// 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
+    pub method: u8,
+}
+
+/// A voter known to the registry, with a single-use attestation. It does not implement `Debug`, because it holds the
+/// tag.
+#[derive(Clone)]
+pub struct Attested {
+    /// The voter's tag and home station.
+    pub voter: RollEntry,
+    /// The attestation to include in the identification.
+    pub attestation: Attestation,
+}
+
+/// The future returned by an attestation request.
+pub type Attesting<'a> = Pin<Box<dyn Future<Output = Result<Option<Attested>, RegistryError>> + Send + 'a>>;
+
+/// A source of attestations. Retrying is always safe: each has its own nonce, and only one is used.
+pub trait Attestor: Send + Sync {
+    /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a>;
+}
+
+/// An in-process registry, for rehearsals and tests.
+pub struct LocalRegistry<A> {
+    /// The source of roll entries.
+    pub voters: A,
+    /// The service that signs attestations.
+    pub registry: Registry,
+    /// The registry's clock.
+    pub clock: std::sync::Arc<dyn tamga_platform::clock::Clock>,
+}
+
+impl<A: RegistryAdapter> LocalRegistry<A> {
+    /// The synchronous form of [`Attestor::attest`].
+    ///
+    /// # Errors
+    /// [`RegistryError::Unavailable`] if the voter cannot be looked up.
+    pub fn attest_now(&self, number: &PersonalNumber, asking: &Asking) -> Result<Option<Attested>, RegistryError> {
+        let Some(voter) = self.voters.find(number)? else { return Ok(None) };
+        let Asking { unit, device, method } = *asking;
+        let attested = AttestedVoter { unit, device, tag: voter.tag, home_station: voter.home_station, method };
+        Ok(Some(Attested { voter, attestation: self.registry.attest(&attested, self.clock.now_ms()) }))
+    }
+}
+
+impl<A: RegistryAdapter> Attestor for LocalRegistry<A> {
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
+        Box::pin(async move { self.attest_now(number, &asking) })
+    }
+}

@@ -1,0 +1,528 @@
+//! The station journal: whom the station has identified, whose ballot is still due, and what the ledger said later.
+//!
+//! The journal is one file, encrypted to the device's key and replaced atomically before an answer is shown. Voters are
+//! indexed by the first bytes of their keyed tags, as on the ledger's roll. It contains no personal numbers, votes or
+//! ballot numbers.
+
+use super::count::Count;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::counting::{OpeningKey, seal_to};
+use tamga_ledger::ids::{ElectionId, KeyId, RecordId, RollLeaf};
+use tamga_ledger::kinds::{Counters, Phase, StationPhase};
+use tamga_ledger::promise::Judged;
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::Entropy;
+
+const HEADER: &[u8] = b"tamga station book v1\n";
+const BYTES_MAX: usize = 64 << 20;
+
+/// A voter whom this station has asked about or identified.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Visit {
+    /// The time of the voter's first visit, in milliseconds since the Unix epoch.
+    #[n(0)]
+    pub at_ms: u64,
+    /// The constituency whose ballot the voter gets, or 0 if it is unknown.
+    #[n(1)]
+    pub constituency: u32,
+    /// Whether the voter belongs to another constituency.
+    #[n(2)]
+    pub remote: bool,
+    /// This station's records about the voter, newest last. There can be several if the connection failed midway.
+    #[n(3)]
+    pub records: Vec<RecordId>,
+    /// The leaves of these records, as far as they are known.
+    #[n(4)]
+    pub leaves: Vec<u64>,
+    /// A [`Progress`] value, or a more specific refusal: 4 if the voter was already admitted elsewhere, and 5 if they
+    /// were admitted here by the machine that this one replaced.
+    #[n(5)]
+    pub progress: u8,
+    /// The voter's identifier in the current offline voter list, if they are on it.
+    #[n(6)]
+    pub listed: Option<[u8; 16]>,
+}
+
+/// The state of a visit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub enum Progress {
+    /// The ledger was asked, and has not answered yet.
+    Asked = 0,
+    /// Admitted; the ballot is due.
+    Due = 1,
+    /// Admitted; the ballot was handed out.
+    Given = 2,
+    /// Not admitted.
+    Refused = 3,
+}
+
+impl Visit {
+    /// Returns the state of the visit.
+    #[must_use]
+    pub const fn progress(&self) -> Progress {
+        match self.progress {
+            1 => Progress::Due,
+            2 => Progress::Given,
+            3 | Self::ELSEWHERE | Self::ON_FAILED_MACHINE => Progress::Refused,
+            _ => Progress::Asked,
+        }
+    }
+
+    const ELSEWHERE: u8 = 4;
+    pub(crate) const ON_FAILED_MACHINE: u8 = 5;
+
+    /// Whether the ledger said that the voter was admitted elsewhere. The station remembers this while offline too.
+    #[must_use]
+    pub const fn was_elsewhere(&self) -> bool {
+        self.progress == Self::ELSEWHERE
+    }
+
+    /// Whether the voter was already admitted here, by the machine that this one replaced.
+    #[must_use]
+    pub const fn was_on_failed_machine(&self) -> bool {
+        self.progress == Self::ON_FAILED_MACHINE
+    }
+}
+
+/// A problem that came to light after the connection was restored, and that the commission must resolve.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Conflict {
+    /// The time of the voter's visit, in milliseconds since the Unix epoch.
+    #[n(0)]
+    pub at_ms: u64,
+    /// The leaf of this station's entry.
+    #[n(1)]
+    pub leaf: u64,
+    /// The leaf of the voter's earlier admission elsewhere, or `None` if the ledger refused the identification.
+    #[n(2)]
+    pub first: Option<u64>,
+    /// The ledger's refusal code, or 0 if it did not refuse.
+    #[n(3)]
+    pub refusal: u16,
+}
+
+/// A report that members of the unit have signed.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Report {
+    /// The id of the report's record.
+    #[n(0)]
+    pub record: RecordId,
+    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 are unit
+    /// setups: see [`Report::setup`].
+    #[n(1)]
+    pub phase: u8,
+    /// When it was signed, in milliseconds since the Unix epoch.
+    #[n(2)]
+    pub at_ms: u64,
+    /// Its leaf in the ledger, or `None` until that is known.
+    #[n(3)]
+    pub leaf: Option<u64>,
+    /// The ledger's refusal code, or 0 if it did not refuse.
+    #[n(4)]
+    pub refusal: u16,
+    /// Whether it was signed elsewhere: on the command line or on another machine.
+    #[n(5)]
+    pub elsewhere: Option<bool>,
+    /// The identification of the voter who left without a ballot, or `None` if the report is about the unit.
+    #[n(6)]
+    pub about: Option<RecordId>,
+    /// The equipment serial numbers or the seal numbers that the report lists.
+    #[n(7)]
+    pub named: Option<Vec<String>>,
+}
+
+/// Returns the value of [`Report::named`] for a phase: serial numbers for an opening or replacement, otherwise seals.
+pub(crate) fn named(phase: &StationPhase) -> Option<Vec<String>> {
+    let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
+    Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
+}
+
+/// The voters whom this unit admitted on other machines, as a node counts them in the ledger.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Elsewhere {
+    /// The number of voters from the unit's own constituency, and from other constituencies.
+    #[n(0)]
+    pub admitted: [u32; 2],
+    /// The time that the count runs up to, in milliseconds since the Unix epoch.
+    #[n(1)]
+    pub at_ms: u64,
+}
+
+/// The content of the station journal.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct Day {
+    /// The reports that members have signed, in order.
+    #[n(0)]
+    pub reports: Vec<Report>,
+    /// Voters by roll leaf.
+    #[n(1)]
+    pub visits: BTreeMap<RollLeaf, Visit>,
+    /// The conflicts that the commission must resolve.
+    #[n(2)]
+    pub conflicts: Vec<Conflict>,
+    /// The number of voters identified offline.
+    #[n(3)]
+    pub identified_offline: u32,
+    /// The number of voters on the paper list, according to the opening (zero) report.
+    #[n(4)]
+    pub list_total: Option<u32>,
+    /// The most recently reported counters.
+    #[n(5)]
+    pub counters: Option<Counters>,
+    /// The hand-count protocol.
+    #[n(6)]
+    pub count: Option<Count>,
+    /// The voters whom a failed machine had admitted here, as stated by the members: from the unit's own constituency,
+    /// and from others.
+    #[n(7)]
+    pub before: Option<[u32; 2]>,
+    /// The voters whom other machines admitted here, according to the ledger.
+    #[n(8)]
+    pub elsewhere: Option<Elsewhere>,
+    /// Each member's highest sequence number that is known to be in the ledger.
+    #[n(9)]
+    pub numbers: Option<BTreeMap<KeyId, u64>>,
+    /// The time until which a legal act has extended voting here, in milliseconds since the Unix epoch.
+    #[n(10)]
+    pub extended_ms: Option<u64>,
+    /// The protocol that `count` corrects. It stays in force if the members abandon the correction.
+    #[n(11)]
+    pub corrected: Option<Count>,
+    /// Identifications that were in flight when the connection failed, and whose voters have since got a ballot
+    /// offline.
+    #[n(12)]
+    pub unanswered: Option<Vec<RecordId>>,
+}
+
+impl Day {
+    fn last_of(&self, phases: &[Phase]) -> Option<Phase> {
+        let numbers = self.reports.iter().rev().filter(|report| report.refusal == 0).map(|report| report.phase);
+        numbers.filter_map(Phase::from_number).find(|phase| phases.contains(phase))
+    }
+
+    /// Whether the unit has opened and is neither closed nor suspended.
+    #[must_use]
+    pub fn is_open(&self) -> bool {
+        match self.last_of(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close]) {
+            Some(last) => matches!(last, Phase::Open | Phase::Resume),
+            // This machine may have replaced the one that opened the unit.
+            None => self.has_begun(),
+        }
+    }
+
+    /// Whether no report has been signed on this machine yet.
+    #[must_use]
+    pub fn is_new_here(&self) -> bool {
+        self.reports.iter().all(|report| report.elsewhere == Some(true))
+    }
+
+    /// Whether the unit has opened, regardless of what happened afterwards.
+    #[must_use]
+    pub fn has_begun(&self) -> bool {
+        self.last_of(&[Phase::Open, Phase::Replace]).is_some()
+    }
+
+    /// Whether the mobile ballot box is out.
+    #[must_use]
+    pub fn is_box_out(&self) -> bool {
+        self.last_of(&[Phase::BoxOut, Phase::BoxIn]) == Some(Phase::BoxOut)
+    }
+
+    /// Whether the unit has closed.
+    #[must_use]
+    pub fn is_closed(&self) -> bool {
+        self.last_of(&[Phase::Open, Phase::Resume, Phase::Close]) == Some(Phase::Close)
+    }
+
+    /// Whether the members have declared this machine offline.
+    #[must_use]
+    pub fn is_offline(&self) -> bool {
+        let phases = [Phase::OfflineStart as u8, Phase::OfflineEnd as u8, Phase::Close as u8];
+        // Another machine of the unit may be offline while this one is online.
+        let here = |report: &&Report| report.elsewhere != Some(true) || report.phase == Phase::Close as u8;
+        let last =
+            self.reports.iter().rev().filter(here).find(|report| report.refusal == 0 && phases.contains(&report.phase));
+        last.is_some_and(|report| report.phase == Phase::OfflineStart as u8)
+    }
+
+    /// Whether the members have declared the unit offline, on this machine or another.
+    #[must_use]
+    pub fn is_declared_offline(&self) -> bool {
+        self.last_of(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
+    }
+
+    /// Returns the earlier numbers that the ledger will compare with a report of this phase: the seals from when the
+    /// box went out or voting was suspended, or the serial numbers in use. Returns `None` if nothing is compared or
+    /// this machine does not know them.
+    #[must_use]
+    pub fn named_before(&self, phase: Phase) -> Option<Vec<&String>> {
+        let mut named: Option<Vec<&String>> = None;
+        for report in self.reports.iter().filter(|report| report.refusal == 0) {
+            let now = report.named.as_ref();
+            match (phase, Phase::from_number(report.phase)) {
+                (Phase::BoxIn, Some(Phase::BoxOut))
+                | (Phase::Resume, Some(Phase::Suspend))
+                | (Phase::Replace, Some(Phase::Open)) => named = now.map(|now| now.iter().collect()),
+                (Phase::BoxIn, Some(Phase::BoxIn)) | (Phase::Resume, Some(Phase::Resume)) => named = None,
+                (Phase::Replace, Some(Phase::Replace)) => {
+                    if let (Some(in_use), Some([old, new])) = (&mut named, now.map(Vec::as_slice)) {
+                        in_use.retain(|one| *one != old);
+                        in_use.push(new);
+                    }
+                }
+                _ => {}
+            }
+        }
+        named
+    }
+
+    /// Adds a report that the members have signed.
+    pub(crate) fn report(&mut self, report: Report, phase: &StationPhase) {
+        match Phase::from_number(report.phase) {
+            Some(Phase::Open) => self.list_total = Some(phase.list_total),
+            // This machine is replacing another one.
+            Some(Phase::Replace) if phase.list_total > 0 => {
+                self.list_total = Some(phase.list_total);
+                self.count_before([phase.counters.identified_local, phase.counters.identified_remote]);
+            }
+            Some(Phase::Balance | Phase::Close) => self.counters = Some(phase.counters),
+            _ => {}
+        }
+        self.reports.push(Report { named: named(phase), ..report });
+    }
+
+    /// Records the members' count of all voters admitted in this unit so far, from its own and from other
+    /// constituencies.
+    pub(crate) fn count_before(&mut self, [own, other]: [u32; 2]) {
+        let [own_here, other_here] = self.here();
+        self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
+    }
+
+    /// Applies the ledger's verdict on one of this station's records. This is idempotent.
+    pub(crate) fn settle(&mut self, record: &RecordId, judged: &Judged) {
+        let leaf = judged.leaf.get();
+        let refusal = match &judged.verdict {
+            Verdict::Refused(refusal) => refusal.number(),
+            Verdict::Accepted(_) => 0,
+        };
+        if let Some(report) = self.reports.iter_mut().find(|report| report.record == *record) {
+            (report.leaf, report.refusal) = (Some(leaf), refusal);
+            return;
+        }
+        if let Some(count) = self.count.as_mut().filter(|count| count.record() == Some(*record)) {
+            (count.leaf, count.refusal) = (Some(leaf), refusal);
+            return;
+        }
+        for count in self.count.iter_mut().chain(&mut self.corrected) {
+            count.settle_attachment(record, judged);
+        }
+        let Some(visit) = self.visits.values_mut().find(|visit| visit.records.contains(record)) else { return };
+        let had_ballot = matches!(visit.progress(), Progress::Due | Progress::Given);
+        let conflict = Conflict { at_ms: visit.at_ms, leaf, first: None, refusal };
+        let conflict = match &judged.verdict {
+            Verdict::Accepted(flags) => {
+                if !visit.leaves.contains(&leaf) {
+                    visit.leaves.push(leaf);
+                }
+                if !had_ballot {
+                    visit.progress = Progress::Due as u8;
+                }
+                let collision = flags.iter().find(|flag| flag.code == FlagCode::OfflineCollision.number());
+                // A collision with this station's own retry after a lost connection is no conflict: only one ballot was
+                // issued.
+                let elsewhere = collision.filter(|flag| !visit.leaves.contains(&flag.detail));
+                elsewhere.map(|flag| Conflict { first: Some(flag.detail), ..conflict })
+            }
+            // A later record about the same voter decides.
+            Verdict::Refused(_) if visit.records.last() != Some(record) => None,
+            Verdict::Refused(_) if self.unanswered.iter().flatten().any(|unanswered| unanswered == record) => None,
+            Verdict::Refused(_) if had_ballot => Some(conflict),
+            // The station has since learned where the voter was admitted.
+            Verdict::Refused(_) if visit.was_on_failed_machine() => None,
+            Verdict::Refused(refusal) => {
+                let elsewhere = *refusal == Refusal::AlreadyAdmitted;
+                visit.progress = if elsewhere { Visit::ELSEWHERE } else { Progress::Refused as u8 };
+                None
+            }
+        };
+        let known = self.conflicts.iter().any(|known| known.leaf == leaf);
+        self.conflicts.extend(conflict.filter(|_| !known));
+    }
+
+    /// Like [`settle`](Self::settle), for a record that the device is about to discard. It can no longer be replaced by
+    /// an offline identification, so a refusal is a conflict if the voter has a ballot.
+    pub(crate) fn settle_for_good(&mut self, record: &RecordId, judged: &Judged) {
+        self.forget_unanswered(record);
+        self.settle(record, judged);
+    }
+
+    /// Stops tracking an in-flight identification, because the ledger has answered or never will.
+    pub(crate) fn forget_unanswered(&mut self, record: &RecordId) {
+        self.unanswered.iter_mut().for_each(|all| all.retain(|one| one != record));
+    }
+
+    /// Returns the number of voters admitted in this unit, from its own and from other constituencies.
+    #[must_use]
+    pub fn admitted(&self) -> [u32; 2] {
+        let elsewhere = self.before.or(self.elsewhere.map(|elsewhere| elsewhere.admitted));
+        self.here_and(elsewhere.unwrap_or_default())
+    }
+
+    /// Returns the admitted voters using only the ledger's count for other machines, or `None` if that has not been
+    /// read.
+    #[must_use]
+    pub fn in_ledger(&self) -> Option<[u32; 2]> {
+        self.elsewhere.map(|elsewhere| self.here_and(elsewhere.admitted))
+    }
+
+    fn here_and(&self, [own_elsewhere, other_elsewhere]: [u32; 2]) -> [u32; 2] {
+        let [own, other] = self.here();
+        [own + own_elsewhere, other + other_elsewhere]
+    }
+
+    /// Returns the number of voters admitted on this machine, from its own and from other constituencies.
+    fn here(&self) -> [u32; 2] {
+        let mut admitted = [0; 2];
+        for visit in self.visits.values().filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given)) {
+            admitted[usize::from(visit.remote)] += 1;
+        }
+        admitted
+    }
+
+    /// Whether the members have signed that the voter left without a ballot.
+    pub(crate) fn has_left(&self, visit: &Visit) -> bool {
+        let reports = self.reports.iter().filter(|report| report.refusal == 0);
+        reports.filter_map(|report| report.about).any(|identification| visit.records.contains(&identification))
+    }
+
+    /// Returns the number of admitted voters who left without a ballot, from the unit's own and from other
+    /// constituencies.
+    #[must_use]
+    pub fn without_ballot(&self) -> [u32; 2] {
+        let mut left = [0; 2];
+        for visit in self.visits.values().filter(|visit| visit.progress() == Progress::Due && self.has_left(visit)) {
+            left[usize::from(visit.remote)] += 1;
+        }
+        left
+    }
+
+    /// Returns the admitted voters who are still due a ballot, earliest first. Voters who have left are excluded.
+    #[must_use]
+    pub fn due(&self) -> Vec<&Visit> {
+        let due = self.visits.values().filter(|visit| visit.progress() == Progress::Due && !self.has_left(visit));
+        let mut due: Vec<&Visit> = due.collect();
+        due.sort_by_key(|visit| visit.at_ms);
+        due
+    }
+}
+
+/// The station journal and its file.
+#[derive(Debug)]
+pub(crate) struct Book {
+    disk: Arc<dyn Disk>,
+    entropy: Arc<dyn Entropy>,
+    path: PathBuf,
+    key: OpeningKey,
+    about: Vec<u8>,
+    day: Day,
+}
+
+impl Book {
+    /// Opens the journal, or starts an empty one if there is no file.
+    pub(crate) fn open(
+        disk: Arc<dyn Disk>,
+        entropy: Arc<dyn Entropy>,
+        folder: &Path,
+        key: OpeningKey,
+        election: &ElectionId,
+    ) -> io::Result<Self> {
+        let path = folder.join("book");
+        let about = [HEADER, election.as_ref()].concat();
+        let damaged = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
+        let day = match disk.read(&path, BYTES_MAX as u64) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Day::default(),
+            Err(error) => return Err(error),
+            Ok(bytes) => {
+                let sealed = bytes.strip_prefix(HEADER).ok_or_else(|| damaged("this is no station's book"))?;
+                let plain = key.open(sealed, &about);
+                let plain = plain.map_err(|_| damaged("the book is of another device or election, or damaged"))?;
+                minicbor::decode(&plain).map_err(|error| damaged(&error.to_string()))?
+            }
+        };
+        Ok(Self { disk, entropy, path, key, about, day })
+    }
+
+    pub(crate) const fn day(&self) -> &Day {
+        &self.day
+    }
+
+    /// Updates the journal. On success the change is durable, and on failure it is not applied.
+    pub(crate) fn change(&mut self, change: impl FnOnce(&mut Day)) -> io::Result<()> {
+        let mut day = self.day.clone();
+        change(&mut day);
+        if day == self.day {
+            return Ok(());
+        }
+        let plain = minicbor::to_vec(&day).map_err(io::Error::other)?;
+        let sealed = seal_to(self.key.public(), &plain, &self.about, &*self.entropy).map_err(io::Error::other)?;
+        self.disk.replace(&self.path, &[HEADER, &sealed].concat())?;
+        self.day = day;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "a test")]
+
+    use super::*;
+    use tamga_ledger::tree::LeafIndex;
+
+    #[test]
+    fn a_voter_of_another_station_is_remembered_for_hours_without_a_line() {
+        let voter = RollLeaf([1; 16]);
+        let record = RecordId([2; 32]);
+        let after = |refusal| {
+            let records = vec![record];
+            let leaves = Vec::new();
+            let progress = Progress::Asked as u8;
+            let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
+            let mut day = Day { visits: BTreeMap::from([(voter, visit)]), ..Day::default() };
+            let verdict = Verdict::Refused(refusal);
+            day.settle(&record, &Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict });
+            let visit = &day.visits[&voter];
+            (visit.progress(), visit.was_elsewhere())
+        };
+        assert_eq!(after(Refusal::AlreadyAdmitted), (Progress::Refused, true));
+        assert_eq!(after(Refusal::AttestationExpired), (Progress::Refused, false), "may be asked about again");
+    }
+
+    /// The voter got a ballot offline while the record was in flight, and the ledger then refused the record.
+    #[test]
+    fn a_refusal_that_no_fact_can_follow_is_a_conflict() {
+        let record = RecordId([2; 32]);
+        let records = vec![record];
+        let leaves = Vec::new();
+        let progress = Progress::Given as u8;
+        let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
+        let visits = BTreeMap::from([(RollLeaf([1; 16]), visit)]);
+        let mut day = Day { visits, unanswered: Some(vec![record]), ..Day::default() };
+        let refusal = Refusal::AttestationExpired;
+        let judged = Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict: Verdict::Refused(refusal) };
+        day.settle(&record, &judged);
+        assert_eq!(day.conflicts, [], "a fact follows");
+        day.settle_for_good(&record, &judged);
+        assert_eq!(day.conflicts, [Conflict { at_ms: 1, leaf: 7, first: None, refusal: refusal.number() }]);
+    }
+}

@@ -1,0 +1,246 @@
+//! The records that accompany a protocol under rules version 4: its notice, and the proofs of its hidden cells.
+//!
+//! Members sign them together with the protocol. They stay in the station journal until the ledger has them, so a power
+//! cut loses none of them.
+
+use super::{Count, Signed};
+use minicbor::{Decode, Encode};
+use tamga_author::author::{AuthorError, Draft, Share};
+use tamga_ledger::commitment::Commitment;
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::{Body as _, CellProof, Kind, ShareComplaint};
+use tamga_ledger::promise::Judged;
+use tamga_ledger::record::Record;
+use tamga_ledger::sign::Signer;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::verdict::Verdict;
+
+/// How often a record is offered to nodes that reject it. A node that has not applied the protocol yet rejects its
+/// proofs, so the first rejections are not final.
+const REJECTIONS_MAX: u8 = 5;
+
+/// A ProtocolNotice or a CellProof, from its draft to its verdict.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(super) struct Attachment {
+    #[n(0)]
+    pub(super) id: RecordId,
+    /// The encoded record. It is dropped once the ledger has accepted it.
+    #[n(1)]
+    #[cbor(with = "minicbor::bytes")]
+    record: Vec<u8>,
+    /// The shares, encrypted for the holders. They are dropped with the record.
+    #[n(2)]
+    #[cbor(with = "minicbor::bytes")]
+    ciphertexts: Vec<u8>,
+    #[n(3)]
+    author: Option<KeyId>,
+    #[n(4)]
+    sequence: u64,
+    /// The constituency and commitment of each cell that it proves. Empty for a notice.
+    #[n(5)]
+    cells: Vec<(u32, Commitment)>,
+    #[n(6)]
+    signatures: Vec<Signed>,
+    #[n(7)]
+    is_accepted: bool,
+    #[n(8)]
+    rejections: u8,
+    /// The reason for the last rejection, in English.
+    #[n(9)]
+    reason: String,
+    /// Whether the ledger has upheld a holder's complaint about it.
+    #[n(10)]
+    has_complaint: bool,
+}
+
+impl Attachment {
+    pub(super) fn from_draft(draft: &Draft) -> Self {
+        let record = draft.record();
+        let body = CellProof::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::CellProof as u16);
+        let cells = body.iter().flat_map(|body| &body.proof.cells);
+        Self {
+            id: draft.id(),
+            record: draft.bytes().to_vec(),
+            ciphertexts: draft.confidential().to_vec(),
+            author: record.author_key(),
+            sequence: record.sequence,
+            cells: cells.map(|cell| (cell.constituency, cell.commitment)).collect(),
+            signatures: Vec::new(),
+            is_accepted: false,
+            rejections: 0,
+            reason: String::new(),
+            has_complaint: false,
+        }
+    }
+
+    pub(super) fn with_signatures(self, shares: &[Share]) -> Self {
+        let signatures = shares.iter().map(|share| Signed { key: share.key, signature: share.signature }).collect();
+        Self { signatures, ..self }
+    }
+
+    pub(super) const fn is_proof(&self) -> bool {
+        !self.cells.is_empty()
+    }
+
+    const fn has_failed(&self) -> bool {
+        self.rejections >= REJECTIONS_MAX && !self.is_accepted
+    }
+
+    const fn is_pending(&self) -> bool {
+        !self.is_accepted && !self.has_failed()
+    }
+
+    fn draft(&self) -> Result<Draft, AuthorError> {
+        Draft::from_parts(&self.record, self.ciphertexts.clone())
+    }
+
+    /// Returns the signed record, or `None` if a signature is missing.
+    pub(super) fn submission(&self) -> Option<Submission> {
+        let shares: Vec<Share> =
+            self.signatures.iter().map(|signed| Share { key: signed.key, signature: signed.signature }).collect();
+        self.draft().ok()?.merge(&shares).ok()
+    }
+}
+
+/// How far the proofs of a protocol's hidden cells have got.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ProofStatus {
+    /// The protocol has no hidden ballots.
+    NotNeeded,
+    /// The proofs wait for signatures, for the protocol or for a connection.
+    Pending,
+    /// The ledger has a proof of every hidden cell.
+    Recorded,
+    /// A cell has no proof, for example because the holders were not known when the protocol was drafted.
+    Missing,
+    /// The nodes rejected a proof, for this reason in English.
+    Rejected(String),
+    /// A holder has shown that its share is invalid.
+    Complaint,
+}
+
+impl ProofStatus {
+    /// Whether the members have to sign a new proof. Until they do, the hidden ballots are in no total.
+    #[must_use]
+    pub const fn needs_new_proof(&self) -> bool {
+        matches!(self, Self::Missing | Self::Rejected(_) | Self::Complaint)
+    }
+}
+
+impl Count {
+    /// Returns the progress of the drafted protocol's proofs. Only meaningful under rules version 4 and later.
+    #[must_use]
+    pub fn proof_status(&self) -> ProofStatus {
+        let cells = self.protocol().map(|protocol| protocol.cells).unwrap_or_default();
+        let mut status = ProofStatus::NotNeeded;
+        for cell in cells.iter().filter(|cell| cell.papers > 0) {
+            match self.cell_status(cell.constituency, &cell.commitment) {
+                found if found.needs_new_proof() => return found,
+                found if status != ProofStatus::Pending => status = found,
+                _ => {}
+            }
+        }
+        status
+    }
+
+    /// Returns the status of one cell. As in the ledger, only its newest proof counts.
+    pub(super) fn cell_status(&self, constituency: u32, commitment: &Commitment) -> ProofStatus {
+        let cell = (constituency, *commitment);
+        let proofs = || self.attachments().iter().rev().filter(|proof| proof.cells.contains(&cell));
+        let newest = proofs().find(|proof| !proof.has_failed());
+        match (newest, proofs().next().filter(|proof| proof.has_failed())) {
+            (Some(proof), _) if proof.is_pending() => ProofStatus::Pending,
+            (Some(proof), _) if !proof.has_complaint => ProofStatus::Recorded,
+            (_, Some(failed)) => ProofStatus::Rejected(failed.reason.clone()),
+            (Some(_), None) => ProofStatus::Complaint,
+            (None, None) => ProofStatus::Missing,
+        }
+    }
+
+    /// Returns the number of attachments, which changes whenever a new proof is signed.
+    pub(crate) fn attachment_count(&self) -> usize {
+        self.attachments().len()
+    }
+
+    fn attachments(&self) -> &[Attachment] {
+        self.attachments.as_deref().unwrap_or_default()
+    }
+
+    /// Returns the attachments that have no final outcome yet.
+    pub(super) fn pending_attachments(&self) -> impl Iterator<Item = &Attachment> {
+        self.attachments().iter().filter(|attachment| attachment.is_pending())
+    }
+
+    /// Returns the proofs that outlive this draft, because the ledger has them.
+    pub(super) fn accepted_proofs(&self) -> Option<Vec<Attachment>> {
+        let accepted = self.attachments().iter().filter(|attachment| attachment.is_proof() && attachment.is_accepted);
+        Some(accepted.cloned().collect::<Vec<_>>()).filter(|accepted| !accepted.is_empty())
+    }
+
+    pub(super) fn attach(&mut self, attachments: Vec<Attachment>) {
+        if !attachments.is_empty() {
+            self.attachments.get_or_insert_default().extend(attachments);
+        }
+    }
+
+    fn attachment_mut(&mut self, id: &RecordId) -> Option<&mut Attachment> {
+        self.attachments.iter_mut().flatten().find(|attachment| attachment.id == *id)
+    }
+
+    /// Signs the pending attachments, and returns the signatures by record id.
+    pub(super) fn sign_attachments(&self, signer: &dyn Signer) -> Result<Vec<(RecordId, Share)>, AuthorError> {
+        let key = signer.public_key();
+        let unsigned = self.pending_attachments().filter(|one| one.signatures.iter().all(|signed| signed.key != key));
+        unsigned.map(|attachment| Ok((attachment.id, attachment.draft()?.share_with(signer)?))).collect()
+    }
+
+    pub(super) fn add_attachment_signatures(&mut self, signatures: Vec<(RecordId, Share)>) {
+        for (id, Share { key, signature }) in signatures {
+            if let Some(attachment) = self.attachment_mut(&id) {
+                attachment.signatures.push(Signed { key, signature });
+            }
+        }
+    }
+
+    /// Counts a node's rejection of an attachment.
+    pub(super) fn reject_attachment(&mut self, id: &RecordId, reason: String) {
+        if let Some(attachment) = self.attachment_mut(id) {
+            attachment.rejections = attachment.rejections.saturating_add(1);
+            attachment.reason = reason;
+        }
+    }
+
+    /// Applies the ledger's verdict if it is about one of the attachments. This is idempotent.
+    pub(crate) fn settle_attachment(&mut self, id: &RecordId, judged: &Judged) {
+        let Some(attachment) = self.attachment_mut(id) else { return };
+        match &judged.verdict {
+            Verdict::Accepted(_) => attachment.is_accepted = true,
+            Verdict::Refused(refusal) => {
+                attachment.rejections = REJECTIONS_MAX;
+                refusal.text().clone_into(&mut attachment.reason);
+            }
+        }
+        attachment.record = Vec::new();
+        attachment.ciphertexts = Vec::new();
+    }
+
+    /// Applies an accepted record if it is a complaint about one of the proofs.
+    pub(crate) fn learn_complaint(&mut self, record: &Record) {
+        if record.kind == Kind::ShareComplaint as u16
+            && let Ok(complaint) = ShareComplaint::from_bytes(&record.body)
+            && let Some(proof) = self.attachment_mut(&complaint.proof)
+        {
+            proof.has_complaint = true;
+        }
+    }
+
+    /// Returns the highest sequence number that `author` has in the protocol and its attachments, or 0.
+    pub(crate) fn last_sequence(&self, author: &KeyId) -> u64 {
+        let protocol = self.to_sign().map(|draft| (draft.record().author_key(), draft.record().sequence));
+        let attached = self.attachments().iter().map(|attachment| (attachment.author, attachment.sequence));
+        let own = attached.chain(protocol).filter(|(key, _)| *key == Some(*author));
+        own.map(|(_, sequence)| sequence).max().unwrap_or(0)
+    }
+}

@@ -1,0 +1,142 @@
+//! Drafts and sends a protocol's notice and proofs (rules version 4).
+//!
+//! ```text
+//! signed ─► notice, while the embargo lasts ─► protocol ─► accepted ─► proofs, with the holders' encrypted shares
+//! ```
+
+use super::Count;
+use super::attachments::{Attachment, ProofStatus};
+use crate::Desk;
+use crate::error::{DeskError, Reported};
+use tamga_author::author::Draft;
+use tamga_author::counting::{Opening, ShareRecipients};
+use tamga_device::Stage;
+use tamga_ledger::commitment::commit;
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::ProtocolNotice;
+use tamga_ledger::record::Scope;
+use tamga_ledger::sign::Signer;
+
+impl Desk {
+    /// Drafts the records that members sign together with `protocol`.
+    ///
+    /// A cell that the ledger already has a proof for gets no new one. If the holders are not known yet, the protocol
+    /// is signed without proofs, and the members are asked for them later.
+    pub(super) fn draft_attachments(
+        &self,
+        count: &Count,
+        protocol: &Draft,
+        signers: &[PublicKey],
+        openings: &[Opening],
+    ) -> Result<Vec<Attachment>, DeskError> {
+        if !self.has_rules_4() {
+            return Ok(Vec::new());
+        }
+        let mut drafts = Vec::new();
+        if self.nodes_ms() < self.embargo_end_ms() {
+            self.resume_author(signers, false)?;
+            let notice = ProtocolNotice { protocol: protocol.id() };
+            drafts.push(self.scribe().draft(Scope::Unit(self.unit()), signers, &notice)?);
+        }
+        if let Some(recipients) = self.share_recipients() {
+            let unproven = select(count, openings, |status| *status != ProofStatus::Recorded);
+            drafts.extend(self.draft_proofs(signers, &recipients, &unproven)?);
+        }
+        Ok(drafts.iter().map(Attachment::from_draft).collect())
+    }
+
+    /// Proves these cells, and numbers each record in this machine's lane.
+    fn draft_proofs(
+        &self,
+        signers: &[PublicKey],
+        recipients: &ShareRecipients,
+        openings: &[Opening],
+    ) -> Result<Vec<Draft>, DeskError> {
+        let mut drafts = Vec::new();
+        for proven in self.scribe().prove_cells(self.unit(), recipients, openings)? {
+            self.resume_author(signers, false)?;
+            drafts.push(self.scribe().draft_proven(signers, self.unit(), recipients, proven)?);
+        }
+        Ok(drafts)
+    }
+
+    /// Signs and sends new proofs for the signed protocol: for its unproven cells or, if there are none, for all its
+    /// hidden cells. A holder asks for the latter when its share is invalid.
+    ///
+    /// Does nothing while earlier proofs are pending, because the ledger limits how often a cell can be proven.
+    ///
+    /// # Errors
+    /// [`DeskError::HoldersUnknown`] if this machine has not read the holders yet.
+    pub async fn prove_again(&self, members: &[&dyn Signer]) -> Result<(), DeskError> {
+        let count = self.day().count.filter(|count| self.has_rules_4() && count.is_signed() && count.refusal == 0);
+        let (Some(count), Some(sheet)) = (count, self.sheet(None, &[])) else { return Ok(()) };
+        let status = count.proof_status();
+        if status == ProofStatus::Pending {
+            return Ok(());
+        }
+        let recipients = self.share_recipients().ok_or(DeskError::HoldersUnknown)?;
+        let (_, mut openings) = self.build_protocol(&sheet, &count)?;
+        if status.needs_new_proof() {
+            openings = select(&count, &openings, ProofStatus::needs_new_proof);
+        }
+        let signers: Vec<PublicKey> = members.iter().map(|member| member.public_key()).collect();
+        let mut attachments = Vec::new();
+        for draft in self.draft_proofs(&signers, &recipients, &openings)? {
+            let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
+            attachments.push(Attachment::from_draft(&draft).with_signatures(&shares));
+        }
+        self.book().change(|day| {
+            // Proving takes a second, in which the form may have been sent twice or a correction started.
+            if let Some(current) = day.count.as_mut().filter(|current| **current == count) {
+                current.attach(attachments);
+            }
+        })?;
+        self.send_attachments().await
+    }
+
+    /// Sends the notice while the protocol waits for the embargo, and the proofs once the ledger has the protocol.
+    pub(super) async fn send_attachments(&self) -> Result<(), DeskError> {
+        let Some(count) = self.day().count.filter(|count| count.is_signed()) else { return Ok(()) };
+        let is_held = count.leaf.is_none() && self.nodes_ms() < self.embargo_end_ms();
+        let is_due = |attachment: &&Attachment| if attachment.is_proof() { count.is_recorded() } else { is_held };
+        for attachment in count.pending_attachments().filter(is_due) {
+            if let Some(reason) = self.send_attachment(attachment).await? {
+                self.book().change(|day| {
+                    day.count.iter_mut().for_each(|count| count.reject_attachment(&attachment.id, reason.clone()));
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Passes an attachment to the spool unless it is there already. Returns the reason if the nodes rejected it.
+    async fn send_attachment(&self, attachment: &Attachment) -> Result<Option<String>, DeskError> {
+        let spooled = self.device().stages().into_iter().find(|waiting| waiting.record == attachment.id);
+        match (spooled.map(|waiting| waiting.stage), attachment.submission()) {
+            (Some(Stage::Refused { text, .. }), _) => {
+                self.device().withdraw(&attachment.id)?;
+                Ok(Some(text))
+            }
+            (None, Some(submission)) => match self.hand_in(&submission).await? {
+                Reported::NotTaken(reason) => Ok(Some(reason)),
+                _ => Ok(None),
+            },
+            _ => Ok(None),
+        }
+    }
+
+    /// Returns the number of proofs that the signed protocol needs and that are not in the spool or the ledger.
+    pub(crate) fn proofs_not_sent(&self) -> usize {
+        let Some(count) = self.day().count.filter(|count| self.has_rules_4() && count.is_signed()) else { return 0 };
+        let spooled = self.device().waiting();
+        let unsent = count.pending_attachments().filter(|one| one.is_proof() && !spooled.contains(&one.id));
+        unsent.count() + usize::from(count.proof_status().needs_new_proof())
+    }
+}
+
+/// Returns the openings of the cells whose proofs have a status that `is_wanted` accepts.
+fn select(count: &Count, openings: &[Opening], is_wanted: impl Fn(&ProofStatus) -> bool) -> Vec<Opening> {
+    let status =
+        |opening: &Opening| count.cell_status(opening.constituency, &commit(&opening.counts, &opening.blinding));
+    openings.iter().filter(|opening| is_wanted(&status(opening))).cloned().collect()
+}

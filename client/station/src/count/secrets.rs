@@ -1,0 +1,119 @@
+//! The secret files of the hand count: the seed of its commitments, and the part that opens them.
+//!
+//! | file | without holders | after `tamga holders install` |
+//! |---|---|---|
+//! | the seed | `unit.seed` | `unit.seed.encrypted`, for the device's key |
+//! | the part | `unit.hand` | `unit.hand.sealed`, for two of the three holders |
+//!
+//! Under rules version 4 there is no part, and the seed is always encrypted.
+//!
+//! A correction's part has the suffix `.next` until the ledger accepts the correction, because members may give it up.
+
+use crate::Desk;
+use std::io;
+use tamga_author::counting::{ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, seal_to};
+use tamga_platform::entropy::random_bytes;
+use zeroize::Zeroizing;
+
+const SEED: &str = "unit.seed";
+const ENCRYPTED_SEED: &str = "unit.seed.encrypted";
+/// Associated data that keeps the encrypted seed apart from other files for the device's key.
+const SEED_CONTEXT: &[u8] = b"tamga-unit-seed/v1";
+const SEED_BYTES_MAX: u64 = 256;
+const HOLDERS_BYTES_MAX: u64 = 64 * 1024;
+
+/// The file names for one form of the part.
+struct PartNames {
+    current: &'static str,
+    next: &'static str,
+}
+
+const CLEAR: PartNames = PartNames { current: "unit.hand", next: "unit.hand.next" };
+const SEALED: PartNames = PartNames { current: "unit.hand.sealed", next: "unit.hand.sealed.next" };
+
+fn invalid(file: &str, error: impl std::fmt::Display) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("{file}: {error}"))
+}
+
+impl Desk {
+    /// Reads the holders that were installed in the station's folder. A damaged file is an error, so that the station
+    /// never falls back to writing its part in the clear.
+    pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
+        let Some(bytes) = self.read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else { return Ok(None) };
+        serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
+    }
+
+    /// Returns the unit's seed, creating it on first use. A seed that staff have copied into the folder takes priority.
+    pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
+        let mut bytes = Zeroizing::new([0; 32]);
+        let key = OpeningKey::of(&self.key);
+        if let Some(text) = self.read_if_present(SEED, SEED_BYTES_MAX)? {
+            hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice())
+                .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "unit.seed has not 64 hexadecimal digits"))?;
+        } else if let Some(encrypted) = self.read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
+            let plain = key.open(&encrypted, SEED_CONTEXT).map_err(|error| invalid(ENCRYPTED_SEED, error))?;
+            *bytes = plain.as_slice().try_into().map_err(|error| invalid(ENCRYPTED_SEED, error))?;
+        } else if encrypt {
+            *bytes = random_bytes(self.entropy());
+            let encrypted = seal_to(key.public(), &*bytes, SEED_CONTEXT, self.entropy()).map_err(io::Error::other)?;
+            self.disk().replace(&self.folder().join(ENCRYPTED_SEED), &encrypted)?;
+        } else {
+            *bytes = random_bytes(self.entropy());
+            self.disk().replace(&self.folder().join(SEED), Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
+        }
+        Ok(UnitSeed::new(*bytes))
+    }
+
+    /// Writes a new draft's part. Removes an earlier draft's part if it was stored the other way (encrypted or not).
+    pub(super) fn write_part(
+        &self,
+        part: &Part,
+        holders: Option<&ConfirmedHolders>,
+        is_correction: bool,
+    ) -> io::Result<()> {
+        let name = |names: PartNames| if is_correction { names.next } else { names.current };
+        let Some(holders) = holders else {
+            self.disk().replace(&self.folder().join(name(CLEAR)), part.to_json().as_bytes())?;
+            return self.remove_if_present(name(SEALED));
+        };
+        let sealed = SealedPart::for_holders(part, holders, self.entropy());
+        let sealed = sealed.map_err(|error| invalid(ConfirmedHolders::FILE, error))?;
+        self.disk().replace(&self.folder().join(name(SEALED)), &serde_json::to_vec(&sealed)?)?;
+        self.remove_if_present(name(CLEAR))
+    }
+
+    /// Removes the part of a correction that the members have abandoned.
+    pub(super) fn discard_next_part(&self) -> io::Result<()> {
+        self.remove_if_present(CLEAR.next)?;
+        self.remove_if_present(SEALED.next)
+    }
+
+    /// Replaces the part with that of an accepted correction. It is safe to repeat after a crash.
+    pub(super) fn promote_next_part(&self) -> io::Result<()> {
+        let files = self.disk().list(self.folder())?;
+        for (names, other) in [(CLEAR, SEALED), (SEALED, CLEAR)] {
+            if files.iter().any(|file| file == names.next) {
+                self.remove_if_present(other.current)?;
+                self.disk().rename(&self.folder().join(names.next), &self.folder().join(names.current))?;
+                self.disk().sync_dir(self.folder())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn read_if_present(&self, name: &str, bytes_max: u64) -> io::Result<Option<Zeroizing<Vec<u8>>>> {
+        match self.disk().read(&self.folder().join(name), bytes_max) {
+            Ok(bytes) => Ok(Some(Zeroizing::new(bytes))),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn remove_if_present(&self, name: &str) -> io::Result<()> {
+        match self.disk().remove(&self.folder().join(name)) {
+            Ok(()) => self.disk().sync_dir(self.folder()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}

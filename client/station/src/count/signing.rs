@@ -1,0 +1,156 @@
+//! Drafts the hand protocol, collects the members' signatures, and sends it once the embargo has ended.
+
+use super::{Count, Signed};
+use crate::error::{DeskError, Reported};
+use crate::{Desk, Sheet};
+use std::io;
+use std::sync::PoisonError;
+use tamga_author::author::{Share, check_protocol};
+use tamga_author::counting::{Opening, Part, commit_cells, hide_cells, protocol_number};
+use tamga_ledger::ids::{PublicKey, RecordId};
+use tamga_ledger::kinds::{Protocol, ProtocolBasis};
+use tamga_ledger::record::Scope;
+use tamga_ledger::sign::Signer;
+
+/// An extra delay after the embargo, because the nodes' clocks may differ from this machine's.
+const AFTER_EMBARGO_MS: u64 = 60_000;
+
+impl Desk {
+    /// Drafts the record for these members to sign. The first signer is its author.
+    ///
+    /// Under rules version 4, the proofs of its hidden counts are drafted with it. Under earlier versions, the openings
+    /// of those counts are written to disk before the draft is stored.
+    ///
+    /// # Errors
+    /// [`DeskError::Author`] if a hard relation is violated.
+    pub fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
+        let day = self.day();
+        let sheet = self.sheet(None, &[]);
+        let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
+        if count.typed.len() < 2 || !count.open().is_empty() {
+            return Ok(());
+        }
+        // A stale page was resubmitted. A new draft would overwrite the openings of the protocol that is being sent.
+        if count.is_signed() && count.refusal == 0 {
+            return Ok(());
+        }
+        let unit = self.unit();
+        let (mut protocol, openings) = self.build_protocol(&sheet, count)?;
+        protocol.seals.clone_from(&seals);
+        protocol.explanation = count.explanation;
+        check_protocol(sheet.form, &protocol)?;
+        if !self.has_rules_4() {
+            let part = Part::of_protocol(*self.scribe().election(), unit, openings.clone());
+            self.write_part(&part, self.holders()?.as_ref(), count.corrects.is_some())?;
+        }
+        self.resume_author(signers, false)?;
+        let draft = self.scribe().draft(Scope::Unit(unit), signers, &protocol)?;
+        let draft = match count.corrects {
+            Some(earlier) => draft.superseding(earlier)?,
+            None => draft,
+        };
+        let attachments = self.draft_attachments(count, &draft, signers, &openings)?;
+        self.refuse_protocol(None);
+        Ok(self.book().change(|day| {
+            if let Some(count) = &mut day.count {
+                count.unsigned();
+                count.draft = draft.bytes().to_vec();
+                count.seals = Some(seals);
+                count.attach(attachments);
+            }
+        })?)
+    }
+
+    /// Builds the protocol's body from the agreed figures, and returns it with the openings of its hidden cells.
+    pub(super) fn build_protocol(&self, sheet: &Sheet<'_>, count: &Count) -> io::Result<(Protocol, Vec<Opening>)> {
+        let figures = count.figures();
+        let votes = sheet.divide_votes(&figures, self.device().client().trust().election().cell_papers_min);
+        let shown = votes.shown.as_ref().map(|(constituency, _)| *constituency);
+        let committed = if self.has_rules_4() {
+            let seed = self.unit_seed(true)?;
+            hide_cells(&seed, self.scribe().election(), self.unit(), self.definition(), &votes.hidden, shown)
+        } else {
+            let seed = self.unit_seed(self.holders()?.is_some())?;
+            let number = protocol_number(self.unit(), ProtocolBasis::Hand, &votes.hidden);
+            commit_cells(&seed, number, self.definition(), &votes.hidden, shown)
+        };
+        let (cells, openings) = committed.map_err(io::Error::other)?;
+        Ok((sheet.protocol(&figures, votes, cells), openings))
+    }
+
+    /// Returns the reason, in English, why the nodes rejected the last signed protocol. It must then be signed again.
+    #[must_use]
+    pub fn protocol_refusal(&self) -> Option<String> {
+        self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(super) fn refuse_protocol(&self, reason: Option<String>) {
+        *self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner) = reason;
+    }
+
+    /// Adds one member's signature to the record that was `shown`, and to its notice and proofs. Does nothing if
+    /// the draft has changed since.
+    ///
+    /// After the last signature the protocol is sent, provided that the embargo has ended. Returns `None` if it was not
+    /// sent.
+    ///
+    /// # Errors
+    /// [`DeskError::Author`] if the signer is not one of the record's signers.
+    pub async fn sign_protocol(&self, shown: &RecordId, signer: &dyn Signer) -> Result<Option<Reported>, DeskError> {
+        let Some(count) = self.day().count else { return Ok(None) };
+        let Some(draft) = count.to_sign().filter(|draft| draft.id() == *shown) else { return Ok(None) };
+        let Share { key, signature } = draft.share_with(signer)?;
+        let attached = count.sign_attachments(signer)?;
+        self.book().change(|day| {
+            let count = day.count.as_mut().filter(|count| count.record() == Some(draft.id()));
+            if let Some(count) = count.filter(|count| count.shares.iter().all(|share| share.key != key)) {
+                count.shares.push(Signed { key, signature });
+                count.add_attachment_signatures(attached);
+            }
+        })?;
+        self.send_count().await
+    }
+
+    /// Returns the earliest time at which a signed protocol may be sent, in milliseconds since the Unix epoch.
+    #[must_use]
+    pub fn protocol_due_ms(&self) -> u64 {
+        self.embargo_end_ms().saturating_add(AFTER_EMBARGO_MS)
+    }
+
+    /// Whether there is a signed protocol that has not been passed to the device yet.
+    pub(crate) fn protocol_waits(&self) -> bool {
+        let count = self.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
+        count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
+    }
+
+    /// Sends whatever is due: the notice during the embargo, then the protocol, then its proofs. Returns the protocol's
+    /// outcome if it was sent now.
+    pub(crate) async fn send_count(&self) -> Result<Option<Reported>, DeskError> {
+        let reported = self.send_protocol().await?;
+        self.send_attachments().await?;
+        Ok(reported)
+    }
+
+    async fn send_protocol(&self) -> Result<Option<Reported>, DeskError> {
+        if !self.protocol_waits() || self.nodes_ms() < self.protocol_due_ms() {
+            return Ok(None);
+        }
+        let Some(submission) = self.day().count.and_then(|count| count.submission()) else { return Ok(None) };
+        let reported = self.hand_in(&submission).await?;
+        if let Reported::NotTaken(reason) = &reported {
+            self.book().change(|day| day.count.iter_mut().for_each(Count::unsigned))?;
+            self.refuse_protocol(Some(reason.clone()));
+        }
+        Ok(Some(reported))
+    }
+
+    /// Once a correction is in the ledger, replaces the earlier protocol's part with the correction's.
+    pub(crate) fn keep_part(&self) -> io::Result<()> {
+        // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
+        let book = self.book();
+        if !book.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
+            return Ok(());
+        }
+        self.promote_next_part()
+    }
+}

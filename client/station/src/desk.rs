@@ -1,0 +1,317 @@
+//! One unit's desk: its state, its files and its clock.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `identify` | identifies voters, online and offline |
+//! | `reports` | signs the members' reports, and delivers stored records |
+
+mod identify;
+mod reports;
+
+use super::attestor::Attestor;
+use super::book::{Book, Day, Progress};
+use super::count::Count;
+use super::error::DeskError;
+use super::handing::Announced;
+use super::ledger_facts::LedgerFacts;
+use super::pack::StationPack;
+use ed25519_dalek::SigningKey;
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tamga_author::author::Scribe;
+use tamga_author::counting::OpeningKey;
+use tamga_device::{Device, DeviceClient, DeviceOptions, Waiting};
+use tamga_ledger::codec;
+use tamga_ledger::definition::{Definition, Visitors};
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, IdentificationSecret, Station};
+use tamga_ledger::promise::Judged;
+use tamga_ledger::receipt::VerifiedReceipt;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign;
+use tamga_ledger::submission::Submission;
+use tamga_platform::clock::Clock;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::Entropy;
+
+/// The timeouts of a station's device. A voter is waiting, so after the deadline the connection counts as down.
+pub const PATIENCE: DeviceOptions = DeviceOptions {
+    deadline: Duration::from_secs(10),
+    attempt: Duration::from_secs(3),
+    wait: Duration::from_secs(2),
+    backoff_min: Duration::from_millis(50),
+    backoff_max: Duration::from_secs(1),
+    window: 16,
+};
+/// How long a receipt may take.
+pub const RECEIPT_WITHIN: Duration = Duration::from_secs(30);
+/// The interval between attempts to deliver stored records.
+pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
+/// How far this machine's clock may differ from the nodes' before staff are warned.
+const CLOCKS_DIFFER_MS: u64 = 5 * 60_000;
+
+/// The settings and dependencies for opening a desk.
+pub struct DeskPlan {
+    /// The unit that the desk serves.
+    pub unit: UnitId,
+    /// The election's definition.
+    pub definition: Definition,
+    /// The key that the commission has registered for this device.
+    pub key: SigningKey,
+    /// The client for the nodes.
+    pub client: DeviceClient,
+    /// The client for the registry, or `None` if the station has no connection to it at all.
+    pub attestor: Option<Arc<dyn Attestor>>,
+    /// The offline voter list, which has the station's own voters.
+    pub pack: Option<StationPack>,
+    /// The device's disk.
+    pub disk: Arc<dyn Disk>,
+    /// The device's clock.
+    pub clock: Arc<dyn Clock>,
+    /// The device's source of randomness.
+    pub entropy: Arc<dyn Entropy>,
+}
+
+/// A voter on the station's own list.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Listed {
+    /// The voter's name, as in the register.
+    pub name: String,
+    /// When the voter was admitted here, in milliseconds since the Unix epoch.
+    pub admitted_ms: Option<u64>,
+}
+
+/// One unit's desk, which serves one voter at a time.
+pub struct Desk {
+    unit: UnitId,
+    station: Station,
+    definition: Definition,
+    offline_max: u32,
+    pub(crate) key: SigningKey,
+    scribe: Scribe,
+    device: Device,
+    attestor: Option<Arc<dyn Attestor>>,
+    pack: Option<StationPack>,
+    book: Mutex<Book>,
+    disk: Arc<dyn Disk>,
+    clock: Arc<dyn Clock>,
+    entropy: Arc<dyn Entropy>,
+    folder: PathBuf,
+    pub(crate) in_hand: tokio::sync::Mutex<Option<Announced>>,
+    /// How far this machine's clock is ahead of the nodes', judging by their answers.
+    ahead_ms: AtomicU64,
+    /// A time that the nodes' clocks had reached (Unix milliseconds), and when this machine learned of it.
+    heard: Mutex<Option<(u64, Instant)>>,
+    /// Why the nodes rejected the last signed protocol. The members may have gone home before it was sent.
+    pub(crate) protocol_refusal: Mutex<Option<String>>,
+    /// The first leaf that has not been searched for this unit's reports yet.
+    pub(crate) read_to: AtomicU64,
+    /// Whether the ledger has been read since the program started.
+    pub(crate) has_read: AtomicBool,
+    /// The progress of reading the election's holders, and its legal acts.
+    pub(crate) facts: Mutex<LedgerFacts>,
+}
+
+impl std::fmt::Debug for Desk {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Desk({})", self.unit)
+    }
+}
+
+impl Desk {
+    /// Opens the desk in its folder, resuming from its saved state.
+    ///
+    /// # Errors
+    /// [`DeskError`] if the election has no such unit, or the device's files or the journal cannot be opened.
+    pub fn open(folder: &Path, plan: DeskPlan) -> Result<Self, DeskError> {
+        let DeskPlan { unit, definition, key, client, attestor, pack, disk, clock, entropy } = plan;
+        let station = definition.station(unit.station).filter(|_| definition.has_unit(unit)).cloned();
+        let station = station.ok_or(DeskError::UnknownUnit(unit))?;
+        let election = *client.trust().election_id();
+        let offline_max = client.trust().election().offline_identifications_max;
+        let (device, _) = Device::open(Arc::clone(&disk), folder, client)?;
+        let book = Book::open(Arc::clone(&disk), Arc::clone(&entropy), folder, OpeningKey::of(&key), &election)?;
+        let scribe = Scribe::new(election, Arc::clone(&entropy));
+        let author = sign::public_key(&key).id();
+        scribe.resume(author, device.used_numbers(&author)?.sequence);
+        Ok(Self {
+            unit,
+            station,
+            definition,
+            offline_max,
+            key,
+            scribe,
+            device,
+            attestor,
+            pack,
+            book: Mutex::new(book),
+            disk,
+            clock,
+            entropy,
+            folder: folder.to_owned(),
+            in_hand: tokio::sync::Mutex::default(),
+            ahead_ms: AtomicU64::new(0),
+            heard: Mutex::default(),
+            protocol_refusal: Mutex::default(),
+            read_to: AtomicU64::new(0),
+            has_read: AtomicBool::new(false),
+            facts: Mutex::default(),
+        })
+    }
+
+    /// Returns the desk's unit.
+    #[must_use]
+    pub const fn unit(&self) -> UnitId {
+        self.unit
+    }
+
+    /// Returns the unit's station, as the election defines it.
+    #[must_use]
+    pub const fn station(&self) -> &Station {
+        &self.station
+    }
+
+    /// Returns the election's definition.
+    #[must_use]
+    pub const fn definition(&self) -> &Definition {
+        &self.definition
+    }
+
+    /// Whether the election has rules version 4 or later.
+    pub(crate) fn has_rules_4(&self) -> bool {
+        self.device.client().trust().election().rules_version >= 4
+    }
+
+    /// Whether every station serves every voter, so that a visitor may belong to this station's own constituency.
+    pub(crate) fn serves_everybody(&self) -> bool {
+        self.definition.choices().visitors == Visitors::Everybody
+    }
+
+    /// Returns when voting ends here, including any extension by a legal act, in milliseconds since the Unix epoch.
+    #[must_use]
+    pub fn closes_ms(&self) -> u64 {
+        self.station.closes_ms.max(self.book().day().extended_ms.unwrap_or(0))
+    }
+
+    /// Whether a closed unit can reopen. This needs rules version 2 or later, and is only possible before counting has
+    /// begun and before the closing time, which an act may have extended.
+    #[must_use]
+    pub fn can_reopen(&self) -> bool {
+        let rules = self.device.client().trust().election().rules_version;
+        let day = self.day();
+        // After counting, the members know the votes, and a signed protocol would be sent with outdated figures.
+        let is_counted = day.count.as_ref().is_some_and(Count::has_begun);
+        rules > 1 && day.is_closed() && !is_counted && self.nodes_ms() < self.closes_ms()
+    }
+
+    /// Returns the number of voters on the offline voter list, if there is one.
+    #[must_use]
+    pub fn listed(&self) -> Option<usize> {
+        self.pack.as_ref().map(StationPack::voters)
+    }
+
+    /// Returns the station's own voters sorted by name, with their admission times. Empty unless the offline voter list
+    /// has names.
+    #[must_use]
+    pub fn list(&self) -> Vec<Listed> {
+        let visits = self.day().visits.into_values();
+        let admitted = visits.filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given));
+        let admitted: BTreeMap<_, _> = admitted.filter_map(|visit| Some((visit.listed?, visit.at_ms))).collect();
+        let voters = self.pack.iter().flat_map(StationPack::names).filter(|(_, name)| !name.is_empty());
+        let listed =
+            |(place, name): (&_, &String)| Listed { name: name.clone(), admitted_ms: admitted.get(place).copied() };
+        let mut voters: Vec<Listed> = voters.map(listed).collect();
+        voters.sort_by(|one, other| one.name.cmp(&other.name));
+        voters
+    }
+
+    /// Returns a copy of the station journal's content.
+    #[must_use]
+    pub fn day(&self) -> Day {
+        self.book().day().clone()
+    }
+
+    /// Returns the records that have no receipt yet.
+    #[must_use]
+    pub fn waiting(&self) -> Vec<Waiting> {
+        self.device.stages()
+    }
+
+    /// Returns the time by the desk's clock, in milliseconds since the Unix epoch.
+    #[must_use]
+    pub fn now_ms(&self) -> u64 {
+        self.clock.now_ms()
+    }
+
+    /// Estimates the nodes' time by correcting this machine's clock with their answers. Without the correction, a
+    /// machine that is a day slow would send its protocol a day late.
+    pub(crate) fn nodes_ms(&self) -> u64 {
+        self.now_ms().saturating_sub(self.ahead_ms.load(Ordering::Relaxed)).max(self.heard_ms())
+    }
+
+    /// Returns the nodes' time if this machine's clock is wrong.
+    #[must_use]
+    pub fn right_time_ms(&self) -> Option<u64> {
+        Some(self.nodes_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)
+    }
+
+    /// Returns a lower bound on the nodes' time: the last time learned plus the time elapsed since, or 0 if none is
+    /// known.
+    fn heard_ms(&self) -> u64 {
+        let heard = *self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let passed_ms = |at: Instant| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        heard.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
+    }
+
+    /// Learns the nodes' time from a receipt's checkpoint. It uses the earliest cosignature, so that one node with a
+    /// fast clock cannot cause the counts to be sent during the embargo.
+    pub(crate) fn hear(&self, receipt: &VerifiedReceipt) {
+        let earliest_s = receipt.checkpoint().cosignatures().iter().map(|one| one.time_s).min();
+        let time_ms = earliest_s.unwrap_or(0).saturating_mul(1_000);
+        if time_ms > self.heard_ms() {
+            *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some((time_ms, Instant::now()));
+        }
+    }
+
+    pub(crate) const fn device(&self) -> &Device {
+        &self.device
+    }
+
+    pub(crate) const fn scribe(&self) -> &Scribe {
+        &self.scribe
+    }
+
+    pub(crate) fn disk(&self) -> &dyn Disk {
+        &*self.disk
+    }
+
+    pub(crate) fn entropy(&self) -> &dyn Entropy {
+        &*self.entropy
+    }
+
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    fn device_id(&self) -> KeyId {
+        sign::public_key(&self.key).id()
+    }
+
+    pub(crate) fn book(&self) -> MutexGuard<'_, Book> {
+        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn settle(&self, record: &RecordId, judged: &Judged) -> io::Result<()> {
+        self.book().change(|day| day.settle(record, judged))
+    }
+}
+
+/// Returns the confidential part of an online identification, which has an attestation, or `None` for an offline one.
+pub(crate) fn permission(identification: &Submission) -> Option<IdentificationSecret> {
+    let secret = codec::decode::<IdentificationSecret>(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
+    Some(secret).filter(|secret| !secret.attestation.is_empty())
+}

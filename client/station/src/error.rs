@@ -1,0 +1,41 @@
+//! Desk errors, and the outcome of submitting a report.
+
+use std::io;
+use tamga_author::author::AuthorError;
+use tamga_device::DeliveryError;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::verdict::Refusal;
+
+/// The reason a desk could not be opened or a report could not be signed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum DeskError {
+    /// A unit that is not in the definition.
+    #[error("the election has no unit {0}")]
+    UnknownUnit(UnitId),
+    /// The device could not store or deliver a record.
+    #[error(transparent)]
+    Device(#[from] DeliveryError),
+    /// The station journal could not be read or written.
+    #[error("the station's book: {0}")]
+    Book(#[from] io::Error),
+    /// The record could not be built.
+    #[error(transparent)]
+    Author(#[from] AuthorError),
+    /// Hidden counts cannot be proven, because the holders are not known yet.
+    #[error("this machine has not read the holders from the ledger yet: restore the connection and try again")]
+    HoldersUnknown,
+}
+
+/// The outcome of submitting a report.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Reported {
+    /// The report is in the ledger, with these flag codes.
+    Recorded(Vec<u16>),
+    /// The station is offline, so the report is stored and will be sent later.
+    Kept,
+    /// The ledger refuses it.
+    Refused(Refusal),
+    /// The nodes rejected it, so nothing was recorded.
+    NotTaken(String),
+}

@@ -1,0 +1,161 @@
+//! Tracks whether an admitted voter has received their ballot.
+//!
+//! The ledger admits a voter once, irreversibly. A voter who leaves without a ballot stays admitted, and can return for
+//! it until the unit closes. At closing, the members sign that the ballot was not collected, which is also
+//! irreversible.
+
+use super::book::Progress;
+use super::desk::Desk;
+use super::error::{DeskError, Reported};
+use tamga_ledger::ids::{RecordId, RollLeaf};
+use tamga_ledger::kinds::{IdentificationVoid, Setup, StationPhase, VoidedBallot};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign::Signer;
+use tamga_ledger::verdict::Refusal;
+
+/// A report that members sign during voting.
+#[derive(Clone, Copy)]
+pub(crate) enum ToSign<'a> {
+    /// A change in the unit's phase.
+    Phase(&'a StationPhase),
+    /// An admitted voter has left without a ballot.
+    Left(&'a IdentificationVoid),
+    /// This unit's scanner has failed, or one of the station's mobile boxes was not used.
+    Setup(UnitId, Setup),
+}
+
+/// The voter whose ballot was announced last. It counts as handed out when the next voter arrives, and can be withdrawn
+/// until then.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Announced {
+    pub(crate) voter: RollLeaf,
+    pub(crate) at_ms: u64,
+}
+
+/// The voter whom an answer is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Subject {
+    pub(crate) voter: RollLeaf,
+    /// This voter's ballot was the last one announced, so the clerk may still say that it was not handed out.
+    pub(crate) holds_ballot: bool,
+}
+
+/// Entering the same voter again within this time counts as a retry, for example after a failure or a second press of
+/// Enter. After that, the ballot counts as handed out.
+const SAME_QUESTION_MS: u64 = 2 * 60_000;
+
+impl Desk {
+    /// Records that the last announced ballot was handed out.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub async fn ballot_given(&self) -> Result<(), DeskError> {
+        self.mark(*self.in_hand.lock().await, Progress::Due, Progress::Given)
+    }
+
+    /// Records that the last announced ballot was not handed out and is still due, even if it had been assumed to be.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub async fn keep_ballot(&self) -> Result<(), DeskError> {
+        let mut in_hand = self.in_hand.lock().await;
+        self.mark(*in_hand, Progress::Given, Progress::Due)?;
+        *in_hand = None;
+        Ok(())
+    }
+
+    /// Whether [`keep_ballot`](Self::keep_ballot) would apply: a ballot was announced and no other voter has come
+    /// since.
+    #[must_use]
+    pub fn can_keep_ballot(&self) -> bool {
+        self.in_hand.try_lock().is_ok_and(|last| last.is_some())
+    }
+
+    /// Records whether this voter has the ballot, even if another voter has been identified since. Returns `false`
+    /// and changes nothing once the members have closed the unit or signed that the voter has left.
+    pub(crate) fn record_ballot(
+        &self,
+        in_hand: &mut Option<Announced>,
+        voter: RollLeaf,
+        handed_out: bool,
+    ) -> Result<bool, DeskError> {
+        let day = self.day();
+        if day.is_closed() || day.visits.get(&voter).is_none_or(|visit| day.has_left(visit)) {
+            return Ok(false);
+        }
+        if handed_out {
+            self.mark_voter(voter, Progress::Due, Progress::Given)?;
+        } else {
+            self.mark_voter(voter, Progress::Given, Progress::Due)?;
+            // Otherwise the ballot would count as handed out again when the next voter comes.
+            in_hand.take_if(|last| last.voter == voter);
+        }
+        Ok(true)
+    }
+
+    /// Marks the last announced ballot as handed out once enough time has passed, even if no other voter has come.
+    pub(crate) fn hand_out_late(&self, last: Option<Announced>) -> Result<(), DeskError> {
+        let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > SAME_QUESTION_MS);
+        self.mark(late, Progress::Due, Progress::Given)
+    }
+
+    /// Changes the last voter's state to `to`, if it is currently `from`.
+    pub(crate) fn mark(&self, last: Option<Announced>, from: Progress, to: Progress) -> Result<(), DeskError> {
+        last.map_or(Ok(()), |last| self.mark_voter(last.voter, from, to))
+    }
+
+    fn mark_voter(&self, voter: RollLeaf, from: Progress, to: Progress) -> Result<(), DeskError> {
+        Ok(self.book().change(|day| {
+            if let Some(visit) = day.visits.get_mut(&voter).filter(|visit| visit.progress() == from) {
+                visit.progress = to as u8;
+            }
+        })?)
+    }
+
+    /// Records the members' statement that a ballot shown as due was in fact handed out. After a power cut, the program
+    /// cannot know this itself.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub fn has_ballot(&self, identification: &RecordId) -> Result<(), DeskError> {
+        Ok(self.book().change(|day| {
+            let mut due = day.visits.values_mut().filter(|visit| visit.progress() == Progress::Due);
+            if let Some(visit) = due.find(|visit| visit.records.contains(identification)) {
+                visit.progress = Progress::Given as u8;
+            }
+        })?)
+    }
+
+    /// Signs and sends the members' statement that a voter left without the ballot that they were due.
+    ///
+    /// Without it the unit's figures do not add up, and its protocol cannot be signed. The figures also fail to add up
+    /// if the voter returns for the ballot afterwards, so sign it just before closing.
+    ///
+    /// # Errors
+    /// Same as [`report`](Self::report).
+    pub async fn left_without_ballot(
+        &self,
+        members: &[&dyn Signer],
+        identification: &RecordId,
+        ballot: VoidedBallot,
+    ) -> Result<Reported, DeskError> {
+        let day = self.day();
+        // Otherwise the ballot would count as handed out when the next voter comes.
+        self.in_hand
+            .lock()
+            .await
+            .take_if(|last| day.visits.get(&last.voter).is_some_and(|visit| visit.records.contains(identification)));
+        let visit = day.due().into_iter().find(|visit| visit.records.contains(identification));
+        let mut records = visit.map(|visit| visit.records.clone()).unwrap_or_default();
+        let mut reported = Reported::Refused(Refusal::VoidTargetInvalid);
+        // Try the newest record first. If the connection failed midway, an earlier one may have admitted the voter.
+        while let Some(target) = records.pop() {
+            let left = IdentificationVoid { target, ballot: ballot as u8 };
+            reported = self.sign(members, ToSign::Left(&left)).await?;
+            if reported != Reported::Refused(Refusal::VoidTargetInvalid) {
+                break;
+            }
+        }
+        Ok(reported)
+    }
+}

@@ -1,0 +1,152 @@
+//! Reads what a station needs to know about the whole election under rules version 4: the holders, for whom it encrypts
+//! shares, and the legal acts, which can extend the embargo.
+//!
+//! Every record is verified with its receipt, so a node cannot invent one. The holders are saved in the station's
+//! folder, so that members can sign their proofs offline after a restart.
+
+use super::desk::{Desk, RECEIPT_WITHIN};
+use super::error::DeskError;
+use serde::Deserialize;
+use std::io;
+use std::sync::{MutexGuard, PoisonError};
+use tamga_author::author::embargo_end_ms;
+use tamga_author::counting::ShareRecipients;
+use tamga_device::DeliveryError;
+use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use tamga_ledger::state::RecordedAct;
+use tamga_ledger::tree::LeafIndex;
+use zeroize::Zeroizing;
+
+/// The saved Holders record: an authentication tag, then the record's leaf, then the record.
+const HOLDERS_FILE: &str = "holders";
+
+/// The facts that were read since the program started.
+#[derive(Debug, Default)]
+pub(crate) struct LedgerFacts {
+    /// The accepted acts in ledger order, or `None` until they have been read.
+    acts: Option<Vec<RecordedAct>>,
+    /// The first leaf that has not been searched for acts yet.
+    acts_from: u64,
+    /// The first leaf that has not been searched for Holders records yet.
+    holders_from: u64,
+}
+
+#[derive(Deserialize)]
+struct RecordPage {
+    items: Vec<ListedRecord>,
+    next: Option<u64>,
+}
+
+#[derive(Deserialize)]
+struct ListedRecord {
+    leaf: u64,
+}
+
+impl Desk {
+    fn ledger_facts(&self) -> MutexGuard<'_, LedgerFacts> {
+        self.facts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reads the Holders records and legal acts that are new since the last call.
+    pub(crate) async fn read_facts(&self) -> Result<(), DeskError> {
+        self.read_holders().await?;
+        let from = self.ledger_facts().acts_from;
+        let entries = self.read_entries("legal-act", from).await?;
+        let mut facts = self.ledger_facts();
+        // Another call may have read the same entries in the meantime.
+        let unread = facts.acts_from;
+        facts.acts_from = entries.last().map_or(0, |(leaf, _)| leaf + 1).max(unread);
+        let new = entries.iter().filter(|(leaf, _)| *leaf >= unread);
+        facts.acts.get_or_insert_default().extend(new.filter_map(|(leaf, entry)| recorded_act(*leaf, entry)));
+        Ok(())
+    }
+
+    /// Saves the last Holders record before the Roll seal. Later ones only replace signing keys, and proofs stay bound
+    /// to the earlier record.
+    async fn read_holders(&self) -> Result<(), DeskError> {
+        let from = self.ledger_facts().holders_from;
+        let entries = self.read_entries("holders", from).await?;
+        let Some(next) = entries.last().map(|(leaf, _)| leaf + 1) else { return Ok(()) };
+        // The first accepted seal is the Roll seal. Read it second, so that the list is at least as new.
+        let seals = self.read_entries("seal", 0).await?;
+        let roll_seal = seals.iter().find(|(_, entry)| entry.verdict.is_accepted()).map_or(u64::MAX, |(leaf, _)| *leaf);
+        for (leaf, entry) in entries.iter().filter(|(leaf, _)| *leaf < roll_seal) {
+            self.save_holders(*leaf, entry)?;
+        }
+        self.ledger_facts().holders_from = next;
+        Ok(())
+    }
+
+    /// Returns the verified entries that a node lists for a kind, from leaf `from` on, in ledger order.
+    async fn read_entries(&self, kind: &str, mut from: u64) -> Result<Vec<(u64, Entry)>, DeskError> {
+        let mut entries = Vec::new();
+        loop {
+            let page: RecordPage = self.read(&format!("/api/v1/records?kind={kind}&from={from}")).await?;
+            let start = from;
+            for ListedRecord { leaf } in page.items {
+                let Some(index) = LeafIndex::new(leaf).ok().filter(|_| leaf >= from) else { continue };
+                let receipt = self.device().client().receipt_of_leaf(index, RECEIPT_WITHIN).await;
+                entries.push((leaf, receipt.map_err(DeliveryError::from)?.receipt.entry().clone()));
+                from = leaf + 1;
+            }
+            if page.next.is_none() || from == start {
+                return Ok(entries);
+            }
+        }
+    }
+
+    /// Saves an accepted Holders record, unless a later one is saved already.
+    fn save_holders(&self, leaf: u64, entry: &Entry) -> io::Result<()> {
+        let Payload::Full(signed) = &entry.payload else { return Ok(()) };
+        let is_holders = entry.verdict.is_accepted() && ShareRecipients::from_record(&signed.record).is_some();
+        if !is_holders || self.saved_holders().is_some_and(|(saved, _)| saved >= leaf) {
+            return Ok(());
+        }
+        let content = [&leaf.to_be_bytes()[..], &signed.record].concat();
+        let tag = self.holders_tag(&content);
+        self.disk().replace(&self.folder().join(HOLDERS_FILE), &[&tag.as_bytes()[..], &content].concat())
+    }
+
+    /// Returns the saved holders and their leaf. A missing or altered file gives `None`, and is written again once the
+    /// station has been restarted with a connection.
+    fn saved_holders(&self) -> Option<(u64, ShareRecipients)> {
+        let bytes = self.disk().read(&self.folder().join(HOLDERS_FILE), 2 * RECORD_BYTES_MAX as u64).ok()?;
+        let (tag, content) = bytes.split_first_chunk::<32>()?;
+        let (leaf, record) = content.split_first_chunk::<8>().filter(|_| self.holders_tag(content) == *tag)?;
+        Some((u64::from_be_bytes(*leaf), ShareRecipients::from_record(record)?))
+    }
+
+    /// Authenticates the file with the device's key. Otherwise someone with access to the disk could substitute their
+    /// own encryption keys and read the unit's shares.
+    fn holders_tag(&self, content: &[u8]) -> blake3::Hash {
+        let key = Zeroizing::new(blake3::derive_key("tamga station holders v1", self.key.as_bytes()));
+        blake3::Hasher::new_keyed(&key).update(self.scribe().election().as_ref()).update(content).finalize()
+    }
+
+    /// Returns the holders that this machine last read from the ledger.
+    pub(crate) fn share_recipients(&self) -> Option<ShareRecipients> {
+        self.saved_holders().map(|(_, recipients)| recipients)
+    }
+
+    /// Returns when the embargo on this unit's counts ends, in milliseconds since the Unix epoch.
+    pub(crate) fn embargo_end_ms(&self) -> u64 {
+        let now_ms = self.nodes_ms();
+        let closes_ms = self.closes_ms();
+        let facts = self.ledger_facts();
+        let acts = facts.acts.as_deref().unwrap_or_default();
+        let election = self.device().client().trust().election();
+        let end_ms = embargo_end_ms(election, self.definition(), acts, Scope::Unit(self.unit()), now_ms);
+        // Until the acts have been read again after a restart, rely on the extension that the journal remembers.
+        if self.has_rules_4() && facts.acts.is_none() { end_ms.max(closes_ms) } else { end_ms }
+    }
+}
+
+fn recorded_act(leaf: u64, entry: &Entry) -> Option<RecordedAct> {
+    let Payload::Full(signed) = &entry.payload else { return None };
+    let record = signed.parse().ok()?;
+    let is_act = record.kind == Kind::LegalAct as u16 && entry.verdict.is_accepted();
+    let act = LegalAct::from_bytes(&record.body).ok().filter(|_| is_act)?;
+    Some(RecordedAct { leaf, recorded_ms: entry.time_ms, id: signed.id(), scope: record.scope, act })
+}

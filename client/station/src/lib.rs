@@ -1,0 +1,72 @@
+//! The software of a polling station. It identifies voters and reports the unit's day, online or offline.
+//!
+//! ```text
+//! browser, or a country's own identification device ─► pages ─► Desk ─► Attestor (the registry)
+//!                                                                │ └──► Device (store, send in order, get receipt)
+//!                                                                └► journal (ballots due), offline voter list
+//! ```
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `desk` | [`Desk`]: identifies voters one at a time, and sends the members' reports |
+//! | `error` | [`DeskError`]: why a desk fails; [`Reported`]: the outcome of a report |
+//! | `answer` | [`Answer`]: what to do with the voter, in three languages |
+//! | `attestor` | [`Attestor`]: gets the registry's attestation for a voter who is present |
+//! | `pack` | [`StationPack`]: the offline voter list (a "pack"), encrypted for one device |
+//! | `signed_pack` | [`PackFile`]: the registry's signature on that list |
+//! | `card` | [`StationCard`]: a device's public details, for the registry |
+//! | [`mod@line`] | the client and server for the registry, over mutual TLS |
+//! | `book` | the station journal, encrypted on disk |
+//! | `handing` | tracks who has received a ballot, and who left without one |
+//! | `unanswered` | identifications that were in flight when the connection failed |
+//! | `elsewhere` | reads the unit's records that were not signed on this machine |
+//! | `ledger_facts` | reads the holders and the legal acts (rules version 4) |
+//! | `setup` | units without a scanner, failed scanners and unused mobile boxes (rules version 4) |
+//! | `numbers` | lets a station's machines choose sequence numbers without coordinating |
+//! | `meaning` | recognises the form lines that the station can fill in itself |
+//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
+//! | `count` | [`Count`]: the hand count, entered twice, reconciled, signed and sent |
+//! | `pages` | the browser interface, and the API for devices on this machine |
+//!
+//! Invariants: a personal number exists only in memory, while it is looked up. Nothing about a voter is logged. A voter
+//! is never linked to an individual ballot, only to the constituency whose ballot they receive.
+
+mod answer;
+mod attestor;
+mod book;
+mod card;
+mod count;
+mod desk;
+mod elsewhere;
+mod error;
+mod handing;
+mod ledger_facts;
+pub mod line;
+mod meaning;
+mod numbers;
+mod pack;
+pub mod pages;
+mod setup;
+mod sheet;
+mod signed_pack;
+mod unanswered;
+
+use tamga_author::author::time_in_words;
+
+pub use answer::Answer;
+pub use attestor::{Asking, Attested, Attesting, Attestor, LocalRegistry};
+pub use book::{Conflict, Day, Elsewhere, Progress, Report, Visit};
+pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
+pub use count::{Count, ProofStatus, Typed};
+pub use desk::{DELIVER_EVERY, Desk, DeskPlan, Listed, PATIENCE, RECEIPT_WITHIN};
+pub use error::{DeskError, Reported};
+pub use pack::{PACK_BYTES_MAX, PackError, StationPack};
+pub use sheet::{Field, Figures, Remark, Sheet};
+pub use signed_pack::PackFile;
+pub use tamga_author::registry::{RevokedKeys, is_registry_key};
+
+/// Formats a local time of day, such as `10:12`, for contexts in which the date is obvious.
+fn hour(at_ms: u64) -> String {
+    let time = time_in_words(at_ms);
+    time.split(' ').nth(1).unwrap_or(&time).to_owned()
+}

@@ -1,0 +1,167 @@
+//! Asks several instances of the registry, so that a station keeps working when one of them fails.
+
+use crate::{Asking, Attested, Attesting, Attestor};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+use tamga_author::registry::{PersonalNumber, RegistryError};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
+
+/// How long an instance may stay silent before the next one is asked as well.
+const ASK_NEXT_AFTER: Duration = Duration::from_millis(1_500);
+/// How long to wait for the other instances once one has answered without an attestation.
+const SECOND_OPINION_WITHIN: Duration = Duration::from_secs(3);
+
+/// An [`Attestor`] that returns the first attestation from any of several instances.
+///
+/// It starts with the instance that attested last. A voter is only reported as not listed, and a device as refused,
+/// after the other instances have been asked too, because one instance may have missed an amendment or a new key.
+/// Asking twice is safe: the station uses one attestation, and the other is never recorded.
+pub struct RegistryFailover {
+    instances: Vec<Arc<dyn Attestor>>,
+    preferred: AtomicUsize,
+}
+
+impl RegistryFailover {
+    /// Creates an attestor that tries the instances in this order.
+    #[must_use]
+    pub fn new(instances: Vec<Arc<dyn Attestor>>) -> Self {
+        Self { instances, preferred: AtomicUsize::new(0) }
+    }
+
+    async fn ask(&self, number: &PersonalNumber, asking: Asking) -> Result<Option<Attested>, RegistryError> {
+        let first = self.preferred.load(Ordering::Relaxed);
+        let count = self.instances.len();
+        let mut unasked = (0..count).map(|offset| (first + offset) % count);
+        // Dropping the set cancels the requests that are still open.
+        let mut requests = JoinSet::new();
+        let mut fallback = Err(RegistryError::Unavailable(String::new()));
+        let mut deadline = None;
+        loop {
+            if let Some(index) = unasked.next() {
+                let instance = Arc::clone(&self.instances[index]);
+                let number = number.clone();
+                requests.spawn(async move { (index, instance.attest(&number, asking).await) });
+            }
+            let wake = if unasked.len() > 0 { Some(Instant::now() + ASK_NEXT_AFTER) } else { deadline };
+            let finished = match wake {
+                None => requests.join_next().await,
+                Some(wake) => match timeout_at(wake, requests.join_next()).await {
+                    Ok(finished) => finished,
+                    Err(_) if unasked.len() > 0 => continue,
+                    Err(_) => None,
+                },
+            };
+            let Some(finished) = finished else { return fallback };
+            let Ok((index, answer)) = finished else { continue };
+            match answer {
+                Ok(Some(_)) => {
+                    self.preferred.store(index, Ordering::Relaxed);
+                    return answer;
+                }
+                // Revocations are permanent, so no instance can know better.
+                Err(RegistryError::Revoked) => return answer,
+                _ if weight(&answer) >= weight(&fallback) => fallback = answer,
+                _ => {}
+            }
+            if weight(&fallback) > 0 {
+                deadline.get_or_insert_with(|| Instant::now() + SECOND_OPINION_WITHIN);
+            }
+        }
+    }
+}
+
+/// Ranks the answers that have no attestation: "not listed" is more useful than a refusal, and both beat a failure.
+const fn weight(answer: &Result<Option<Attested>, RegistryError>) -> u8 {
+    match answer {
+        Ok(_) => 2,
+        Err(RegistryError::Refused) => 1,
+        Err(_) => 0,
+    }
+}
+
+impl Attestor for RegistryFailover {
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
+        Box::pin(self.ask(number, asking))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_author::registry::RollEntry;
+    use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
+    use tamga_ledger::kinds::Attestation;
+    use tamga_ledger::record::UnitId;
+
+    #[derive(Debug, Clone, Copy, PartialEq)]
+    enum Behaviour {
+        Attests,
+        NotListed,
+        Refuses,
+        Revoked,
+        Down,
+        Hangs,
+    }
+    use Behaviour::{Attests, Down, Hangs, NotListed, Refuses, Revoked};
+
+    impl Attestor for Behaviour {
+        fn attest<'a>(&'a self, _: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
+            let attestation =
+                Attestation { registry: asking.device, at_ms: 0, nonce: Nonce([0; 16]), signature: Signature([0; 64]) };
+            let voter = RollEntry { tag: Tag([0; 32]), home_station: 1 };
+            Box::pin(async move {
+                match self {
+                    Attests => Ok(Some(Attested { voter, attestation })),
+                    NotListed => Ok(None),
+                    Refuses => Err(RegistryError::Refused),
+                    Revoked => Err(RegistryError::Revoked),
+                    Down => Err(RegistryError::Unavailable(String::new())),
+                    Hangs => std::future::pending().await,
+                }
+            })
+        }
+    }
+
+    fn failover(instances: &[Behaviour]) -> RegistryFailover {
+        RegistryFailover::new(instances.iter().map(|instance| Arc::new(*instance) as Arc<dyn Attestor>).collect())
+    }
+
+    /// Asks as the desk does, which gives up after eight seconds.
+    async fn ask(failover: &RegistryFailover) -> Behaviour {
+        let asking = Asking { unit: UnitId { station: 1, unit: 1 }, device: KeyId([0; 16]), method: 4 };
+        let number = "10000000000001".parse().unwrap();
+        match tokio::time::timeout(Duration::from_secs(8), failover.attest(&number, asking)).await {
+            Ok(Ok(Some(_))) => Attests,
+            Ok(Ok(None)) => NotListed,
+            Ok(Err(RegistryError::Refused)) => Refuses,
+            Ok(Err(RegistryError::Revoked)) => Revoked,
+            Ok(Err(_)) => Down,
+            Err(_) => Hangs,
+        }
+    }
+
+    #[tokio::test]
+    async fn the_most_useful_answer_of_any_instance_is_returned() {
+        for (instances, expected) in [
+            (&[Down, Attests][..], Attests),
+            (&[NotListed, Refuses, Attests], Attests),
+            (&[Refuses, NotListed, Down], NotListed),
+            (&[Refuses, Down], Refuses),
+            (&[Revoked, Attests], Revoked),
+            (&[NotListed, Hangs], NotListed),
+            (&[Down, Down], Down),
+            (&[], Down),
+        ] {
+            assert_eq!(ask(&failover(instances)).await, expected, "{instances:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_hung_instance_is_skipped_and_not_asked_first_again() {
+        let failover = failover(&[Hangs, Attests]);
+        assert_eq!(ask(&failover).await, Attests);
+        assert_eq!(failover.preferred.load(Ordering::Relaxed), 1);
+    }
+}

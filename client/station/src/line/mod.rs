@@ -1,0 +1,82 @@
+//! The connection between a station and the registry: JSON over HTTP/1.1 and TLS 1.3, with the registry's key pinned.
+//!
+//! ```text
+//! POST /v1/attestations                                    signed in the headers: see `signature`
+//! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "method": 4 }
+//! ─► 200 { "voter": null }                                 not on any roll
+//! ─► 200 { "voter": { "tag", "home_station", "registry", "at_ms", "nonce", "signature" } }
+//! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 retry
+//! ```
+//!
+//! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
+
+mod admin;
+mod client;
+mod failover;
+mod identity;
+mod limit;
+mod server;
+mod service;
+mod signature;
+
+pub use client::RegistryLine;
+pub use failover::RegistryFailover;
+pub use identity::{IdentityError, TlsIdentity};
+pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
+
+use super::Attested;
+use serde::{Deserialize, Serialize};
+use tamga_author::registry::RollEntry;
+use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
+use tamga_ledger::kinds::Attestation;
+
+const PATH: &str = "/v1/attestations";
+/// The maximum size of a request or response body.
+const MESSAGE_BYTES_MAX: usize = 4_096;
+/// The body of the 403 response to a revoked device.
+const REVOKED: &str = "key-revoked\n";
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Question {
+    personal_number: String,
+    station: u32,
+    unit: u32,
+    device: KeyId,
+    method: u8,
+}
+
+impl Drop for Question {
+    fn drop(&mut self) {
+        zeroize::Zeroize::zeroize(&mut self.personal_number);
+    }
+}
+
+#[derive(Serialize)]
+struct Reply {
+    voter: Option<Voter>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Voter {
+    tag: Tag,
+    home_station: u32,
+    registry: KeyId,
+    at_ms: u64,
+    nonce: Nonce,
+    signature: Signature,
+}
+
+impl From<Attested> for Voter {
+    fn from(Attested { voter, attestation }: Attested) -> Self {
+        let Attestation { registry, at_ms, nonce, signature } = attestation;
+        Self { tag: voter.tag, home_station: voter.home_station, registry, at_ms, nonce, signature }
+    }
+}
+
+impl From<Voter> for Attested {
+    fn from(Voter { tag, home_station, registry, at_ms, nonce, signature }: Voter) -> Self {
+        let attestation = Attestation { registry, at_ms, nonce, signature };
+        Self { voter: RollEntry { tag, home_station }, attestation }
+    }
+}

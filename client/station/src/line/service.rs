@@ -1,0 +1,172 @@
+//! Decides whether a device's request is answered, and signs the attestation. Nothing about a request is logged.
+
+use super::limit::RequestBudget;
+use super::signature::{SignatureStatus, TIME_HEADER, check_request};
+use super::{Question, REVOKED, Reply, Voter};
+use crate::{Attested, RevokedKeys, StationCard};
+use axum::Json;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use std::collections::HashMap;
+use std::num::NonZeroU32;
+use std::sync::{Arc, Mutex, PoisonError};
+use tamga_author::registry::{AttestationSigner, LedgerRegistry, PersonalNumber, RegistryAdapter};
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::{AttestedVoter, HolderClass};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_platform::clock::Clock;
+
+/// The registry and the conditions under which it answers.
+pub(super) struct Service<A> {
+    pub(super) voters: A,
+    pub(super) signer: AttestationSigner,
+    pub(super) clock: Arc<dyn Clock>,
+    pub(super) ledger: Option<LedgerRegistry>,
+    pub(super) revoked: RevokedKeys,
+    /// Whether requests must be signed, and both the device's key and the registry's must be valid in the ledger. Only
+    /// a rehearsal with a list of cards does without.
+    pub(super) is_strict: bool,
+    pub(super) requires_signatures: bool,
+    pub(super) requests_per_minute: NonZeroU32,
+    /// Keyed by device and by whether the request was signed. The two are separate so that someone who has copied only
+    /// the TLS key cannot use up the budget of a station that signs.
+    pub(super) budgets: Mutex<HashMap<(KeyId, bool), RequestBudget>>,
+}
+
+/// The reason a request gets no answer about the voter.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Rejection {
+    Malformed,
+    UnknownDevice,
+    OtherDevice,
+    Revoked,
+    SignatureRequired,
+    SignatureInvalid,
+    SignatureStale { now_ms: u64 },
+    RateLimited { wait_s: u64 },
+    Unavailable,
+}
+
+impl Rejection {
+    /// Returns the label under which the request is counted.
+    pub(super) const fn label(self) -> &'static str {
+        match self {
+            Self::Malformed => "malformed",
+            Self::UnknownDevice | Self::OtherDevice | Self::SignatureRequired | Self::SignatureInvalid => "refused",
+            Self::Revoked => "revoked",
+            Self::SignatureStale { .. } => "stale",
+            Self::RateLimited { .. } => "rate_limited",
+            Self::Unavailable => "unavailable",
+        }
+    }
+}
+
+impl IntoResponse for Rejection {
+    /// The texts are fixed. A parser's message could repeat the personal number, and a gateway could log it.
+    fn into_response(self) -> Response {
+        let forbidden = |reason: &'static str| (StatusCode::FORBIDDEN, reason).into_response();
+        match self {
+            Self::Malformed => (StatusCode::BAD_REQUEST, "request-malformed\n").into_response(),
+            Self::UnknownDevice => forbidden("device-unknown\n"),
+            Self::OtherDevice => forbidden("a device asks for itself only\n"),
+            Self::Revoked => forbidden(REVOKED),
+            Self::SignatureRequired => forbidden("signature-required\n"),
+            Self::SignatureInvalid => forbidden("signature-invalid\n"),
+            Self::SignatureStale { now_ms } => {
+                let headers = [(TIME_HEADER, now_ms.to_string()), ("www-authenticate", "Tamga-Signature".to_owned())];
+                (StatusCode::UNAUTHORIZED, headers, "signature-stale\n").into_response()
+            }
+            Self::RateLimited { wait_s } => {
+                let headers = [(header::RETRY_AFTER, wait_s.to_string())];
+                (StatusCode::TOO_MANY_REQUESTS, headers, "rate-limited\n").into_response()
+            }
+            Self::Unavailable => (StatusCode::SERVICE_UNAVAILABLE, "ask again\n").into_response(),
+        }
+    }
+}
+
+impl<A: RegistryAdapter> Service<A> {
+    /// Answers one request. `card` belongs to the client's TLS key, if the server has a list of cards.
+    pub(super) async fn answer(
+        &self,
+        card: Option<&StationCard>,
+        headers: &HeaderMap,
+        body: &[u8],
+    ) -> Result<Json<Reply>, Rejection> {
+        let now_ms = self.clock.now_ms();
+        let question: Question = serde_json::from_slice(body).map_err(|_| Rejection::Malformed)?;
+        let (key, unit) = self.identify_device(card, &question.device, now_ms)?;
+        let device = key.id();
+        let is_signed = self.check_signature(&key, headers, body, now_ms)?;
+        self.take_budget(device, is_signed, now_ms)?;
+        if (question.station, question.unit, question.device) != (unit.station, unit.unit, device) {
+            return Err(Rejection::OtherDevice);
+        }
+        let number: PersonalNumber = question.personal_number.parse().map_err(|_| Rejection::Malformed)?;
+        // Nodes would refuse the attestation, so let the station try another instance.
+        if !self.has_valid_key(now_ms) {
+            return Err(Rejection::Unavailable);
+        }
+        let Some(voter) = self.voters.find(&number).map_err(|_| Rejection::Unavailable)? else {
+            return Ok(Json(Reply { voter: None }));
+        };
+        let facts =
+            AttestedVoter { unit, device, tag: voter.tag, home_station: voter.home_station, method: question.method };
+        let attestation = self.signer.attest(&facts, now_ms).await.map_err(|_| Rejection::Unavailable)?;
+        Ok(Json(Reply { voter: Some(Voter::from(Attested { voter, attestation })) }))
+    }
+
+    /// Returns whether nodes would accept attestations that are signed now.
+    pub(super) fn has_valid_key(&self, now_ms: u64) -> bool {
+        let id = self.signer.key_id();
+        let is_valid = |ledger: &LedgerRegistry| {
+            ledger.has_registry_key(&id) && ledger.key(&id).is_some_and(|key| key.is_valid_at(now_ms))
+        };
+        !self.is_strict || self.ledger.as_ref().is_some_and(is_valid)
+    }
+
+    /// Returns the key and the unit of the device that is asking. A card takes precedence over what the request claims,
+    /// so revocation and the rate limit also apply to requests without a signature.
+    fn identify_device(
+        &self,
+        card: Option<&StationCard>,
+        claimed: &KeyId,
+        now_ms: u64,
+    ) -> Result<(PublicKey, UnitId), Rejection> {
+        let id = card.map_or(*claimed, |card| card.record_key.id());
+        if self.revoked.contains(&id) || self.ledger.as_ref().is_some_and(|ledger| ledger.is_revoked(&id)) {
+            return Err(Rejection::Revoked);
+        }
+        if let Some(card) = card.filter(|_| !self.is_strict) {
+            return Ok((card.record_key, card.unit_id()));
+        }
+        let key = self.ledger.as_ref().and_then(|ledger| ledger.key(&id)).ok_or(Rejection::UnknownDevice)?;
+        match key.scope {
+            Scope::Unit(unit) if key.class == HolderClass::Device && key.is_valid_at(now_ms) => Ok((key.key, unit)),
+            _ => Err(Rejection::UnknownDevice),
+        }
+    }
+
+    /// Returns whether the request is signed.
+    fn check_signature(
+        &self,
+        key: &PublicKey,
+        headers: &HeaderMap,
+        body: &[u8],
+        now_ms: u64,
+    ) -> Result<bool, Rejection> {
+        match check_request(headers, body, self.signer.election(), key, now_ms) {
+            SignatureStatus::Valid => Ok(true),
+            SignatureStatus::Absent if self.is_strict || self.requires_signatures => Err(Rejection::SignatureRequired),
+            SignatureStatus::Absent => Ok(false),
+            SignatureStatus::Invalid => Err(Rejection::SignatureInvalid),
+            SignatureStatus::Stale => Err(Rejection::SignatureStale { now_ms }),
+        }
+    }
+
+    fn take_budget(&self, device: KeyId, is_signed: bool, now_ms: u64) -> Result<(), Rejection> {
+        let mut budgets = self.budgets.lock().unwrap_or_else(PoisonError::into_inner);
+        let budget = budgets.entry((device, is_signed)).or_default();
+        budget.take(self.requests_per_minute, now_ms).map_err(|wait_s| Rejection::RateLimited { wait_s })
+    }
+}

@@ -1,0 +1,95 @@
+//! Picks sequence numbers for members who sign on several machines, which cannot coordinate while offline.
+//!
+//! Each of an author's records needs a unique number, and the ledger accepts numbers up to 255 below the highest it has
+//! seen (docs/reference/RULES.md §3). If two machines pick the same number, one report is refused. If that was the report of
+//! going offline, voters who were legitimately identified offline get flagged. Each machine therefore uses its own
+//! lane:
+//!
+//! ```text
+//! unit 1    0 . . . 4 . . .   8 . …      the original machine; the device's key picks one of the two lanes
+//! unit 2    . 1 . . . 5 . .   . 9 …
+//! unit 1    . . 2 . . . 6 .   . . …      a replacement machine
+//! unit 2    . . . 3 . . . 7   . . …
+//! ```
+//! The polling room and the mobile box never collide, and neither do a machine and its replacement. An author can sign
+//! about 30 reports elsewhere before one still waiting on a machine becomes too old.
+
+use tamga_ledger::ids::KeyId;
+
+/// The gap between one machine's consecutive numbers.
+const LANES: u64 = 8;
+/// Numbers stop growing with the clock this many hours after opening.
+const HOURS_MAX: u64 = 16;
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
+
+/// The inputs that determine a machine's lane.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Lane {
+    pub(crate) unit: u32,
+    /// Whether this machine replaced one that failed.
+    pub(crate) takes_over: bool,
+    pub(crate) device: KeyId,
+    /// When the station opens, ms UTC: the same for all its machines.
+    pub(crate) opens_ms: u64,
+}
+
+impl Lane {
+    /// Returns the author's next number in this lane. `used` is the highest known number, locally or in the ledger.
+    pub(crate) fn next(&self, used: u64, now_ms: u64) -> u64 {
+        let unit = u64::from(self.unit.is_multiple_of(2));
+        let device = u64::from(self.device.0[0] % 2);
+        let lane = unit + 2 * u64::from(self.takes_over) + 4 * device;
+        // Start far above the numbers used on the command line before election day, and above those of a failed
+        // machine.
+        let hours = (now_ms.saturating_sub(self.opens_ms) / HOUR_MS).min(HOURS_MAX);
+        let first = (self.opens_ms / MINUTE_MS / LANES + hours) * LANES;
+        let least = first.max(used.saturating_add(1));
+        least + (lane + LANES - least % LANES) % LANES
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns whether the ledger would accept all these numbers in this order.
+    fn taken(numbers: &[u64]) -> bool {
+        let mut used = Vec::new();
+        let mut highest = 0;
+        numbers.iter().all(|number| {
+            let good = !used.contains(number) && number + 255 >= highest;
+            used.push(*number);
+            highest = highest.max(*number);
+            good
+        })
+    }
+
+    #[test]
+    fn machines_of_a_station_never_choose_one_number_in_whatever_order_their_reports_come() {
+        let opens_ms = 1_764_468_000_000;
+        let day = |unit, takes_over, byte: u8, hours: std::ops::Range<u64>| {
+            let lane = Lane { unit, takes_over, device: KeyId([byte; 16]), opens_ms };
+            let mut used = 0;
+            let signed = hours.map(|hour| {
+                used = lane.next(used, opens_ms + hour * HOUR_MS);
+                used
+            });
+            signed.collect::<Vec<_>>()
+        };
+        for devices in 0..8 {
+            let hall = day(1, false, devices % 2, 0..12);
+            let another = day(1, true, devices / 2 % 2, 6..16);
+            let mobile = day(2, false, devices / 4, 0..6);
+            assert!(taken(&[&hall[..], &another, &mobile].concat()), "{hall:?} {another:?} {mobile:?}");
+            assert!(taken(&[mobile, another, hall].concat()));
+        }
+    }
+
+    #[test]
+    fn numbers_go_on_from_what_the_ledger_has() {
+        let lane = Lane { unit: 1, takes_over: true, device: KeyId([0; 16]), opens_ms: 0 };
+        assert_eq!([0, 2, 3, 10, 1_000].map(|used| lane.next(used, 0)), [2, 10, 10, 18, 1_002]);
+        assert_eq!(lane.next(0, 3 * HOUR_MS), 26);
+    }
+}

@@ -1,0 +1,263 @@
+//! The offline voter list ("pack"): a station's own voters, in a file that only its device can decrypt.
+//!
+//! ```text
+//! encrypted to the device's key (HPKE): pack key (32) ‖ per voter, ascending: place (16) ‖ masked tag (32)
+//! place  = BLAKE3 keyed with the pack key over "place" ‖ 14 digits, 16 bytes
+//! masked = tag ⊕ BLAKE3 keyed with the pack key over "tag" ‖ 14 digits
+//! ```
+//! Version 2 appends the voters' names in the same order, for printing a paper list.
+//!
+//! The file contains no personal numbers and neither tag key, since those would let a stolen device test guesses for
+//! the whole country. Someone with the device, its passphrase and the file can still test guesses for this one station.
+//! Lists are therefore made for a single device shortly before election day, and destroyed afterwards.
+
+use super::card::StationCard;
+use ed25519_dalek::SigningKey;
+use std::fmt;
+use std::io::{BufRead, Read};
+use tamga_author::counting::{HolderError, OpeningKey, seal_to};
+use tamga_author::registry::{
+    PersonalNumber, RollFile, RollFileError, RollLine, TagKeys, named_voters, number_in_table,
+};
+use tamga_ledger::codec;
+use tamga_ledger::ids::{ElectionId, Tag};
+use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_tables::read::{Format, Table, TableError, plain};
+use zeroize::{Zeroize as _, Zeroizing};
+
+const HEADER: &[u8] = b"tamga station pack v1\n";
+const HEADER_NAMES: &[u8] = b"tamga station pack v2\n";
+const PLACE: usize = 16;
+const ENTRY: usize = PLACE + 32;
+/// Maximum number of voters per station. The largest have about 3,000.
+const VOTERS_MAX: usize = 100_000;
+/// Maximum length of a name.
+const NAME_BYTES_MAX: usize = 200;
+/// Maximum file size.
+pub const PACK_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY + NAME_BYTES_MAX + 2) + 4_096) as u64;
+
+/// The reason an offline voter list could not be created or used.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum PackError {
+    /// The table of voters is unreadable or invalid.
+    #[error(transparent)]
+    Table(#[from] RollFileError),
+    /// The table of names is unreadable or invalid.
+    #[error(transparent)]
+    Names(#[from] TableError),
+    /// The key on the device's card is unusable.
+    #[error(transparent)]
+    Key(#[from] HolderError),
+    /// Nobody is on that station's list.
+    #[error("the table has no voters of station {0}")]
+    NoVoters(u32),
+    /// The station has too many voters.
+    #[error("more than {VOTERS_MAX} voters for one station")]
+    TooMany,
+    /// The file is not a list for this election, station and device, or it has been altered.
+    #[error(
+        "this pack is of another election, station or device, or it is damaged; ask the registry for this device's"
+    )]
+    NotOpened,
+}
+
+/// A station's offline voter list, which its device uses to look up tags.
+pub struct StationPack {
+    key: Zeroizing<[u8; 32]>,
+    /// Each voter's lookup hash (`place`) and masked tag, sorted by hash.
+    voters: Vec<([u8; PLACE], [u8; 32])>,
+    /// The names in the same order, or empty if there are none.
+    names: Vec<String>,
+}
+
+impl fmt::Debug for StationPack {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "StationPack({} voters, secret)", self.voters.len())
+    }
+}
+
+impl Drop for StationPack {
+    fn drop(&mut self) {
+        self.voters.iter_mut().for_each(|(_, tag)| tag.zeroize());
+        self.names.zeroize();
+    }
+}
+
+impl StationPack {
+    /// Builds a station's list from the registry's table of voters (docs/guides/voter-roll.md), skipping other stations' voters.
+    ///
+    /// # Errors
+    /// [`PackError::Table`] for the first error in the table, or [`PackError::NoVoters`] or [`PackError::TooMany`] if
+    /// the station has no voters or too many.
+    pub fn make(table: impl BufRead, keys: &TagKeys, station: u32, entropy: &dyn Entropy) -> Result<Self, PackError> {
+        Self::make_of(RollFile::new(table), keys, station, entropy)
+    }
+
+    /// Like [`make`](Self::make), but for a table with specific columns or a sheet selected.
+    ///
+    /// # Errors
+    /// The same as for [`make`](Self::make).
+    pub fn make_of(
+        table: RollFile<impl Read>,
+        keys: &TagKeys,
+        station: u32,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, PackError> {
+        let key = Zeroizing::new(random_bytes(entropy));
+        let mut voters = Vec::new();
+        for line in table {
+            let line = line?.map_err(|fault| RollFileError::Faults { faults: vec![fault], total: 1 })?;
+            let RollLine { number, station: home, .. } = line;
+            if home == station {
+                voters.push((place(&key, &number), masked(&key, &number, &keys.tag(&number).0)));
+            }
+            if voters.len() > VOTERS_MAX {
+                return Err(PackError::TooMany);
+            }
+        }
+        voters.sort_unstable();
+        voters.dedup();
+        let names = Vec::new();
+        if voters.is_empty() { Err(PackError::NoVoters(station)) } else { Ok(Self { key, voters, names }) }
+    }
+
+    /// Adds names from a table with `pin` and `name` columns, or the headings that registers use for them. Other
+    /// stations' voters are skipped. Returns how many of this station's voters now have a name.
+    ///
+    /// # Errors
+    /// [`PackError::Names`] if the table cannot be read or lacks those columns.
+    pub fn add_names(&mut self, table: impl Read) -> Result<usize, PackError> {
+        let mut table = Table::open(table, &Format::default())?;
+        let (pin, names) = named_voters(&mut table)?;
+        self.names = vec![String::new(); self.voters.len()];
+        while let Some(row) = table.next_row()? {
+            let Some(found) = number_in_table(&row.text(pin)).ok().and_then(|number| self.place_of(&number)) else {
+                continue;
+            };
+            let mut text = plain(&names.iter().map(|name| row.text(*name)).collect::<Vec<_>>().join(" "));
+            while text.len() > NAME_BYTES_MAX {
+                text.pop();
+            }
+            self.names[found] = text;
+        }
+        Ok(self.names.iter().filter(|name| !name.is_empty()).count())
+    }
+
+    /// Encrypts the list for one device.
+    ///
+    /// # Errors
+    /// [`PackError::Key`] if the key on the card is unusable.
+    pub fn seal(
+        &self,
+        device: &StationCard,
+        election: &ElectionId,
+        entropy: &dyn Entropy,
+    ) -> Result<Vec<u8>, PackError> {
+        let mut plain = Zeroizing::new(Vec::with_capacity(32 + self.voters.len() * ENTRY));
+        plain.extend_from_slice(&*self.key);
+        for (place, tag) in &self.voters {
+            plain.extend_from_slice(place);
+            plain.extend_from_slice(tag);
+        }
+        let header = if self.names.is_empty() { HEADER } else { HEADER_NAMES };
+        if !self.names.is_empty() {
+            plain.extend_from_slice(&codec::encode(&self.names));
+            // Append the voter count, so that a reader can find the end of the fixed-length entries.
+            plain.extend_from_slice(&(self.voters.len() as u64).to_be_bytes());
+        }
+        let sealed = seal_to(&device.opening_key, &plain, &about(header, election, device.station), entropy)?;
+        Ok([header, &sealed].concat())
+    }
+
+    /// Decrypts the list for this device and station.
+    ///
+    /// # Errors
+    /// [`PackError::NotOpened`] if it is for another election, station or device, or is damaged.
+    pub fn open(bytes: &[u8], device: &SigningKey, election: &ElectionId, station: u32) -> Result<Self, PackError> {
+        let header = if bytes.starts_with(HEADER_NAMES) { HEADER_NAMES } else { HEADER };
+        let sealed = bytes.strip_prefix(header).ok_or(PackError::NotOpened)?;
+        let plain = OpeningKey::of(device).open(sealed, &about(header, election, station));
+        let plain = plain.map_err(|_| PackError::NotOpened)?;
+        let (key, mut voters) = plain.split_first_chunk::<32>().ok_or(PackError::NotOpened)?;
+        let mut names = Vec::new();
+        if header == HEADER_NAMES {
+            let (rest, count) = voters.split_last_chunk::<8>().ok_or(PackError::NotOpened)?;
+            let end = usize::try_from(u64::from_be_bytes(*count)).ok().and_then(|count| count.checked_mul(ENTRY));
+            let (first, last) = end.and_then(|end| rest.split_at_checked(end)).ok_or(PackError::NotOpened)?;
+            names = codec::decode(last, last.len()).map_err(|_| PackError::NotOpened)?;
+            voters = first;
+        }
+        let entry = |entry: &[u8]| Some((*entry.first_chunk()?, *entry.last_chunk()?));
+        let voters: Option<Vec<_>> = voters.chunks(ENTRY).map(entry).collect();
+        let voters = voters.filter(|voters| names.is_empty() || names.len() == voters.len());
+        Ok(Self { key: Zeroizing::new(*key), voters: voters.ok_or(PackError::NotOpened)?, names })
+    }
+
+    /// Voters on the station's list when the pack was made.
+    #[must_use]
+    pub const fn voters(&self) -> usize {
+        self.voters.len()
+    }
+
+    /// The tag of one of the station's own voters.
+    #[must_use]
+    pub fn find(&self, number: &PersonalNumber) -> Option<Tag> {
+        Some(Tag(masked(&self.key, number, &self.voters.get(self.place_of(number)?)?.1)))
+    }
+
+    fn place_of(&self, number: &PersonalNumber) -> Option<usize> {
+        self.voters.binary_search_by_key(&place(&self.key, number), |(place, _)| *place).ok()
+    }
+
+    /// Returns a voter's lookup hash, which identifies them in this list only.
+    pub(crate) fn listed(&self, number: &PersonalNumber) -> Option<[u8; PLACE]> {
+        Some(self.voters.get(self.place_of(number)?)?.0)
+    }
+
+    /// Returns each voter's lookup hash and name. Empty if the list has no names.
+    pub(crate) fn names(&self) -> impl Iterator<Item = (&[u8; PLACE], &String)> {
+        self.voters.iter().map(|(place, _)| place).zip(&self.names)
+    }
+}
+
+fn about(header: &[u8], election: &ElectionId, station: u32) -> Vec<u8> {
+    [header, election.as_ref(), &station.to_be_bytes()].concat()
+}
+
+fn place(key: &[u8; 32], number: &PersonalNumber) -> [u8; PLACE] {
+    let mut place = [0; PLACE];
+    place.copy_from_slice(&number.keyed(key, b"place")[..PLACE]);
+    place
+}
+
+/// Masks or unmasks a tag; the operation is its own inverse.
+fn masked(key: &[u8; 32], number: &PersonalNumber, tag: &[u8; 32]) -> [u8; 32] {
+    let mut masked = number.keyed(key, b"tag");
+    masked.iter_mut().zip(tag).for_each(|(byte, other)| *byte ^= other);
+    masked
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_author::registry::{CommissionKey, RegistryKey};
+    use tamga_platform::entropy::OsEntropy;
+
+    #[test]
+    fn names_come_out_of_the_registers_own_table() {
+        let keys = TagKeys::new(ElectionId([1; 32]), RegistryKey::new([2; 32]), CommissionKey::new([3; 32]));
+        for table in [
+            "pin;name\n10000000000001;Мисалова Үлгү\n",
+            "Избиратели;;\n№;ПИН;ФИО\n1;1 0000 0000 00001;Мисалова Үлгү\n",
+            "ПИН;Фамилия;Имя;Отчество;Участок\n10000000000001;Мисалова;Үлгү;;1\n",
+            "ПИН;ФИО;;\n;Фамилия;Имя;Отчество\n10000000000001;Мисалова;Үлгү;\n",
+            "Жеке номери;Шайлоочунун аты-жөнү\n10000000000001;Мисалова Үлгү\n",
+            "Фамилиясы;Аты;Жеке номери\nМисалова;Үлгү;10000000000001\n",
+        ] {
+            let mut pack = StationPack::make(&b"pin,station\n10000000000001,1\n"[..], &keys, 1, &OsEntropy).unwrap();
+            assert_eq!(pack.add_names(table.as_bytes()).unwrap(), 1, "{table}");
+            assert_eq!(pack.names, ["Мисалова Үлгү"], "{table}");
+        }
+    }
+}

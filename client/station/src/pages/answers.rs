@@ -1,0 +1,160 @@
+//! The desk's most recent answers, so that a page or a device can name the one that it means.
+//!
+//! Several tabs and an identification device may share one desk. "The ballot was not handed out" must apply to the
+//! voter whose answer the clerk is looking at, who need not be the last one that the desk has seen.
+
+use super::Site;
+use crate::handing::Subject;
+use crate::{Answer, DeskError};
+use std::collections::VecDeque;
+use std::sync::{MutexGuard, PoisonError};
+use tamga_author::registry::PersonalNumber;
+use tamga_platform::entropy::random_bytes;
+
+/// How many answers are remembered. A page with an older one can change nothing.
+const ANSWERS_MAX: usize = 8;
+/// How many trailing digits of the personal number label an answer.
+const LABEL_DIGITS: usize = 3;
+
+/// The state of an answer's ballot, as the clerk or the device has reported it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum BallotState {
+    Unconfirmed,
+    HandedOut,
+    NotHandedOut,
+    /// The answer can no longer be used: the voter was identified again, or the members' reports have settled it.
+    Superseded,
+}
+
+/// The origin of a question.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Asker {
+    Browser,
+    Device,
+}
+
+/// One answer, with what tells it apart from the others.
+#[derive(Clone)]
+pub(super) struct LoggedAnswer {
+    /// Random, so that a page from before a restart cannot name an answer from after it.
+    pub(super) id: String,
+    /// Counts from 1 since the program started.
+    pub(super) serial: u64,
+    pub(super) at_ms: u64,
+    /// The last digits of the personal number; empty if the input was not one.
+    pub(super) last_digits: String,
+    pub(super) answer: Answer,
+    pub(super) state: BallotState,
+    subject: Option<Subject>,
+}
+
+impl LoggedAnswer {
+    /// Whether this answer can still be used to say that the ballot was or was not handed out.
+    pub(super) fn controls_ballot(&self) -> bool {
+        matches!(self.state, BallotState::Unconfirmed | BallotState::HandedOut)
+            && self.subject.is_some_and(|subject| subject.holds_ballot)
+    }
+}
+
+/// The most recent answers, oldest first.
+#[derive(Default)]
+pub(super) struct AnswerLog {
+    answers: VecDeque<LoggedAnswer>,
+    /// The serial number of the newest question. It has no answer yet while the desk is working on it.
+    asked: u64,
+    last_for_device: Option<String>,
+}
+
+impl AnswerLog {
+    pub(super) fn get(&self, id: &str) -> Option<&LoggedAnswer> {
+        self.answers.iter().find(|logged| logged.id == id)
+    }
+
+    /// The answer to the newest question, unless that question is still open.
+    pub(super) fn current(&self) -> Option<&LoggedAnswer> {
+        self.answers.iter().find(|logged| logged.serial == self.asked)
+    }
+
+    /// The id of the newest answer about a voter that the identification device received.
+    pub(super) fn last_for_device(&self) -> Option<String> {
+        self.last_for_device.clone()
+    }
+
+    fn next_serial(&mut self) -> u64 {
+        self.asked += 1;
+        self.asked
+    }
+
+    fn push(&mut self, new: LoggedAnswer) {
+        if new.controls_ballot() {
+            for older in self.answers.iter_mut().filter(|older| older.subject == new.subject) {
+                older.state = BallotState::Superseded;
+            }
+        }
+        if self.answers.len() == ANSWERS_MAX {
+            self.answers.pop_front();
+        }
+        self.answers.push_back(new);
+    }
+}
+
+impl Site {
+    pub(super) fn answers(&self) -> MutexGuard<'_, AnswerLog> {
+        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Identifies the voter with this personal number, typed in groups or not, and logs the answer.
+    pub(super) async fn identify(&self, typed: &str, method: u8, asker: Asker) -> LoggedAnswer {
+        let serial = self.answers().next_serial();
+        let logged = match PersonalNumber::typed(typed.trim()) {
+            Err(_) => self.new_answer(serial, Answer::NotANumber),
+            Ok(number) => {
+                let (answer, subject) = self.desk().identify_subject(&number, method).await;
+                let digits = zeroize::Zeroizing::new(number.to_text());
+                let last_digits = digits.chars().skip(digits.len().saturating_sub(LABEL_DIGITS)).collect();
+                LoggedAnswer { last_digits, subject, ..self.new_answer(serial, answer) }
+            }
+        };
+        let mut log = self.answers();
+        log.push(logged.clone());
+        if asker == Asker::Device && logged.subject.is_some() {
+            log.last_for_device = Some(logged.id.clone());
+        }
+        logged
+    }
+
+    /// Logs a disk error as an answer, so that the page shows it in large letters. Returns its id.
+    pub(super) fn log_disk_error(&self, error: &DeskError) -> String {
+        let serial = self.answers().next_serial();
+        let logged = self.new_answer(serial, Answer::Disk(error.to_string()));
+        self.answers().push(logged.clone());
+        logged.id
+    }
+
+    fn new_answer(&self, serial: u64, answer: Answer) -> LoggedAnswer {
+        LoggedAnswer {
+            id: hex::encode(random_bytes::<8>(self.desk().entropy())),
+            serial,
+            at_ms: self.desk().now_ms(),
+            last_digits: String::new(),
+            answer,
+            state: BallotState::Unconfirmed,
+            subject: None,
+        }
+    }
+
+    /// Records whether the voter of this answer has the ballot, and returns whether the answer now says so. Nothing
+    /// changes if the answer is unknown or no longer controls the ballot.
+    pub(super) async fn record_ballot(&self, id: &str, handed_out: bool) -> Result<bool, DeskError> {
+        // Wait for any identification in progress first: it may supersede this answer.
+        let mut in_hand = self.desk().in_hand.lock().await;
+        let mut log = self.answers();
+        let Some(logged) = log.answers.iter_mut().find(|logged| logged.id == id) else { return Ok(false) };
+        let state = if handed_out { BallotState::HandedOut } else { BallotState::NotHandedOut };
+        if let Some(subject) = logged.subject.filter(|_| logged.controls_ballot()) {
+            let is_recorded = self.desk().record_ballot(&mut in_hand, subject.voter, handed_out)?;
+            logged.state = if is_recorded { state } else { BallotState::Superseded };
+        }
+        Ok(logged.state == state)
+    }
+}

@@ -1,0 +1,279 @@
+//! The page for the unit's day: its current status, its reports, and conflicts discovered later.
+
+use super::Site;
+use super::frame::{code_of, language, page};
+use super::reports::{Fields, became, correcting, due, figure, name, sign, visitors_label};
+use super::setup;
+use crate::{Conflict, Day, Report, Reported, hour};
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::{get, post};
+use axum::{Form, Router};
+use maud::{Markup, html};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tamga_author::author::time_in_words;
+use tamga_device::{Stage, Waiting};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Phase;
+use tamga_ledger::verdict::Refusal;
+use tamga_words::{Language, say};
+
+pub(super) fn routes() -> Router<Arc<Site>> {
+    Router::new()
+        .route("/{language}/day", get(show).post(report))
+        .route("/{language}/day/admitted", post(admitted))
+        .route("/{language}/day/ballot", post(has_ballot))
+        .route("/{language}/day/setup", post(report_setup))
+}
+
+async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let signed = site.shown().signed.clone();
+    let signed = signed.and_then(|(kind, reported)| Some((kind, by_now(&site.desk().day(), kind, reported)?)));
+    let notice = signed.map(|(kind, (good, reported))| (good, became(name(kind, language), &reported, language)));
+    page(&site, language, "/day", &content(&site, language, &Fields::new(), notice))
+}
+
+/// Returns the current outcome of the last signed report, and whether it is a success.
+///
+/// A report stored offline may have been delivered since. If it was accepted, this returns `None`, because the list of
+/// reports shows it.
+fn by_now(day: &Day, kind: Phase, reported: Reported) -> Option<(bool, Reported)> {
+    if reported != Reported::Kept {
+        return Some((true, reported));
+    }
+    let kept = |report: &&Report| report.phase == kind as u8 && report.elsewhere != Some(true);
+    let kept = day.reports.iter().rev().find(kept)?;
+    match (Refusal::from_number(kept.refusal), kept.leaf) {
+        (Some(refusal), _) => Some((false, Reported::Refused(refusal))),
+        (None, Some(_)) => None,
+        (None, None) => Some((true, Reported::Kept)),
+    }
+}
+
+fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool, String)>) -> Markup {
+    let day = site.desk().day();
+    let station = site.desk().station();
+    html! {
+        h1 { (language.say("The day")) }
+        @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
+        p {
+            (station.title) ". "
+            (say!(
+                language,
+                "Voting from {from} to {until}.",
+                from = time_in_words(station.opens_ms),
+                until = time_in_words(site.desk().closes_ms())
+            ))
+        }
+        @if let Some(right_ms) = site.desk().right_time_ms() {
+            p.waits {
+                (say!(
+                    language,
+                    "The clock of this machine is wrong: it shows {wrong}, and it is {right}. Set it: times on these pages and on paper come from it.",
+                    wrong = time_in_words(site.desk().now_ms()),
+                    right = time_in_words(right_ms)
+                ))
+            }
+        }
+        @if let Some(text) = elsewhere(&day, language) { p.notice { (text) } }
+        @if !day.has_begun() && !site.desk().knows_the_ledger() {
+            p.waits {
+                (language.say("There is no line yet: whether this unit was opened with commands or on another machine is not known."))
+            }
+        }
+        (balance(site, &day, language))
+        @if day.before.is_some() && !day.is_closed() { (correcting(site, &day, language)) }
+        @for conflict in &day.conflicts { p.conflict { (in_words(conflict, language)) } }
+        @for reason in refusals(site.desk().waiting()).into_iter().chain(site.desk().protocol_refusal()) {
+            p.conflict {
+                (say!(
+                    language,
+                    "Nodes do not take something that is kept here. Tell the commission: {reason}",
+                    reason = language.fault(&reason)
+                ))
+            }
+        }
+        @if !day.reports.is_empty() { (reports(&day, language)) }
+        @if !day.is_closed() || site.desk().can_reopen() { (due(site, &day, language, typed)) }
+        @if day.is_closed() { (setup::form_after_closing(site, language)) }
+    }
+}
+
+/// Returns the reasons why nodes reject stored records at admission, such as an unregistered member key. Those records
+/// are not in the ledger and will be retried.
+fn refusals(waiting: Vec<Waiting>) -> BTreeSet<String> {
+    let refusal = |one: Waiting| match one.stage {
+        Stage::Refused { text, .. } => Some(text),
+        _ => None,
+    };
+    waiting.into_iter().filter_map(refusal).collect()
+}
+
+/// Returns a notice if the unit was opened or closed with the command line or on another machine.
+fn elsewhere(day: &Day, language: Language) -> Option<String> {
+    let about =
+        |report: &&Report| [Phase::Open as u8, Phase::Close as u8].contains(&report.phase) && report.refusal == 0;
+    let last = day.reports.iter().rev().find(about).filter(|report| report.elsewhere == Some(true))?;
+    let time = hour(last.at_ms);
+    Some(match last.phase == Phase::Close as u8 {
+        true => say!(language, "The unit was closed at {time}, with commands or on another machine.", time),
+        false => say!(
+            language,
+            "The unit was opened at {time}, with commands or on another machine. This machine goes on from there.",
+            time
+        ),
+    })
+}
+
+/// Renders the running balance, which the ballot boxes and the printer should match.
+fn balance(site: &Site, day: &Day, language: Language) -> Markup {
+    let ([own, other], due, left) = (day.admitted(), day.due(), day.without_ballot().iter().sum::<u32>());
+    let handed_out = (own + other).saturating_sub(left).saturating_sub(u32::try_from(due.len()).unwrap_or(u32::MAX));
+    html! {
+        table {
+            tr { td { (language.say("Voters of this station admitted")) } td.n { (own) } }
+            tr { td { (visitors_label(site, language)) } td.n { (other) } }
+            tr { td { (language.say("Ballots handed out")) } td.n { (handed_out) } }
+            tr { td { (language.say("Ballots still due")) } td.n { (due.len()) } }
+            @if left > 0 { tr { td { (language.say("Voters who left without a ballot")) } td.n { (left) } } }
+        }
+        @for visit in due {
+            @let time = hour(visit.at_ms);
+            p.waits { (say!(language, "Admitted at {time}. Was the ballot handed out?", time)) }
+            @if let Some(identification) = visit.records.last() {
+                form method="post" action=(format!("/{}/day/ballot", code_of(language))) {
+                    input type="hidden" name="identification" value=(identification);
+                    button.quiet { (language.say("Yes, the voter has it")) }
+                }
+            }
+        }
+    }
+}
+
+/// Describes a conflict that the commission must resolve.
+fn in_words(conflict: &Conflict, language: Language) -> String {
+    let time = time_in_words(conflict.at_ms);
+    let leaf = conflict.leaf;
+    match (conflict.first, Refusal::from_number(conflict.refusal)) {
+        (Some(first), _) => say!(
+            language,
+            "The voter identified at {time} without a line had been admitted elsewhere before (entry {first}; here {leaf}). Write it into the station's log and tell the commission.",
+            time,
+            first,
+            leaf
+        ),
+        (None, refusal) => {
+            let reason = refusal.map_or("", |refusal| language.say(refusal.text()));
+            say!(
+                language,
+                "The voter identified at {time} got a ballot, and the ledger refuses the identification (entry {leaf}): {reason} Write it into the station's log and tell the commission.",
+                time,
+                leaf,
+                reason
+            )
+        }
+    }
+}
+
+fn reports(day: &Day, language: Language) -> Markup {
+    html! {
+        h2 { (language.say("Reports")) }
+        table {
+            @for report in &day.reports {
+                tr {
+                    td { (hour(report.at_ms)) }
+                    td {
+                        @match (Phase::from_number(report.phase), report.setup()) {
+                            (Some(phase), _) => (name(phase, language)),
+                            (None, Some((unit, fact))) => (setup::title(unit, fact, language)),
+                            (None, None) => (language.say("A voter left without a ballot")),
+                        }
+                    }
+                    td {
+                        @match (report.leaf, Refusal::from_number(report.refusal)) {
+                            (_, Some(refusal)) => (language.say(refusal.text())),
+                            (Some(leaf), None) if report.elsewhere == Some(true) => {
+                                (say!(language, "entry {leaf}, signed elsewhere", leaf))
+                            }
+                            (Some(leaf), None) => (say!(language, "entry {leaf}", leaf)),
+                            (None, None) => (language.say("not sent yet")),
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+async fn has_ballot(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let identification = fields.get("identification").and_then(|id| id.parse::<RecordId>().ok());
+    let said = identification.map_or(Ok(()), |id| site.desk().has_ballot(&id));
+    written(&site, language, said.map_err(|error| language.fault(&error.to_string())))
+}
+
+async fn admitted(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let typed = |name| figure(&site, &fields, name, language);
+    let counted = typed("own").and_then(|own| Ok([own, typed("other")?]));
+    let corrected = |counted| site.desk().correct_admitted(counted).map_err(|error| language.fault(&error.to_string()));
+    written(&site, language, counted.and_then(corrected))
+}
+
+async fn report_setup(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    written(&site, language, setup::sign_form(&site, &fields, language).await)
+}
+
+/// Responds to a form that is not a phase report: redirects on success, or shows the page with the error.
+fn written(site: &Site, language: Language, said: Result<(), String>) -> Response {
+    match said {
+        Ok(()) => Redirect::to(&format!("/{}/day", code_of(language))).into_response(),
+        Err(text) => page(site, language, "/day", &content(site, language, &Fields::new(), Some((false, text)))),
+    }
+}
+
+async fn report(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    match sign(&site, &fields, language).await {
+        Ok(signed) => {
+            site.shown().signed = Some(signed);
+            Redirect::to(&format!("/{}/day", code_of(language))).into_response()
+        }
+        // Render the form directly with the typed values, so that they can be corrected.
+        Err(text) => page(&site, language, "/day", &content(&site, language, &fields, Some((false, text)))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_nodes_do_not_take_is_told_once_for_each_reason() {
+        let refused = |text: &str| Stage::Refused { code: "unknown-key".to_owned(), text: text.to_owned() };
+        let stages = [Stage::NotSent, refused("one"), Stage::Promised, refused("one"), refused("another")];
+        let waiting = stages.map(|stage| Waiting { record: RecordId([1; 32]), stage });
+        assert!(refusals(waiting.to_vec()).iter().eq(["another", "one"]));
+    }
+
+    #[test]
+    fn a_kept_report_is_not_called_kept_once_the_ledger_has_judged_it() {
+        let by_now_of = |leaf, refusal| {
+            let record = RecordId([1; 32]);
+            let phase = Phase::Close as u8;
+            let report = Report { record, phase, at_ms: 1, leaf, refusal, elsewhere: None, about: None, named: None };
+            let day = Day { reports: vec![report], ..Day::default() };
+            by_now(&day, Phase::Close, Reported::Kept)
+        };
+        assert_eq!(by_now_of(None, 0), Some((true, Reported::Kept)));
+        assert_eq!(by_now_of(Some(7), 0), None);
+        let refusal = Refusal::AlreadyAdmitted;
+        assert_eq!(by_now_of(Some(7), refusal.number()), Some((false, Reported::Refused(refusal))));
+        let recorded = Reported::Recorded(Vec::new());
+        assert_eq!(by_now(&Day::default(), Phase::Open, recorded.clone()), Some((true, recorded)));
+    }
+}

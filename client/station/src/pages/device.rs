@@ -1,0 +1,126 @@
+//! The local API for a country's existing identification devices: JSON over HTTP on this machine (docs/guides/station.md). The
+//! device recognises the person and supplies their personal number, and the desk replies with what to do.
+
+use super::Site;
+use super::answers::{Asker, LoggedAnswer};
+use crate::Answer;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use tamga_words::Language;
+use zeroize::Zeroize as _;
+
+pub(super) fn routes() -> Router<Arc<Site>> {
+    Router::new()
+        .route("/device/v1/identify", post(identify))
+        .route("/device/v1/ballot", post(ballot))
+        .route("/device/v1/state", get(state))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Identify {
+    personal_number: String,
+    /// How the person was recognised.
+    method: Method,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Method {
+    Fingerprint = 1,
+    Face = 2,
+    Application = 3,
+    Document = 4,
+}
+
+#[derive(Serialize)]
+struct Identified {
+    /// Names this answer in a later request about the ballot.
+    id: String,
+    answer: &'static str,
+    /// Whether a ballot is to be printed and handed out.
+    ballot: bool,
+    constituency: Option<u32>,
+    text: Texts,
+}
+
+/// The headline and the reason in each language, for the device's display.
+#[derive(Serialize)]
+struct Texts {
+    ky: [String; 2],
+    ru: [String; 2],
+    en: [String; 2],
+}
+
+async fn identify(State(site): State<Arc<Site>>, Json(mut asked): Json<Identify>) -> Response {
+    let LoggedAnswer { id, answer, .. } =
+        site.identify(&asked.personal_number, asked.method as u8, Asker::Device).await;
+    asked.personal_number.zeroize();
+    let text = |language: Language| answer.text_at(site.desk(), language);
+    let text = Texts { ky: text(Language::Ky), ru: text(Language::Ru), en: text(Language::En) };
+    let name = answer.name();
+    let ballot = answer.is_ballot();
+    let constituency = answer.constituency();
+    Json(Identified { id, answer: name, ballot, constituency, text }).into_response()
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Ballot {
+    handed_out: bool,
+    /// The id of the answer that this refers to. Defaults to the voter whom the device identified last.
+    id: Option<String>,
+}
+
+async fn ballot(State(site): State<Arc<Site>>, Json(ballot): Json<Ballot>) -> Response {
+    let is_named = ballot.id.is_some();
+    let id = ballot.id.or_else(|| site.answers().last_for_device());
+    let recorded = match id {
+        Some(id) => site.record_ballot(&id, ballot.handed_out).await,
+        // A device that only prints ballots is reporting on the voter whom the clerk typed in.
+        None if ballot.handed_out => site.desk().ballot_given().await.map(|()| true),
+        None => site.desk().keep_ballot().await.map(|()| true),
+    };
+    match recorded {
+        Ok(false) if is_named => {
+            (StatusCode::CONFLICT, "this answer is out of date or has no ballot; identify the voter again\n")
+                .into_response()
+        }
+        Ok(_) => StatusCode::NO_CONTENT.into_response(),
+        Err(error) => {
+            let answer = Answer::Disk(error.to_string());
+            (StatusCode::INSUFFICIENT_STORAGE, answer.headline(Language::En)).into_response()
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Condition {
+    station: u32,
+    unit: u32,
+    open: bool,
+    offline: bool,
+    admitted: u32,
+    ballots_due: usize,
+    not_sent: usize,
+}
+
+async fn state(State(site): State<Arc<Site>>) -> Response {
+    let desk = site.desk();
+    let day = site.desk().day();
+    Json(Condition {
+        station: desk.unit().station,
+        unit: desk.unit().unit,
+        open: day.is_open(),
+        offline: day.is_offline(),
+        admitted: day.admitted().iter().sum(),
+        ballots_due: day.due().len(),
+        not_sent: desk.not_sent(),
+    })
+    .into_response()
+}

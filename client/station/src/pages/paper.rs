@@ -1,0 +1,131 @@
+//! Printable fallbacks for when machines fail: the voter list, showing who was admitted, and a blank protocol.
+
+use super::Site;
+use super::frame::{code_of, language, page};
+use super::protocol::{groups, sheet};
+use crate::hour;
+use axum::Router;
+use axum::extract::{Path, Query, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::get;
+use maud::{Markup, html};
+use std::collections::HashMap;
+use std::sync::Arc;
+use tamga_author::author::time_in_words;
+use tamga_words::{Language, say};
+
+pub(super) fn routes() -> Router<Arc<Site>> {
+    Router::new()
+        .route("/{language}/paper", get(index))
+        .route("/{language}/paper/voters", get(voters))
+        .route("/{language}/paper/protocol", get(protocol))
+}
+
+async fn index(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let link = |path: &str, text: &str| {
+        let address = format!("/{}/paper/{path}", code_of(language));
+        html! { li { a href=(address) { (text) } } }
+    };
+    let main = html! {
+        h1 { (language.say("Paper to go on with")) }
+        p { (language.say("Print these pages while the machine works. If it fails, the station goes on with them.")) }
+        ul {
+            (link("voters", language.say("The voters' list, with who was admitted")))
+            (link("protocol", language.say("An empty protocol")))
+        }
+        form method="get" action=(format!("/{}/paper/protocol", code_of(language))) autocomplete="off" {
+            p { (language.say("If ballots of other constituencies may be in the boxes, print a protocol that has them:")) }
+            label for="also" { (language.say("Numbers of the constituencies, with spaces between")) }
+            input id="also" name="also" inputmode="numeric";
+            button.quiet { (language.say("An empty protocol")) }
+        }
+    };
+    page(&site, language, "/paper", &main)
+}
+
+/// Renders a heading with the station, unit and time of printing.
+fn heading(site: &Site, language: Language, title: &str) -> Markup {
+    let unit = site.desk().unit();
+    let now = time_in_words(site.desk().now_ms());
+    html! {
+        h1 { (title) }
+        p {
+            (site.desk().station().title) ". "
+            (say!(language, "Unit {unit}.", unit = unit.unit)) " " (now)
+        }
+    }
+}
+
+async fn voters(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let listed = site.desk().list();
+    let day = site.desk().day();
+    let [own, other] = day.admitted();
+    let nameless = if listed.is_empty() { 0 } else { site.desk().listed().unwrap_or(0).saturating_sub(listed.len()) };
+    let main = html! {
+        article.paper {
+            (heading(&site, language, language.say("The voters' list, with who was admitted")))
+            table {
+                tr { td { (language.say("Voters of this station admitted")) } td.n { (own) } }
+                tr { td { (super::reports::visitors_label(&site, language)) } td.n { (other) } }
+            }
+            @if listed.is_empty() {
+                p.notice.bad {
+                    (language.say("This device has no names. Ask the registry for a pack with names, or use the printed list of the station."))
+                }
+            } @else {
+                p { (language.say("Who has no time here, and no signature in any list, gets a ballot and signs. Who came after this was printed, or was admitted elsewhere, has no time.")) }
+                @if nameless > 0 {
+                    p.notice.bad { (say!(language, "Voters of the list who have no name here: {count}", count = nameless)) }
+                }
+                table.list {
+                    thead {
+                        tr {
+                            th { "№" }
+                            th { (language.say("Name")) }
+                            th { (language.say_as("voter", "Admitted")) }
+                            th { (language.say("Signature")) }
+                        }
+                    }
+                    @for (number, voter) in (1..).zip(&listed) {
+                        tr {
+                            td.n { (number) }
+                            td { (voter.name) }
+                            td { @if let Some(at_ms) = voter.admitted_ms { (hour(at_ms)) } }
+                            td.line {}
+                        }
+                    }
+                }
+            }
+        }
+    };
+    page(&site, language, "/paper/voters", &main)
+}
+
+async fn protocol(
+    State(site): State<Arc<Site>>,
+    Path(code): Path<String>,
+    Query(asked): Query<HashMap<String, String>>,
+) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let Some(sheet) = sheet(&site, &asked) else { return StatusCode::NOT_FOUND.into_response() };
+    let main = html! {
+        article.paper {
+            (heading(&site, language, language.say("Protocol of the count by hand")))
+            @for group in groups(&sheet, language) {
+                table.list {
+                    caption { (group.title) }
+                    @for (_, title) in &group.fields { tr { td { (title) } td.figure {} } }
+                }
+            }
+            table.list {
+                caption { (language.say("Members")) }
+                @for member in &site.plan.members { tr { td { (member.name) } td.line {} } }
+                tr { td { "\u{a0}" } td.line {} }
+            }
+        }
+    };
+    page(&site, language, "/paper/protocol", &main)
+}

@@ -1,0 +1,68 @@
+//! The part of the protocol page that shows the proofs of hidden counts, and signs new ones (rules version 4).
+
+use super::Site;
+use super::members;
+use super::reports::Fields;
+use crate::{Count, ProofStatus};
+use maud::{Markup, html};
+use tamga_ledger::sign::Signer;
+use tamga_words::{Language, say};
+
+/// Distinguishes this form's fields from any others on the page.
+const FORM: u8 = 0;
+
+/// Renders the status of a signed protocol's proofs, with the form for a new proof.
+pub(super) fn section(site: &Site, language: Language, count: &Count) -> Markup {
+    let status = if site.desk().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
+    let text = match &status {
+        ProofStatus::NotNeeded => return html! {},
+        ProofStatus::Pending => {
+            language.say("The proof of the hidden counts is signed. It is sent after the protocol.").to_owned()
+        }
+        ProofStatus::Recorded => {
+            language.say("The proof of the hidden counts is in the ledger. There are no files to hand over.").to_owned()
+        }
+        ProofStatus::Missing => language.say("The hidden counts have no proof yet.").to_owned(),
+        ProofStatus::Rejected(reason) => {
+            say!(language, "The proof of the hidden counts was rejected: {reason}", reason = language.fault(reason))
+        }
+        ProofStatus::Complaint => {
+            language.say("A holder has shown that its share of the hidden counts is invalid.").to_owned()
+        }
+    };
+    let is_needed = status.needs_new_proof();
+    let title = language.say("Sign a new proof");
+    html! {
+        p.notice.bad[is_needed] { (text) }
+        @if status != ProofStatus::Pending {
+            details open[is_needed] {
+                summary { (title) }
+                form method="post" autocomplete="off" {
+                    input type="hidden" name="step" value="prove";
+                    input type="hidden" name="proofs" value=(count.attachment_count());
+                    p {
+                        @if is_needed {
+                            (language.say("These ballots are in no total until the members sign a new proof."))
+                        } @else {
+                            (language.say("Only do this if a holder or the commission asks for it."))
+                        }
+                    }
+                    (members::fields(site, language, FORM, None))
+                    button { (title) }
+                }
+            }
+        }
+    }
+}
+
+/// Handles the form for a new proof. A form that was already handled is ignored, because a cell can only be proven a
+/// few times.
+pub(super) async fn sign_form(site: &Site, fields: &Fields, language: Language) -> Result<(), String> {
+    let keys = members::unlock(site, fields, language)?;
+    let current = site.desk().day().count.map(|count| count.attachment_count().to_string());
+    if current.as_ref() != fields.get("proofs") {
+        return Ok(());
+    }
+    let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    site.desk().prove_again(&signers).await.map_err(|error| language.fault(&error.to_string()))
+}

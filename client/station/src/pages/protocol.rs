@@ -1,0 +1,662 @@
+//! The pages for the hand-count protocol. Two members type it independently and resolve any differences. The members
+//! then sign it in turn, and it is printed.
+
+use super::Site;
+use super::frame::{code_of, language, page};
+use super::{members, proofs};
+use crate::{Count, DeskError, Field, Figures, Reported, Sheet, Typed};
+use axum::extract::{Path, Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::{get, post};
+use axum::{Form, Json, Router};
+use maud::{Markup, PreEscaped, html};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use tamga_author::author::time_in_words;
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::{Constituency, Protocol};
+use tamga_ledger::summary::paper_code;
+use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_site::qr_svg;
+use tamga_words::{Language, say};
+
+type Fields = HashMap<String, String>;
+
+pub(super) fn routes() -> Router<Arc<Site>> {
+    Router::new()
+        .route("/protocol.js", get(script))
+        .route("/{language}/protocol", get(show).post(act))
+        .route("/{language}/protocol/check", post(check))
+        .route("/{language}/protocol/print", get(print))
+}
+
+/// Serves the live validation script. Without it, relations are checked once a member submits all figures.
+async fn script() -> Response {
+    ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], include_str!("protocol.js")).into_response()
+}
+
+/// Returns a field's name in the HTML form.
+fn name_of(field: Field) -> String {
+    format!("f{}-{}", field.constituency, field.place)
+}
+
+/// Returns the sheet selected by the form fields or query parameters.
+pub(super) fn sheet<'a>(site: &'a Site, asked: &Fields) -> Option<Sheet<'a>> {
+    let also = asked.get("also").map_or("", String::as_str);
+    let also: Vec<u32> = also.split(|sign: char| !sign.is_ascii_digit()).filter_map(|one| one.parse().ok()).collect();
+    site.desk().sheet(asked.get("form").map(String::as_str), &also)
+}
+
+async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(asked): Query<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let refused = site.desk().protocol_refusal().map(|reason| {
+        (false, say!(language, "No node takes the protocol: {reason}", reason = language.fault(&reason)))
+    });
+    let notice = site.shown().remark.take().map(|remark| (true, remark)).or(refused);
+    page(&site, language, "/protocol", &content(&site, language, &asked, notice))
+}
+
+/// Renders the next step of the workflow.
+fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool, String)>) -> Markup {
+    let day = site.desk().day();
+    let sheet = sheet(site, asked);
+    let closed = day.is_closed() || asked.contains_key("closed");
+    let count = day.count.unwrap_or_default();
+    let corrected = day.corrected;
+    // The submitted values, if this step's form was rejected.
+    let sent = |step: &str| asked.get("step").is_some_and(|sent| sent == step).then_some(asked);
+    html! {
+        h1 { (language.say("Protocol of the count by hand")) }
+        @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
+        @match &sheet {
+            None => p { (language.say("The election has no form of a protocol.")) },
+            Some(_) if !closed && count.typed.is_empty() => {
+                p { (language.say("The protocol is written when the unit has closed and the papers are counted.")) }
+                p {
+                    a href="?closed=yes" {
+                        (language.say("The unit was closed elsewhere: write the protocol here"))
+                    }
+                }
+            }
+            Some(sheet) if count.typed.len() < 2 => (typing(site, language, sheet, &count, asked)),
+            Some(sheet) => {
+                @if count.record().is_some() {
+                    (signing(site, language, sheet, &count))
+                } @else if !count.open().is_empty() || sheet.remarks(&count.figures()).iter().any(|one| one.hard) {
+                    (settling(language, sheet, &count, sent("settle")))
+                } @else {
+                    (review(site, language, sheet, &count, sent("draft")))
+                }
+            }
+        }
+        @if corrected.is_some() && count.can_be_given_up() {
+            form method="post" {
+                input type="hidden" name="step" value="keep";
+                button.quiet { (language.say("Keep the protocol that is in the ledger")) }
+            }
+        }
+    }
+}
+
+/// A group of fields as on the paper form, each with its label.
+pub(super) struct Group {
+    pub(super) title: String,
+    pub(super) fields: Vec<(Field, String)>,
+}
+
+pub(super) fn groups(sheet: &Sheet<'_>, language: Language) -> Vec<Group> {
+    let field = |constituency, place: usize| Field { constituency, place: u32::try_from(place).unwrap_or(u32::MAX) };
+    let lines = sheet.form.lines.iter().enumerate().map(|(place, line)| {
+        let title = language.of(&line.title.ky, &line.title.ru, &line.title.en);
+        (field(0, place), format!("{}. {title}", line.code))
+    });
+    let lines = Group { title: language.say("Lines of the protocol").to_owned(), fields: lines.collect() };
+    let ballot = |one: &&Constituency| {
+        let names = positions(one, language).into_iter().enumerate();
+        Group {
+            title: say!(language, "Votes, constituency {number}", number = one.number),
+            fields: names.map(|(place, name)| (field(one.number, place), name)).collect(),
+        }
+    };
+    std::iter::once(lines).chain(sheet.own.iter().chain(&sheet.others).map(ballot)).collect()
+}
+
+/// Returns the labels of a ballot's positions: the candidates, "against all" and invalid ballots.
+fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
+    let candidates = constituency.candidates.iter();
+    let names =
+        candidates.map(|one| format!("{}. {}", one.position, language.of(&one.name_ky, &one.name_ru, &one.name_ky)));
+    names.chain([language.say("Against all").to_owned(), language.say("Invalid papers").to_owned()]).collect()
+}
+
+/// Renders a field with its label, and a message if a relation does not hold.
+fn row(
+    (field, title): (Field, &str),
+    value: Option<String>,
+    [first, foreign]: [bool; 2],
+    said: Option<&String>,
+    more: &Markup,
+) -> Markup {
+    let name = name_of(field);
+    html! {
+        div.row {
+            label for=(name) { (title) (more) }
+            input id=(name) name=(name) inputmode="numeric" pattern="[0-9 ]*" maxlength="12"
+                required[!foreign] placeholder=[foreign.then_some("0")] autocomplete="off" value=[value]
+                autofocus[first];
+            output for=(name) data-about=(name) { @if let Some(said) = said { (said) } }
+        }
+    }
+}
+
+/// Returns the validation messages, keyed by field name.
+fn remarks(sheet: &Sheet<'_>, figures: &Figures, language: Language) -> BTreeMap<String, String> {
+    let mut said = BTreeMap::<String, String>::new();
+    for remark in sheet.remarks(figures) {
+        let text = said.entry(name_of(remark.field)).or_default();
+        if !text.is_empty() {
+            text.push(' ');
+        }
+        text.push_str(&remark.text(language));
+    }
+    said
+}
+
+/// Renders the form in which one member types the protocol. The other member's figures are hidden.
+fn typing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, asked: &Fields) -> Markup {
+    let known = site.desk().known_figures(sheet);
+    let typed = |field: Field| {
+        let typed = asked.get(&name_of(field)).cloned();
+        typed.or_else(|| known.get(&field).map(u32::to_string))
+    };
+    let said = remarks(sheet, &read(sheet, asked).0, language);
+    let others = site.plan.members.iter().filter(|member| count.typed.iter().all(|typed| typed.by != member.name));
+    let groups = groups(sheet, language);
+    let is_empty = |field: Field| typed(field).is_none_or(|typed| typed.is_empty());
+    let first = groups.iter().flat_map(|group| &group.fields).find(|(field, _)| is_empty(*field));
+    let first = first.map(|(field, _)| *field);
+    html! {
+        p {
+            @match count.typed.first() {
+                None => (language.say("Two members type the protocol from the paper, one after the other.")),
+                Some(first) => {
+                    (say!(
+                        language,
+                        "{name} has typed the protocol. Now another member types it from the paper.",
+                        name = first.by
+                    ))
+                }
+            }
+        }
+        @if !sheet.has_known_lines() {
+            p.waits { (language.say("This program does not know the lines of this form: type every figure from the paper.")) }
+        }
+        @if count.typed.is_empty() { (choices(site, language, sheet, asked)) }
+        form method="post" autocomplete="off" data-check=(format!("/{}/protocol/check", code_of(language))) {
+            input type="hidden" name="step" value="type";
+            input type="hidden" name="form" value=(sheet.form.code);
+            input type="hidden" name="also" value=(numbers(sheet));
+            @if asked.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
+            label for="by" { (language.say("Who types?")) }
+            select id="by" name="by" {
+                @for member in others { option selected[asked.get("by") == Some(&member.name)] { (member.name) } }
+            }
+            @for group in &groups {
+                fieldset {
+                    legend { (group.title) }
+                    @for (field, title) in &group.fields {
+                        @let marks = [first == Some(*field), is_foreign(sheet, *field)];
+                        (row((*field, title), typed(*field), marks, said.get(&name_of(*field)), &html! {}))
+                    }
+                }
+            }
+            button { (language.say("Everything is typed")) }
+        }
+        @if count.typed.len() == 1 { (again(language)) }
+        script src="/protocol.js" defer {}
+    }
+}
+
+fn numbers(sheet: &Sheet<'_>) -> String {
+    sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
+}
+
+/// Renders the controls for choosing another form, or adding constituencies whose ballots were not issued at this desk.
+/// Members may find such ballots while typing, so the script resubmits the figures entered so far.
+fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -> Markup {
+    let forms = site.desk().forms();
+    html! {
+        details {
+            summary { (language.say("Papers of another constituency were in the boxes")) }
+            form method="post" autocomplete="off" {
+                input type="hidden" name="step" value="show";
+                @if asked.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
+                @if forms.len() > 1 {
+                    label for="form" { (language.say("Form")) }
+                    select id="form" name="form" {
+                        @for form in forms { option selected[form.code == sheet.form.code] { (form.code) } }
+                    }
+                }
+                label for="also" { (language.say("Numbers of the constituencies, with spaces between")) }
+                input id="also" name="also" inputmode="numeric" value=(numbers(sheet));
+                button.quiet { (language.say("Show their ballots")) }
+            }
+        }
+    }
+}
+
+/// Renders the fields on which the two members disagree, or that break a relation, for rechecking against the paper.
+fn settling(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
+    let open = count.open();
+    let figures = count.figures();
+    let differ = !open.is_empty();
+    let said = remarks(sheet, &figures, language);
+    let broken = sheet.remarks(&figures).into_iter().filter(|remark| !differ && remark.hard);
+    let broken: Vec<Field> = broken.flat_map(|remark| sheet.fields_in(&remark)).collect();
+    let groups = groups(sheet, language);
+    let fields = groups.iter().flat_map(|group| &group.fields);
+    let fields: Vec<_> = fields.filter(|(field, _)| open.contains(field) || broken.contains(field)).collect();
+    let typed = |field: Field| count.typed.iter().map(move |typed| (&typed.by, typed.figures.get(&field).copied()));
+    let value = |field: Field| {
+        let sent = sent.and_then(|sent| sent.get(&name_of(field)).cloned());
+        sent.or_else(|| count.figure(field).map(|figure| figure.to_string()))
+    };
+    html! {
+        p.notice.bad {
+            @if differ {
+                (language.say("Here the two members have typed different figures. Look at the paper together."))
+            } @else {
+                (language.say("Both have typed the same, and it does not add up. If the paper is wrong, correct it first."))
+            }
+        }
+        form method="post" autocomplete="off" {
+            input type="hidden" name="step" value="settle";
+            @for (place, (field, title)) in fields.into_iter().enumerate() {
+                @let both = html! {
+                    @if differ {
+                        @for (by, figure) in typed(*field) {
+                            span.typed { (by) ": " (figure.map_or_else(|| "–".to_owned(), |figure| figure.to_string())) }
+                        }
+                    }
+                };
+                (row((*field, title), value(*field), [place == 0, false], said.get(&name_of(*field)), &both))
+            }
+            button { (language.say("This stands on the paper")) }
+        }
+        (again(language))
+    }
+}
+
+fn again(language: Language) -> Markup {
+    html! {
+        form method="post" {
+            input type="hidden" name="step" value="again";
+            button.quiet { (language.say("Forget everything and type again")) }
+        }
+    }
+}
+
+/// Renders the figures that both members agree on.
+fn agreed(language: Language, sheet: &Sheet<'_>, figures: &Figures) -> Markup {
+    html! {
+        @for group in groups(sheet, language) {
+            table.figures-typed {
+                caption { (group.title) }
+                @for (field, title) in &group.fields {
+                    tr { td { (title) } td.n { (figures.get(field).copied().unwrap_or(0)) } }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the agreed figures for review, and asks who will sign.
+fn review(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
+    let figures = count.figures();
+    let said = remarks(sheet, &figures, language);
+    let seals = sent.and_then(|sent| sent.get("seals").cloned());
+    let seals = seals.or_else(|| count.seals.as_ref().map(|seals| seals.join(" ")));
+    html! {
+        p.notice { (language.say("Both members have typed the same. Compare it with the paper once more.")) }
+        @for text in said.values() { p.notice.bad { (text) } }
+        (agreed(language, sheet, &figures))
+        form method="post" autocomplete="off" {
+            input type="hidden" name="step" value="draft";
+            label for="seals" { (language.say("Numbers of the seals on the packed papers, with spaces between")) }
+            input id="seals" name="seals" autofocus value=[seals];
+            (members::choice(site, language, sent))
+            button { (language.say("These figures are signed")) }
+        }
+        (again(language))
+    }
+}
+
+/// A member who is to sign the protocol.
+struct Signer {
+    name: String,
+    key: KeyId,
+    signed: bool,
+}
+
+/// Returns the signers with the chair first, as on the paper form.
+fn signers(site: &Site, count: &Count) -> Vec<Signer> {
+    let members = members::by_key(site);
+    let place = |key: KeyId| members.iter().find(|(_, id)| *id == key).map(|(place, _)| *place);
+    let mut signers = count.signers();
+    signers.sort_by_key(|(key, _)| place(*key).unwrap_or(usize::MAX));
+    let signer = |(key, signed)| {
+        let name = place(key).map_or_else(|| key.to_string(), |place| site.plan.members[place].name.clone());
+        Signer { name, key, signed }
+    };
+    signers.into_iter().map(signer).collect()
+}
+
+/// Renders the signing step, in which members sign in turn, and then the protocol's status.
+fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) -> Markup {
+    let signers = signers(site, count);
+    let due = signers.iter().find(|signer| !signer.signed).map(|signer| signer.key);
+    let code = count.record().map(|record| paper_code(&record)).unwrap_or_default();
+    html! {
+        @match (count.leaf, Refusal::from_number(count.refusal)) {
+            (_, Some(refusal)) => p.notice.bad {
+                (say!(language, "The ledger refuses the protocol: {reason}", reason = language.say(refusal.text())))
+            },
+            (Some(leaf), None) => p.notice { (say!(language, "The protocol is in the ledger: entry {leaf}.", leaf)) },
+            (None, None) if due.is_some() => p { (language.say("Each member signs with the own passphrase.")) },
+            (None, None) if site.desk().nodes_ms() < site.desk().protocol_due_ms() => p.notice {
+                (say!(
+                    language,
+                    "Signed. It is sent by itself when counts may be shown: {time}.",
+                    time = time_in_words(site.desk().protocol_due_ms())
+                ))
+            },
+            (None, None) => p.notice { (language.say("Signed and kept. It is sent when the line is back.")) },
+        }
+        @if due.is_some() {
+            (agreed(language, sheet, &count.figures()))
+            @if let Some(seals) = count.seals.as_ref().filter(|seals| !seals.is_empty()) {
+                p { (say!(language, "Seals on the packed papers: {seals}", seals = seals.join(" "))) }
+            }
+        }
+        @for Signer { name, key, signed } in &signers {
+            @if *signed {
+                p { "✓ " (say!(language, "{name} has signed.", name)) }
+            } @else {
+                form method="post" autocomplete="off" {
+                    input type="hidden" name="step" value="sign";
+                    input type="hidden" name="key" value=(key);
+                    input type="hidden" name="record" value=[count.record()];
+                    label for=(format!("sign-{key}")) { (say!(language, "Passphrase of {name}", name)) }
+                    input id=(format!("sign-{key}")) type="password" name="passphrase" autocomplete="off"
+                        autofocus[due == Some(*key)];
+                    button { (say!(language, "{name} signs", name)) }
+                }
+            }
+        }
+        @if due.is_none() && count.refusal == 0 {
+            p { (language.say("Code on the paper")) ": " strong.code { (code) } }
+            p { a.button href=(format!("/{}/protocol/print", code_of(language))) { (language.say("Print the protocol")) } }
+            @if count.leaf.is_none() {
+                p { (language.say("If a figure is wrong, correct it here once the protocol is in the ledger.")) }
+            }
+            (proofs::section(site, language, count))
+        }
+        @if count.is_recorded() {
+            (correcting(language))
+        } @else if due.is_some() || count.refusal > 0 {
+            form method="post" {
+                input type="hidden" name="step" value="signers";
+                button.quiet { (language.say("Keep the figures and choose again who signs")) }
+            }
+            (again(language))
+        }
+    }
+}
+
+/// Returns the reasons for replacing a protocol, in the order of their codes, starting at 1.
+fn reasons(language: Language) -> [&'static str; 7] {
+    [
+        language.say("arithmetic"),
+        language.say("a figure in a wrong line"),
+        language.say("counted again"),
+        language.say("decided by a commission or a court"),
+        language.say("the paper could not be read"),
+        language.say("an opening was lost"),
+        language.say("another reason"),
+    ]
+}
+
+fn correcting(language: Language) -> Markup {
+    html! {
+        details {
+            summary { (language.say("Correct the protocol")) }
+            form method="post" {
+                input type="hidden" name="step" value="correct";
+                p { (language.say("A new protocol replaces this one. Both stay in the ledger.")) }
+                label for="reason" { (language.say("Reason")) }
+                select id="reason" name="reason" {
+                    @for (number, reason) in (1..).zip(reasons(language)) { option value=(number) { (reason) } }
+                }
+                button.quiet { (language.say("Type a new protocol")) }
+            }
+        }
+    }
+}
+
+/// Returns whether a field belongs to another constituency's ballot.
+fn is_foreign(sheet: &Sheet<'_>, field: Field) -> bool {
+    sheet.others.iter().any(|one| one.number == field.constituency)
+}
+
+/// Parses the submitted figures, and returns them with the first field that has no valid number.
+fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
+    let mut figures = Figures::new();
+    let mut missing = None;
+    for field in sheet.fields() {
+        let typed = fields.get(&name_of(field)).map_or("", String::as_str);
+        let digits: String = typed.chars().filter(|sign| !sign.is_whitespace()).collect();
+        match digits.parse::<u32>() {
+            Ok(figure) => drop(figures.insert(field, figure)),
+            // Most positions on another constituency's ballot have no votes, so an empty field there means zero.
+            Err(_) if typed.is_empty() && is_foreign(sheet, field) => drop(figures.insert(field, 0)),
+            Err(_) => missing = missing.or(Some(field)),
+        }
+    }
+    (figures, missing)
+}
+
+/// Validates the figures typed so far, and returns messages by field.
+async fn check(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let (Some(language), Some(sheet)) = (language(&code), sheet(&site, &fields)) else {
+        return StatusCode::NOT_FOUND.into_response();
+    };
+    Json(remarks(&sheet, &read(&sheet, &fields).0, language)).into_response()
+}
+
+async fn act(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let done = match fields.get("step").map_or("", String::as_str) {
+        "show" => return page(&site, language, "/protocol", &content(&site, language, &fields, None)),
+        "type" => typed(&site, &fields, language),
+        "settle" => settled(&site, &fields, language),
+        "draft" => drafted(&site, &fields, language),
+        "sign" => signed(&site, &fields, language).await,
+        "prove" => proofs::sign_form(&site, &fields, language).await.map(|()| None),
+        "signers" => site.desk().choose_signers().map(|()| None).map_err(|error| fault(&error, language)),
+        "keep" => site.desk().keep_protocol().map(|()| None).map_err(|error| fault(&error, language)),
+        "again" => site.desk().type_again().map(|()| None).map_err(|error| fault(&error, language)),
+        "correct" => {
+            let reason =
+                fields.get("reason").and_then(|reason| reason.parse().ok()).filter(|one| (1..=7).contains(one));
+            site.desk().correct(reason.unwrap_or(7)).map(|()| None).map_err(|error| fault(&error, language))
+        }
+        _ => Err(language.say("This form is not of these pages.").to_owned()),
+    };
+    match done {
+        Ok(notice) => {
+            site.shown().remark = notice;
+            Redirect::to(&format!("/{}/protocol", code_of(language))).into_response()
+        }
+        // Render directly instead of redirecting, so that the typed values are not lost.
+        Err(text) => page(&site, language, "/protocol", &content(&site, language, &fields, Some((false, text)))),
+    }
+}
+
+type Done = Result<Option<String>, String>;
+
+fn fault(error: &DeskError, language: Language) -> String {
+    let error = language.fault(&error.to_string());
+    say!(language, "Nothing was kept or signed: {error}", error)
+}
+
+fn missing(field: Field, sheet: &Sheet<'_>, language: Language) -> String {
+    let groups = groups(sheet, language);
+    let title = groups.iter().flat_map(|group| &group.fields).find(|(one, _)| *one == field);
+    say!(language, "No number stands at “{title}”.", title = title.map_or("", |(_, title)| title.as_str()))
+}
+
+fn typed(site: &Site, fields: &Fields, language: Language) -> Done {
+    let Some(sheet) = sheet(site, fields) else { return Ok(None) };
+    let (figures, gap) = read(&sheet, fields);
+    if let Some(gap) = gap {
+        return Err(missing(gap, &sheet, language));
+    }
+    let by = fields.get("by").filter(|by| site.plan.members.iter().any(|member| member.name == **by));
+    // Ignore a double submit. An error page would show these figures to the next member, who must type independently.
+    let same = |typed: &Typed| Some(&typed.by) == by && typed.figures == figures;
+    if site.desk().day().count.is_some_and(|count| count.typed.iter().any(same)) {
+        return Ok(None);
+    }
+    let taken = match by {
+        Some(by) => site.desk().type_in(&sheet, by, figures).map_err(|error| fault(&error, language))?,
+        None => false,
+    };
+    if taken { Ok(None) } else { Err(language.say("The second one to type has to be another member.").to_owned()) }
+}
+
+fn settled(site: &Site, fields: &Fields, language: Language) -> Done {
+    let Some(sheet) = sheet(site, &Fields::new()) else { return Ok(None) };
+    let (mut figures, _) = read(&sheet, fields);
+    figures.retain(|field, _| fields.contains_key(&name_of(*field)));
+    let gap =
+        sheet.fields().into_iter().find(|field| fields.contains_key(&name_of(*field)) && !figures.contains_key(field));
+    if let Some(gap) = gap {
+        return Err(missing(gap, &sheet, language));
+    }
+    site.desk().settle_figures(figures).map(|()| None).map_err(|error| fault(&error, language))
+}
+
+fn drafted(site: &Site, fields: &Fields, language: Language) -> Done {
+    let keys = members::chosen(site, fields, language)?;
+    let seals = fields.get("seals").map_or("", String::as_str).split_whitespace().map(str::to_owned).collect();
+    site.desk().draft_protocol(&keys, seals).map(|()| None).map_err(|error| fault(&error, language))
+}
+
+async fn signed(site: &Site, fields: &Fields, language: Language) -> Done {
+    let key = fields.get("key").map_or("", String::as_str);
+    let member = members::by_key(site).into_iter().find(|(_, id)| id.to_string() == key);
+    let Some((place, _)) = member else {
+        return Err(language.say("This member's key is not on this machine.").to_owned());
+    };
+    // The figures may have been retyped in another window since this page was opened.
+    let shown = fields.get("record").and_then(|record| record.parse::<RecordId>().ok());
+    let drafted = site.desk().day().count.and_then(|count| count.record());
+    let Some(shown) = shown.filter(|shown| drafted == Some(*shown)) else {
+        return Err(language
+            .say("The protocol has changed since this page was opened. Nothing was signed. Compare the figures again.")
+            .to_owned());
+    };
+    let key = members::unlock_one(site, place, fields.get("passphrase").map_or("", String::as_str), language)?;
+    let reported = site.desk().sign_protocol(&shown, key.signer()).await.map_err(|error| fault(&error, language))?;
+    match reported {
+        Some(Reported::Recorded(flags)) if !flags.is_empty() => {
+            let flags = flags.into_iter().filter_map(FlagCode::from_number).map(|flag| language.say(flag.text()));
+            let remarks = flags.collect::<Vec<_>>().join(" ");
+            Ok(Some(say!(language, "Recorded, with a remark: {remarks}", remarks)))
+        }
+        Some(Reported::NotTaken(reason)) => Err(say!(language, "No node takes the protocol: {reason}", reason)),
+        // The page itself shows the other outcomes.
+        _ => Ok(None),
+    }
+}
+
+/// Renders the recorded protocol for printing, with its short code and a QR code for phones.
+async fn print(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
+    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let (Some(count), Some(sheet)) = (site.desk().day().count, site.desk().sheet(None, &[])) else {
+        return StatusCode::NOT_FOUND.into_response();
+    };
+    let Some(protocol) = count.protocol().filter(|_| count.is_signed()) else {
+        return StatusCode::NOT_FOUND.into_response();
+    };
+    let code = count.record().map(|record| paper_code(&record)).unwrap_or_default();
+    let address = site.plan.site.as_ref().map(|site| format!("{}/p/{code}", site.trim_end_matches('/')));
+    let station = site.desk().station();
+    let main = html! {
+        article.paper {
+            div.stamp {
+                @if let Some(svg) = address.as_deref().and_then(qr_svg) {
+                    div.qr role="img" aria-label=[address.as_ref()] { (PreEscaped(svg)) }
+                }
+                p { (language.say("Code on the paper")) br; strong.code { (code) } }
+            }
+            h1 { (language.say("Protocol of the count by hand")) }
+            p { (station.title) ". " (say!(language, "Unit {unit}.", unit = site.desk().unit().unit)) }
+            (figures_of(&protocol, &sheet, language))
+            table.signatures {
+                caption { (language.say("Signed by")) }
+                @for signer in signers(&site, &count) { tr { td { (signer.name) } td.line {} } }
+            }
+            @if let Some(address) = &address {
+                p { (say!(language, "Compare this paper with the ledger: {address}", address)) }
+            }
+            @if count.leaf.is_none() {
+                p {
+                    (say!(
+                        language,
+                        "Printed {time}, when the protocol was not in the ledger yet. It is found there after it was sent.",
+                        time = time_in_words(site.desk().now_ms())
+                    ))
+                }
+            }
+        }
+    };
+    page(&site, language, "/protocol/print", &main)
+}
+
+/// Renders the recorded lines and votes. Counts so small that they would reveal votes are left off the paper too.
+fn figures_of(protocol: &Protocol, sheet: &Sheet<'_>, language: Language) -> Markup {
+    let hidden = protocol.counts.is_empty();
+    let papers = protocol.cells.iter().filter(|cell| cell.papers > 0);
+    html! {
+        table {
+            caption { (language.say("Lines of the protocol")) }
+            @for (line, form) in protocol.lines.iter().zip(&sheet.form.lines) {
+                tr {
+                    td { (line.code) ". " (language.of(&form.title.ky, &form.title.ru, &form.title.en)) }
+                    td.n { @if hidden && form.discloses == 1 { "—" } @else { (line.value) } }
+                }
+            }
+        }
+        @if let Some(own) = sheet.own.filter(|_| !hidden) {
+            table {
+                caption { (say!(language, "Votes, constituency {number}", number = own.number)) }
+                @for (name, votes) in positions(own, language).into_iter().zip(&protocol.counts) {
+                    tr { td { (name) } td.n { (votes) } }
+                }
+            }
+        }
+        table {
+            @for cell in papers {
+                tr {
+                    td { (say!(language, "Papers of constituency {number}", number = cell.constituency)) }
+                    td.n { (cell.papers) }
+                }
+            }
+        }
+        @if protocol.cells.iter().any(|cell| cell.papers > 0) {
+            p { (language.say("Of so few papers only the number is shown. How they were filled in is part of the country's sum.")) }
+        }
+    }
+}

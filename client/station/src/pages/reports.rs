@@ -1,0 +1,582 @@
+//! The forms for the reports that a unit's members can make next, and the signing of those reports.
+
+use super::Site;
+use super::frame::code_of;
+use super::{members, setup};
+use crate::{Day, Reported, hour};
+use maud::{Markup, html};
+use std::collections::HashMap;
+use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
+use tamga_keys::Key;
+use tamga_ledger::balance::{Discrepancy, Moment, Term, discrepancies};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Counters, MemberRole, Phase, StationPhase, VoidedBallot};
+use tamga_ledger::sign::Signer;
+use tamga_ledger::state::UnitState;
+use tamga_ledger::verdict::FlagCode;
+use tamga_words::{Language, say};
+
+pub(super) type Fields = HashMap<String, String>;
+
+/// A figure that members count by hand.
+#[derive(Clone, Copy)]
+enum Figure {
+    PrintedOwn,
+    PrintedOther,
+    Spoiled,
+    Slips,
+    Signatures,
+    Scanned,
+}
+
+impl Figure {
+    const ALL: [Self; 6] =
+        [Self::PrintedOwn, Self::PrintedOther, Self::Spoiled, Self::Slips, Self::Signatures, Self::Scanned];
+
+    /// Its field in the form.
+    const fn field(self) -> &'static str {
+        match self {
+            Self::PrintedOwn => "printed_own",
+            Self::PrintedOther => "printed_other",
+            Self::Spoiled => "spoiled",
+            Self::Slips => "slips",
+            Self::Signatures => "signatures",
+            Self::Scanned => "scanned",
+        }
+    }
+
+    fn text(self, site: &Site, language: Language) -> &'static str {
+        let by_station = site.desk().serves_everybody();
+        match self {
+            Self::PrintedOwn if by_station => language.say("Ballots printed for this station's voters"),
+            Self::PrintedOther if by_station => language.say("Ballots printed for voters of other stations"),
+            Self::PrintedOwn => language.say("Ballots printed, own constituency"),
+            Self::PrintedOther => language.say("Ballots printed, other constituencies"),
+            Self::Spoiled => language.say("Ballots spoiled and replaced"),
+            Self::Slips => language.say("Slips kept"),
+            Self::Signatures => language.say("Signatures in the paper list"),
+            Self::Scanned => language.say("Papers in the reading box"),
+        }
+    }
+}
+
+/// Returns a phase's display name.
+pub(super) const fn name(phase: Phase, language: Language) -> &'static str {
+    match phase {
+        Phase::Open => language.say("Opening"),
+        Phase::Suspend => language.say("Interruption"),
+        Phase::Resume => language.say("End of the interruption"),
+        Phase::OfflineStart => language.say("Work without a line"),
+        Phase::OfflineEnd => language.say("The line is back"),
+        Phase::Balance => language.say("Balance"),
+        Phase::Close => language.say("Closing"),
+        Phase::BoxOut => language.say("The mobile box leaves"),
+        Phase::BoxIn => language.say("The mobile box is back"),
+        Phase::Replace => language.say("Replacement"),
+    }
+}
+
+/// Returns the label for the number of admitted voters who are on another station's roll.
+pub(super) fn visitors_label(site: &Site, language: Language) -> &'static str {
+    match site.desk().serves_everybody() {
+        true => language.say("Voters of other stations admitted"),
+        false => language.say("Voters of other constituencies admitted"),
+    }
+}
+
+/// A report's form, with the typed values if it was submitted but not signed.
+struct ReportForm<'a> {
+    site: &'a Site,
+    language: Language,
+    phase: Phase,
+    typed: Option<&'a Fields>,
+}
+
+impl ReportForm<'_> {
+    fn id(&self, name: &str) -> String {
+        format!("{name}-{}", self.phase as u8)
+    }
+
+    fn field(&self, name: &str, title: &str, known: Option<String>, number: bool) -> Markup {
+        let value = self.typed.and_then(|typed| typed.get(name).cloned()).or(known);
+        html! {
+            label for=(self.id(name)) { (title) }
+            input id=(self.id(name)) name=(name) inputmode=[number.then_some("numeric")] required[number] value=[value];
+        }
+    }
+
+    fn seals(&self) -> Markup {
+        self.field("seals", self.language.say("Numbers of the seals, with spaces between"), None, false)
+    }
+
+    fn figures(&self) -> Markup {
+        let has_scanner = self.site.desk().has_scanner();
+        let figures = Figure::ALL.into_iter().filter(|figure| has_scanner || !matches!(figure, Figure::Scanned));
+        html! {
+            div.figures {
+                @for figure in figures {
+                    div { (self.field(figure.field(), figure.text(self.site, self.language), None, true)) }
+                }
+            }
+        }
+    }
+
+    fn form(&self, title: &str, content: &Markup) -> Markup {
+        html! {
+            details open[self.phase == Phase::Open || self.typed.is_some()] {
+                summary { strong { (title) } }
+                form method="post" action=(format!("/{}/day", code_of(self.language))) autocomplete="off" {
+                    input type="hidden" name="phase" value=(self.phase as u8);
+                    (content)
+                    (members::fields(self.site, self.language, self.phase as u8, self.typed))
+                    button { (title) }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the checkbox for signing despite a warning. It keeps its state if signing fails, since otherwise the same
+/// warning would stop the members again.
+fn anyway(sheet: &ReportForm<'_>, name: &str, text: &str) -> Markup {
+    let ticked = sheet.typed.is_some_and(|typed| typed.contains_key(name));
+    html! { label { input type="checkbox" name=(name) value="yes" checked[ticked]; " " (text) } }
+}
+
+/// Renders the forms for the reports that can come next. A closed unit can only resume. `typed` holds the values of a
+/// failed submission.
+pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) -> Markup {
+    let sheet = |phase: Phase| {
+        let sent = typed.get("phase").is_some_and(|sent| *sent == (phase as u8).to_string());
+        ReportForm { site, language, phase, typed: sent.then_some(typed) }
+    };
+    let plain = |phase: Phase, title: &str, text: &str| sheet(phase).form(title, &html! { p { (text) } });
+    let sealed = |phase: Phase, title: &str, text: &str| {
+        let sheet = sheet(phase);
+        sheet.form(title, &html! { p { (text) } (sheet.seals()) (others(&sheet, day)) })
+    };
+    if day.is_closed() {
+        return sealed(
+            Phase::Resume,
+            language.say_as("report", "Voting goes on"),
+            language.say("A unit that was closed by mistake, or whose voting was extended, can go on until its hour."),
+        );
+    }
+    html! {
+        @if !day.has_begun() {
+            (opening(&sheet(Phase::Open)))
+            (replacing(&sheet(Phase::Replace), day, true))
+        } @else {
+            (balance(&sheet(Phase::Balance)))
+            @if can_follow(Phase::OfflineEnd, day) {
+                (plain(Phase::OfflineEnd, language.say("The line is back"), language.say("What was kept is sent first.")))
+            }
+            @if day.is_open() && !day.is_offline() {
+                (plain(
+                    Phase::OfflineStart,
+                    language.say("Work without a line"),
+                    language.say("Only voters on this station's list are identified until the line is back.")
+                ))
+            }
+            @if day.is_box_out() {
+                (sealed(
+                    Phase::BoxIn,
+                    language.say("The mobile box is back"),
+                    language.say("The seals have to be those with which it left.")
+                ))
+            } @else if day.is_open() {
+                (sealed(
+                    Phase::BoxOut,
+                    language.say("The mobile box leaves"),
+                    language.say("For voters who cannot come. Whoever gets a ballot outside is identified first.")
+                ))
+            }
+            @if day.is_open() {
+                (sealed(
+                    Phase::Suspend,
+                    language.say("Interrupt voting"),
+                    language.say("Nobody is identified until voting goes on. The boxes are sealed.")
+                ))
+            } @else {
+                (sealed(
+                    Phase::Resume,
+                    language.say_as("report", "Voting goes on"),
+                    language.say("The seals have to be those of the interruption.")
+                ))
+            }
+            (replacing(&sheet(Phase::Replace), day, day.is_new_here()))
+            (closing(&sheet(Phase::Close), day))
+        }
+    }
+}
+
+fn opening(sheet: &ReportForm<'_>) -> Markup {
+    let language = sheet.language;
+    let desk = sheet.site.desk();
+    // Stations abroad and stations for remote voting usually have no roll.
+    let listed = desk.listed().or((desk.station().constituency == 0).then_some(0)).map(|listed| listed.to_string());
+    sheet.form(
+        language.say("Open the unit"),
+        &html! {
+            p { (language.say("Zero report: every counter is zero, and the boxes are empty and sealed.")) }
+            (sheet.field("list_total", language.say("Voters on the paper list"), listed, true))
+            (sheet.seals())
+            (sheet.field("equipment", language.say("Serial numbers of the equipment, with spaces between"), None, false))
+        },
+    )
+}
+
+/// Renders the form for replacing a piece of equipment, or for this machine to take over during the day.
+fn replacing(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
+    let language = sheet.language;
+    let listed = sheet.site.desk().listed().map(|listed| listed.to_string());
+    let listed = day.list_total.map(|total| total.to_string()).or(listed);
+    let title = match this_machine {
+        true => language.say("Go on in place of another machine"),
+        false => language.say("Replace a device"),
+    };
+    sheet.form(
+        title,
+        &html! {
+            @if this_machine {
+                p { (language.say("The unit is open, and the machine that was used so far has failed. Count the signatures in the paper list.")) }
+                (sheet.field("list_total", language.say("Voters on the paper list"), listed, true))
+                (admitted(sheet, day, None))
+            }
+            (sheet.field("old", language.say("Serial number of what goes"), None, false))
+            (sheet.field("new", language.say("Serial number of what comes"), None, false))
+            (others(sheet, day))
+        },
+    )
+}
+
+/// Renders the number of admitted voters for the members to confirm. `said` is what they entered before.
+fn admitted(sheet: &ReportForm<'_>, day: &Day, said: Option<[u32; 2]>) -> Markup {
+    let language = sheet.language;
+    // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
+    let read = day.elsewhere.filter(|_| day.has_begun());
+    let known = read.and(day.in_ledger()).or(said);
+    let [own, other] = [0, 1].map(|place| known.map(|known| known[place].to_string()));
+    html! {
+        @if let Some(elsewhere) = read {
+            p {
+                (say!(
+                    language,
+                    "The numbers of voters are those that the ledger had at {time}. If the paper list has more signatures, type their number.",
+                    time = hour(elsewhere.at_ms)
+                ))
+            }
+        }
+        (sheet.field("own", language.say("Voters of this station admitted"), own, true))
+        (sheet.field("other", visitors_label(sheet.site, language), other, true))
+    }
+}
+
+/// Renders the form for correcting a mistyped voter count after a takeover. The error would otherwise carry into every
+/// later report.
+pub(super) fn correcting(site: &Site, day: &Day, language: Language) -> Markup {
+    let sheet = ReportForm { site, language, phase: Phase::Replace, typed: None };
+    let title = language.say("Correct how many voters were admitted");
+    html! {
+        details {
+            summary { strong { (title) } }
+            form method="post" action=(format!("/{}/day/admitted", code_of(language))) autocomplete="off" {
+                (admitted(&sheet, day, Some(day.admitted())))
+                button { (title) }
+            }
+        }
+    }
+}
+
+fn balance(sheet: &ReportForm<'_>) -> Markup {
+    sheet.form(sheet.language.say("Report the balance"), &html! { (sheet.figures()) (different(sheet)) })
+}
+
+/// Renders the override for seal or serial numbers that differ from earlier ones, after a failed submission.
+fn others(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+    html! {
+        @if sheet.typed.is_some() && day.named_before(sheet.phase).is_some() {
+            (anyway(sheet, "different", sheet.language.say("Looked again: it is so. Sign all the same.")))
+        }
+    }
+}
+
+/// Renders the override for figures that do not add up, after a failed submission.
+fn different(sheet: &ReportForm<'_>) -> Markup {
+    html! {
+        @if sheet.typed.is_some() {
+            (anyway(sheet, "different", sheet.language.say("Counted again: it is so. Sign all the same.")))
+        }
+    }
+}
+
+fn closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+    let language = sheet.language;
+    sheet.form(
+        language.say("Close the unit"),
+        &html! {
+            p { (language.say("After the hour a closed unit cannot go on. First serve those who wait and may still vote.")) }
+            @if day.is_box_out() { p.waits { (language.say("The mobile box is not back yet.")) } }
+            (leaving(sheet, day))
+            (sheet.figures())
+            (setup::questions(sheet.site, language, sheet.typed))
+            (different(sheet))
+            @if early(sheet.site) {
+                (anyway(sheet, "early", language.say("The hour has not come. Close all the same.")))
+            }
+        },
+    )
+}
+
+/// Renders the admitted voters who have no ballot yet. Members only sign that they left when closing, because that is
+/// irreversible and they may still return for their ballot.
+fn leaving(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+    let due = day.due().into_iter().filter_map(|visit| Some((visit.at_ms, visit.records.last()?.to_string())));
+    let language = sheet.language;
+    let due = due.collect::<Vec<_>>();
+    let identifications: Vec<&str> = due.iter().map(|(_, identification)| identification.as_str()).collect();
+    let printed = language.say("The ballot was printed. It is counted among the spoiled ones.");
+    html! {
+        @if !due.is_empty() {
+            p.waits { (say!(language, "Voters who were admitted and have no ballot yet: {count}", count = due.len())) }
+            p { (language.say("Say above who has it. Of the others you sign with the closing that they left without a ballot.")) }
+            input type="hidden" name="left" value=(identifications.join(" "));
+            @for (at_ms, identification) in &due {
+                (anyway(sheet, &format!("printed-{identification}"), &format!("{}. {printed}", hour(*at_ms))))
+            }
+        }
+    }
+}
+
+fn early(site: &Site) -> bool {
+    !site.desk().unit().is_mobile() && site.desk().nodes_ms() < site.desk().closes_ms()
+}
+
+/// Signs and submits the report in the form. Returns its outcome, or a message explaining why it was not submitted.
+pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Result<(Phase, Reported), String> {
+    let number = fields.get("phase").and_then(|phase| phase.parse().ok()).and_then(Phase::from_number);
+    let kind = number.ok_or_else(|| language.say("This form is not of these pages.").to_owned())?;
+    let day = site.desk().day();
+    if kind == Phase::Close && early(site) && !fields.contains_key("early") {
+        return Err(language.say("The hour has not come. Nothing was signed.").to_owned());
+    }
+    let body = body(site, kind, fields, &day, language)?;
+    let left = left(fields, &day);
+    if matches!(kind, Phase::Balance | Phase::Close) && !fields.contains_key("different") {
+        let wrong = wrong(&body.counters, &day, left.len());
+        let wrong: Vec<String> = wrong.iter().map(|one| in_words(one, language)).collect();
+        if !wrong.is_empty() {
+            return Err(say!(language, "{wrong} Nothing was signed. Count again.", wrong = wrong.join(" ")));
+        }
+    }
+    if let Some(numbers) = named_otherwise(kind, &body, &day).filter(|_| !fields.contains_key("different")) {
+        return Err(say!(language, "Named before: {numbers}. Nothing was signed. Look at the numbers again.", numbers));
+    }
+    if kind == Phase::Close && can_follow(kind, &day) {
+        setup::check_last_batch(site, fields, language).await?;
+    }
+    let keys = members::unlock(site, fields, language)?;
+    let body = if kind == Phase::Open { StationPhase { roles: roles(&keys), ..body } } else { body };
+    // If the nodes are slow, people press the button again while the first report is still in flight.
+    if !can_follow(kind, &site.desk().day()) {
+        return Err(language.say("This was reported already. Nothing was signed.").to_owned());
+    }
+    // Resuming needs a connection. The ledger judges by arrival time, so a stored report would arrive after closing
+    // time and be refused, along with the second closing.
+    if kind == Phase::Resume && site.desk().day().is_closed() && site.desk().catch_up().await.is_err() {
+        return Err(language.say("Not possible without a line").to_owned());
+    }
+    let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    if kind == Phase::Close {
+        setup::sign_answers(site, fields, &signers, language).await?;
+    }
+    for (identification, ballot) in left {
+        // If the ledger refuses this record, the list of reports shows it.
+        let signed = site.desk().left_without_ballot(&signers, &identification, ballot).await;
+        signed.map_err(|error| language.fault(&error.to_string()))?;
+    }
+    let reported = site.desk().report(&signers, &body).await;
+    let reported = reported.map_err(|error| language.fault(&error.to_string()))?;
+    match reported {
+        Reported::Refused(_) | Reported::NotTaken(_) => Err(became(name(kind, language), &reported, language)),
+        reported => Ok((kind, reported)),
+    }
+}
+
+/// Returns the voters recorded as leaving without a ballot: those that the form showed, minus any who have received one
+/// since.
+fn left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
+    let shown = fields.get("left").map_or("", String::as_str);
+    let due = day.due().into_iter().filter_map(|visit| visit.records.last().copied());
+    let left = due.filter(|identification| shown.contains(&identification.to_string()));
+    let ballot = |identification: RecordId| match fields.contains_key(&format!("printed-{identification}")) {
+        true => (identification, VoidedBallot::Spoiled),
+        false => (identification, VoidedBallot::NotPrinted),
+    };
+    left.map(ballot).collect()
+}
+
+/// Whether a report can come next, as [`due`] offers it and the ledger judges it.
+fn can_follow(kind: Phase, day: &Day) -> bool {
+    match kind {
+        Phase::Open => !day.has_begun(),
+        Phase::Suspend => day.is_open(),
+        Phase::Resume => day.has_begun() && !day.is_open(),
+        Phase::OfflineStart => day.is_open() && !day.is_offline(),
+        // The ledger refuses it while voting is suspended.
+        Phase::OfflineEnd => day.is_open() && day.is_declared_offline(),
+        Phase::BoxOut => day.is_open() && !day.is_box_out(),
+        Phase::BoxIn => day.is_box_out(),
+        Phase::Close => day.has_begun() && !day.is_closed(),
+        Phase::Balance | Phase::Replace => true,
+    }
+}
+
+/// Describes the outcome of the report called `name`.
+pub(super) fn became(name: &str, reported: &Reported, language: Language) -> String {
+    match reported {
+        Reported::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
+        Reported::Recorded(flags) => {
+            let flags =
+                flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.say(flag.text()));
+            let remarks = flags.collect::<Vec<_>>().join(" ");
+            say!(language, "{name}: recorded, with a remark: {remarks}", name, remarks)
+        }
+        Reported::Kept => say!(language, "{name}: signed and kept. It is sent when the line is back.", name),
+        Reported::Refused(refusal) => {
+            say!(language, "{name}: refused. {reason}", name, reason = language.say(refusal.text()))
+        }
+        Reported::NotTaken(reason) => say!(language, "{name}: refused. {reason}", name, reason),
+    }
+}
+
+/// Returns the previously reported seal or serial numbers if the new ones differ. The ledger treats a seal number with
+/// one typo as a different seal, and flags it.
+fn named_otherwise(kind: Phase, body: &StationPhase, day: &Day) -> Option<String> {
+    let mut before = day.named_before(kind)?;
+    let mut now: Vec<&String> = body.seals.iter().collect();
+    before.sort_unstable();
+    now.sort_unstable();
+    let is_same = match kind {
+        // If the opening report listed no equipment, there is nothing to match.
+        Phase::Replace => before.is_empty() || body.equipment.first().is_some_and(|old| before.contains(&old)),
+        _ => before == now,
+    };
+    let before: Vec<&str> = before.into_iter().map(String::as_str).collect();
+    (!is_same).then(|| if before.is_empty() { "–".to_owned() } else { before.join(", ") })
+}
+
+/// Returns the discrepancies that the ledger would flag. `leaving` is how many more voters are about to be recorded as
+/// leaving without a ballot.
+fn wrong(counters: &Counters, day: &Day, leaving: usize) -> Vec<Discrepancy> {
+    let [identified_local, identified_remote] = day.admitted();
+    let left = day.without_ballot().iter().sum::<u32>() as usize + leaving;
+    let voided = (0..).take(left).map(|voter| (voter, VoidedBallot::NotPrinted)).collect();
+    let unit =
+        UnitState { identified_local, identified_remote, voided, reported: day.counters, ..UnitState::default() };
+    discrepancies(counters, &unit, Moment::Running)
+}
+
+fn in_words(&Discrepancy { term, reported, due }: &Discrepancy, language: Language) -> String {
+    match term {
+        Term::Ballots => {
+            say!(
+                language,
+                "Ballots printed without the spoiled ones: {reported}; voters admitted: {due}.",
+                reported,
+                due
+            )
+        }
+        Term::Slips => say!(language, "Slips kept: {reported}; voters admitted: {due}.", reported, due),
+        Term::Fell => language.say("A figure is smaller than in the last report.").to_owned(),
+        _ => say!(language, "Papers in the reading box: {reported}; voters admitted: {due}.", reported, due),
+    }
+}
+
+fn roles(keys: &[(usize, Key)]) -> Vec<MemberRole> {
+    let role = |(place, key): &(usize, Key)| MemberRole {
+        key: key.signer().public_key().id(),
+        // The roles are chair, secretary, and then ordinary members.
+        role: u8::try_from(place + 1).unwrap_or(3).min(3),
+    };
+    keys.iter().map(role).collect()
+}
+
+/// Returns the label that the forms show for a numeric field.
+fn figure_label(site: &Site, name: &str, language: Language) -> &'static str {
+    match (Figure::ALL.into_iter().find(|figure| figure.field() == name), name) {
+        (Some(figure), _) => figure.text(site, language),
+        (None, "own") => language.say("Voters of this station admitted"),
+        (None, "other") => visitors_label(site, language),
+        (None, _) => language.say("Voters on the paper list"),
+    }
+}
+
+/// Parses a typed number, allowing spaces between digit groups. The error names the field.
+pub(super) fn figure(site: &Site, fields: &Fields, name: &str, language: Language) -> Result<u32, String> {
+    let typed = fields.get(name).map_or("", String::as_str).trim();
+    let digits: String = typed.split_whitespace().collect();
+    digits.parse::<u32>().map_err(|_| {
+        let problem = say!(language, "“{typed}” is not a number. Nothing was signed.", typed);
+        format!("{}: {problem}", figure_label(site, name, language))
+    })
+}
+
+fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language) -> Result<StationPhase, String> {
+    let typed = |name: &str| fields.get(name).map_or("", String::as_str).trim();
+    let figure = |name: &str| figure(site, fields, name, language);
+    // Split on commas too. Otherwise a trailing comma would make the seal number differ in the evening.
+    let listed = |name: &str| {
+        let numbers = typed(name).split(|sign: char| sign.is_whitespace() || sign == ',' || sign == ';');
+        numbers.filter(|number| !number.is_empty()).map(str::to_owned).collect::<Vec<_>>()
+    };
+    let counters = || -> Result<Counters, String> {
+        let mut admitted = day.admitted();
+        if kind == Phase::Balance {
+            // Exclude voters who are still waiting for a ballot, or the ballot and voter counts would differ.
+            day.due().iter().for_each(|visit| admitted[usize::from(visit.remote)] -= 1);
+        }
+        let [identified_local, identified_remote] = admitted;
+        Ok(Counters {
+            identified_local,
+            identified_remote,
+            slips: figure(Figure::Slips.field())?,
+            signatures: figure(Figure::Signatures.field())?,
+            printed_own: figure(Figure::PrintedOwn.field())?,
+            printed_other: figure(Figure::PrintedOther.field())?,
+            spoiled: figure(Figure::Spoiled.field())?,
+            scanned: if site.desk().has_scanner() { figure(Figure::Scanned.field())? } else { 0 },
+        })
+    };
+    let pack = site.desk().listed().and_then(|listed| u32::try_from(listed).ok());
+    let list_total = day.list_total.or(pack).unwrap_or(0);
+    Ok(match kind {
+        Phase::Open => {
+            let seals = listed("seals");
+            let equipment = listed("equipment");
+            StationPhase { seals, equipment, ..open_phase(figure("list_total")?) }
+        }
+        Phase::Balance => balance_phase(list_total, counters()?),
+        Phase::Close => close_phase(list_total, counters()?, None),
+        Phase::BoxOut | Phase::BoxIn => box_phase(kind, listed("seals")),
+        Phase::Suspend | Phase::Resume => StationPhase { seals: listed("seals"), ..phase(kind) },
+        Phase::Replace => {
+            let old = typed("old");
+            let new = typed("new");
+            if old.is_empty() || new.is_empty() || old == new {
+                return Err(language.say("Two different serial numbers are needed. Nothing was signed.").to_owned());
+            }
+            let replaced = replace_phase(old, new);
+            if !fields.contains_key("own") {
+                return Ok(replaced);
+            }
+            let counters = Counters {
+                identified_local: figure("own")?,
+                identified_remote: figure("other")?,
+                ..Counters::default()
+            };
+            StationPhase { list_total: figure("list_total")?, counters, ..replaced }
+        }
+        Phase::OfflineStart | Phase::OfflineEnd => phase(kind),
+    })
+}

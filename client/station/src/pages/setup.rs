@@ -1,0 +1,121 @@
+//! The questions about a failed scanner and unused mobile boxes (rules version 4). They are part of the closing form,
+//! and have a form of their own afterwards.
+
+use super::Site;
+use super::frame::code_of;
+use super::members;
+use super::reports::{Fields, became};
+use crate::Reported;
+use maud::{Markup, html};
+use tamga_ledger::kinds::Setup;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign::Signer;
+use tamga_words::{Language, say};
+
+const SCANNER_FAILED: &str = "scanner_failed";
+const UNUSED: &str = "unused";
+/// Distinguishes the separate form's fields from those of the reports, which use the numbers of phases.
+const FORM: u8 = 100;
+
+fn box_field(unit: UnitId) -> String {
+    format!("box{}", unit.unit)
+}
+
+/// Returns the title of a setup in the list of reports.
+pub(super) fn title(unit: u32, setup: Setup, language: Language) -> String {
+    match setup {
+        Setup::Scanner => say!(language, "Unit {unit} has a ballot scanner", unit),
+        Setup::NoScanner => say!(language, "Unit {unit} has no ballot scanner", unit),
+        Setup::ScannerFailed => say!(language, "The ballot scanner of unit {unit} has failed", unit),
+        Setup::Unused => say!(language, "Mobile box {unit} was not used", unit),
+    }
+}
+
+/// Renders the questions. `typed` holds the values of a failed submission.
+pub(super) fn questions(site: &Site, language: Language, typed: Option<&Fields>) -> Markup {
+    let has = |name: &str, value: &str| typed.and_then(|typed| typed.get(name)).is_some_and(|sent| sent == value);
+    html! {
+        @if site.desk().can_report_scanner_failure() {
+            label {
+                input type="checkbox" name=(SCANNER_FAILED) value="yes" checked[has(SCANNER_FAILED, "yes")];
+                " " (language.say("The ballot scanner has failed and cannot send its last batch."))
+            }
+        }
+        @for unit in site.desk().mobile_boxes() {
+            @let name = box_field(unit);
+            fieldset {
+                legend { (say!(language, "Was mobile box {unit} used today?", unit = unit.unit)) }
+                label {
+                    input type="radio" name=(name) value="used" required checked[has(&name, "used")];
+                    " " (language.say("Yes, it has its own protocol"))
+                }
+                label {
+                    input type="radio" name=(name) value=(UNUSED) required checked[has(&name, UNUSED)];
+                    " " (language.say("No, it was never opened"))
+                }
+            }
+        }
+    }
+}
+
+/// Renders the same questions for a unit that has closed, in case the members gave a wrong answer.
+pub(super) fn form_after_closing(site: &Site, language: Language) -> Markup {
+    let title = language.say("Report a failed scanner or an unused mobile box");
+    html! {
+        @if site.desk().can_report_scanner_failure() || !site.desk().mobile_boxes().is_empty() {
+            details {
+                summary { strong { (title) } }
+                form method="post" action=(format!("/{}/day/setup", code_of(language))) autocomplete="off" {
+                    (questions(site, language, None))
+                    (members::fields(site, language, FORM, None))
+                    button { (title) }
+                }
+            }
+        }
+    }
+}
+
+/// Fails if the unit would close before its scanner's last batch. The closing report would be flagged, and the Voting
+/// seal would wait for the batch.
+pub(super) async fn check_last_batch(site: &Site, fields: &Fields, language: Language) -> Result<(), String> {
+    let expects_batch = site.desk().can_report_scanner_failure() && !fields.contains_key(SCANNER_FAILED);
+    if expects_batch && site.desk().lacks_last_batch().await {
+        let text = language.say(
+            "The scanner's last batch is not in the ledger yet. Nothing was signed. Send the batch, or tick the box if the scanner has failed.",
+        );
+        return Err(text.to_owned());
+    }
+    Ok(())
+}
+
+/// Signs and sends a record for each answer that needs one. Stops at the first that the ledger rejects.
+pub(super) async fn sign_answers(
+    site: &Site,
+    fields: &Fields,
+    signers: &[&dyn Signer],
+    language: Language,
+) -> Result<(), String> {
+    let desk = site.desk();
+    let check = |unit: UnitId, setup: Setup, reported: Reported| match reported {
+        Reported::Recorded(_) | Reported::Kept => Ok(()),
+        rejected => Err(became(&title(unit.unit, setup, language), &rejected, language)),
+    };
+    if fields.contains_key(SCANNER_FAILED) && desk.can_report_scanner_failure() {
+        let reported = desk.report_scanner_failure(signers).await;
+        check(desk.unit(), Setup::ScannerFailed, reported.map_err(|error| language.fault(&error.to_string()))?)?;
+    }
+    for unit in desk.mobile_boxes() {
+        if fields.get(&box_field(unit)).is_some_and(|answer| answer == UNUSED) {
+            let reported = desk.report_unused_box(signers, unit).await;
+            check(unit, Setup::Unused, reported.map_err(|error| language.fault(&error.to_string()))?)?;
+        }
+    }
+    Ok(())
+}
+
+/// Handles the form of [`form_after_closing`].
+pub(super) async fn sign_form(site: &Site, fields: &Fields, language: Language) -> Result<(), String> {
+    let keys = members::unlock(site, fields, language)?;
+    let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    sign_answers(site, fields, &signers, language).await
+}

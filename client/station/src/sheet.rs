@@ -1,0 +1,188 @@
+//! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
+
+use super::meaning::meaning;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+use tamga_author::counting::CountsByConstituency;
+use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::judge::Disclosure;
+use tamga_ledger::kinds::{Cell, Constituency, Form, FormLine, LineValue, Protocol, ProtocolBasis, Relation, Term};
+use tamga_words::{Language, say};
+
+/// A field of the paper: a line of the form, or a position on the ballot of a constituency.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(array)]
+pub struct Field {
+    /// The constituency whose ballot this field belongs to, or 0 for a line of the form.
+    #[n(0)]
+    pub constituency: u32,
+    /// The zero-based index of the line or ballot position.
+    #[n(1)]
+    pub place: u32,
+}
+
+/// The typed figures, by field.
+pub type Figures = BTreeMap<Field, u32>;
+
+/// The layout of a unit's paper protocol: the form, and the constituencies whose ballots were counted.
+#[derive(Debug, Clone)]
+pub struct Sheet<'a> {
+    /// The form, with its lines and relations.
+    pub form: &'a Form,
+    /// The constituency whose counts the station shows, if there is one.
+    pub own: Option<&'a Constituency>,
+    /// The other constituencies whose ballots were in the boxes.
+    pub others: Vec<&'a Constituency>,
+}
+
+/// A unit's votes, divided by whether its protocol may show them.
+pub(crate) struct DividedVotes {
+    /// The constituency whose counts are shown, and those counts.
+    pub(crate) shown: Option<(u32, Vec<u64>)>,
+    /// The counts of the hidden cells that have ballots.
+    pub(crate) hidden: CountsByConstituency,
+}
+
+/// A relation that does not hold.
+#[derive(Debug, Clone)]
+pub struct Remark<'a> {
+    /// The field next to which the message is shown.
+    pub field: Field,
+    /// Whether the protocol cannot be signed until the relation holds.
+    pub hard: bool,
+    relation: &'a Relation,
+    sides: Sides,
+}
+
+impl<'a> Sheet<'a> {
+    /// All fields, in the order of the paper.
+    #[must_use]
+    pub fn fields(&self) -> Vec<Field> {
+        let lines = fields_of(0, self.form.lines.len());
+        let ballots = self.own.iter().chain(&self.others).flat_map(|one| fields_of(one.number, one.positions()));
+        lines.chain(ballots).collect()
+    }
+
+    /// Whether the station knows what at least one line counts, by its title.
+    #[must_use]
+    pub fn has_known_lines(&self) -> bool {
+        self.form.lines.iter().any(|line| meaning(line).is_some())
+    }
+
+    /// The fields whose figures are part of a relation.
+    #[must_use]
+    pub fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
+        let terms = || remark.relation.left.iter().chain(&remark.relation.right);
+        let lines = terms().filter_map(|term| self.line(term));
+        let votes = terms().any(|term| Operand::of(&term.line).is_some_and(Operand::is_votes));
+        let own = self.own.filter(|_| votes);
+        lines.chain(own.into_iter().flat_map(|own| fields_of(own.number, own.positions()))).collect()
+    }
+
+    fn line(&self, term: &Term) -> Option<Field> {
+        let place = self.form.lines.iter().position(|line| line.code == term.line)?;
+        Some(Field { constituency: 0, place: u32::try_from(place).ok()? })
+    }
+
+    /// Returns the relations that do not hold. Those that need an untyped figure are skipped.
+    #[must_use]
+    pub fn remarks(&self, figures: &Figures) -> Vec<Remark<'a>> {
+        let votes = self.own.and_then(|own| {
+            let figures = fields_of(own.number, own.positions()).map(|field| figures.get(&field).copied());
+            figures.map(|figure| figure.map(u64::from)).collect::<Option<Vec<u64>>>()
+        });
+        let shown = votes.as_deref().map_or(Disclosure::Hidden, Disclosure::of);
+        let value = |operand: Operand<'_>| match operand {
+            Operand::Line(code) => {
+                let place = self.form.lines.iter().position(|line| line.code == code)?;
+                figures.get(&Field { constituency: 0, place: u32::try_from(place).ok()? }).copied().map(u64::from)
+            }
+            votes => shown.figure(votes, &[]),
+        };
+        let broken = |relation: &'a Relation| {
+            let sides = sides(relation, value).filter(|sides| !holds(relation, *sides))?;
+            let last = relation.left.iter().chain(&relation.right).filter_map(|term| self.line(term)).max();
+            let field = last.or_else(|| Some(Field { constituency: self.own?.number, place: 0 }))?;
+            Some(Remark { field, hard: relation.hard == 1, relation, sides })
+        };
+        self.form.relations.iter().filter_map(broken).collect()
+    }
+
+    /// Divides the votes into those that the protocol shows and those that it hides.
+    ///
+    /// Other constituencies' counts are always hidden. The unit's own are hidden if there are so few ballots that they
+    /// would reveal votes.
+    pub(crate) fn divide_votes(&self, figures: &Figures, ballots_min: u32) -> DividedVotes {
+        let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
+        let counts = |one: &Constituency| fields_of(one.number, one.positions()).map(figure).collect::<Vec<u64>>();
+        let mut hidden: CountsByConstituency = self.others.iter().map(|one| (one.number, counts(one))).collect();
+        let mut shown = self.own.map(|own| (own.number, counts(own)));
+        if let Some((own, few)) = shown.take_if(|(_, counts)| counts.iter().sum::<u64>() < u64::from(ballots_min)) {
+            hidden.insert(own, few);
+        }
+        hidden.retain(|_, counts| counts.iter().any(|count| *count > 0));
+        DividedVotes { shown, hidden }
+    }
+
+    /// Builds the record's body. If it shows no counts, the lines that would reveal them are set to 0.
+    pub(crate) fn protocol(&self, figures: &Figures, votes: DividedVotes, cells: Vec<Cell>) -> Protocol {
+        let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
+        let shown = votes.shown;
+        let line = |(line, field): (&FormLine, Field)| {
+            let value = if shown.is_none() && line.discloses == 1 { 0 } else { figure(field) };
+            LineValue { code: line.code.clone(), value }
+        };
+        Protocol {
+            form: self.form.code.clone(),
+            form_version: self.form.version,
+            basis: ProtocolBasis::Hand as u8,
+            lines: self.form.lines.iter().zip(fields_of(0, self.form.lines.len())).map(line).collect(),
+            counts: shown.map(|(_, counts)| counts).unwrap_or_default(),
+            cells,
+            seals: Vec::new(),
+            present: Vec::new(),
+            dissenting: Vec::new(),
+            explanation: 0,
+            scan: Maybe(None),
+            closing_salt: Maybe(None),
+        }
+    }
+}
+
+fn fields_of(constituency: u32, count: usize) -> impl Iterator<Item = Field> {
+    (0..u32::try_from(count).unwrap_or(0)).map(move |place| Field { constituency, place })
+}
+
+impl Remark<'_> {
+    /// Describes the broken relation for the members who are typing.
+    #[must_use]
+    pub fn text(&self, language: Language) -> String {
+        let side = |terms: &[Term], sum: u128| {
+            let terms: Vec<String> = terms.iter().map(|term| in_words(term, language)).collect();
+            if terms.is_empty() { sum.to_string() } else { format!("{} = {sum}", terms.join(" + ")) }
+        };
+        let left = side(&self.relation.left, self.sides.left);
+        let right = side(&self.relation.right, self.sides.right);
+        match Comparator::from_number(self.relation.comparator) {
+            Some(Comparator::AtLeast) => {
+                say!(language, "{left}; {right}. The first must not be less than the second.", left, right)
+            }
+            Some(Comparator::AtMost) => {
+                say!(language, "{left}; {right}. The first must not be more than the second.", left, right)
+            }
+            _ => say!(language, "{left}; {right}. Both have to be equal.", left, right),
+        }
+    }
+}
+
+fn in_words(term: &Term, language: Language) -> String {
+    let operand = match Operand::of(&term.line) {
+        Some(Operand::Valid) => language.say("all votes").to_owned(),
+        Some(Operand::Invalid) => language.say("invalid papers").to_owned(),
+        Some(Operand::Candidates) => language.say("votes for candidates").to_owned(),
+        Some(Operand::AgainstAll) => language.say("votes against all").to_owned(),
+        Some(Operand::Line(_)) | None => say!(language, "line {code}", code = term.line),
+    };
+    if term.coefficient == 1 { operand } else { format!("{} × {operand}", term.coefficient) }
+}
