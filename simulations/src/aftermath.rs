@@ -1,4 +1,5 @@
-//! After the day: do all nodes publish the same, and does an offline audit of a downloaded copy agree?
+//! The checks after election day: all nodes must publish the same checkpoint, and a downloaded copy of the ledger must
+//! pass an offline audit.
 
 use crate::console::Console;
 use crate::nodes::{Nodes, NodesError};
@@ -16,50 +17,50 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, OsDisk};
 use tokio::time::sleep;
 
-/// How long the nodes may take to publish the last record.
+/// The time limit for all nodes to publish the last record.
 const AGREED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Why nothing can be said about the ledger.
+/// An error that prevents the final checks from running.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AftermathError {
-    /// The cluster.
+    /// The nodes did not answer as expected.
     #[error(transparent)]
     Nodes(#[from] NodesError),
-    /// The copy.
+    /// The ledger could not be downloaded.
     #[error("download: {0}")]
     Download(#[from] DownloadError),
-    /// Reading.
+    /// A node or the downloaded copy could not be read.
     #[error(transparent)]
     Source(#[from] SourceError),
-    /// The audit could not be made.
+    /// The audit could not be run.
     #[error("audit: {0}")]
     Verify(#[from] VerifyError),
-    /// Files.
+    /// A file operation failed.
     #[error("{what}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: String,
-        /// What the system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
 }
 
-/// What all nodes published last.
+/// The result of comparing the nodes' latest checkpoints.
 #[derive(Debug)]
 pub struct Agreement {
     /// The first node's checkpoint.
     pub checkpoint: VerifiedCheckpoint,
     /// Whether every node publishes the same size and roots.
     pub agree: bool,
-    /// What each node says, where they do not agree.
+    /// One line per node, with its checkpoint or its error. These lines explain a disagreement.
     pub words: Vec<String>,
 }
 
 /// Waits until every node publishes a checkpoint that covers `last`, and compares them.
 ///
 /// # Errors
-/// [`AftermathError::Nodes`] if not even one node gives a checkpoint.
+/// Returns [`AftermathError::Nodes`] if no node returns a checkpoint.
 pub async fn agreement(nodes: &Nodes, last: LeafIndex) -> Result<Agreement, AftermathError> {
     let began = Instant::now();
     loop {
@@ -85,9 +86,9 @@ pub async fn agreement(nodes: &Nodes, last: LeafIndex) -> Result<Agreement, Afte
     }
 }
 
-/// The audit's verdict, as reported.
+/// The audit's result, as it appears in the JSON report.
 #[derive(Debug, Clone, Serialize)]
-#[expect(missing_docs, reason = "the report's own words")]
+#[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct AuditReport {
     pub ok: bool,
     pub entries: u64,
@@ -95,23 +96,23 @@ pub struct AuditReport {
     pub findings: Vec<Finding>,
 }
 
-/// A copy that was audited.
+/// The result of downloading and auditing the ledger.
 #[derive(Debug)]
 pub struct Examined {
-    /// The verdict.
+    /// The audit's findings and duration.
     pub report: AuditReport,
-    /// The state that the entries give by the rules.
+    /// The state that results from replaying the entries.
     pub state: State,
-    /// Bytes of all entries.
+    /// The total size of the entries, in bytes.
     pub entry_bytes: u64,
-    /// How long copying took.
+    /// The duration of the download, in seconds.
     pub download_seconds: f64,
 }
 
-/// Copies the ledger from one node and audits the copy without asking anybody. Blocks; uses all cores.
+/// Downloads the ledger from one node and audits the copy offline. This blocks and uses all cores.
 ///
 /// # Errors
-/// [`AftermathError`] if that cannot be done; what is wrong with the ledger is a finding.
+/// Fails if the download or the audit cannot be run. A defect in the ledger is a finding, not an error.
 pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Result<Examined, AftermathError> {
     let began = Instant::now();
     let source = HttpSource::new(url)?;
@@ -142,32 +143,32 @@ pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Re
     Ok(Examined {
         report: AuditReport { ok: audited.report.ok, entries, seconds, findings: audited.report.findings },
         state: audited.state,
-        // Two bytes of length stand before each entry.
+        // Each entry has a two-byte length prefix.
         entry_bytes: bundles.saturating_sub(2 * entries),
         download_seconds,
     })
 }
 
-/// What a node keeps on disk, in bytes.
+/// A node's disk usage, in bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct DiskUse {
-    /// Entries, trees and the archive of checkpoints.
+    /// The entries, the trees and the checkpoint archive.
     pub ledger: u64,
-    /// Confidential bodies, which stand outside the entries.
+    /// The confidential bodies, which are stored separately from the entries.
     pub confidential: u64,
-    /// The index for queries.
+    /// The query index.
     pub index: u64,
-    /// Outbox and cosigning memory: files of fixed size.
+    /// The outbox and the last-signed state, whose files have a fixed size.
     pub fixed: u64,
     /// The Raft log, whose segments are preallocated and recycled.
     pub raft: u64,
 }
 
 impl DiskUse {
-    /// Looks at a node's data folder.
+    /// Measures a node's data folder.
     ///
     /// # Errors
-    /// As the system says.
+    /// Fails if the folder cannot be read.
     pub fn of(data: &Path) -> std::io::Result<Self> {
         let all = bytes_below(data)?;
         let raft = bytes_below(&data.join("raft"))?;
@@ -179,14 +180,14 @@ impl DiskUse {
         Ok(Self { ledger, confidential, index, fixed, raft })
     }
 
-    /// Everything beside the Raft log.
+    /// Returns the total size without the Raft log.
     #[must_use]
     pub const fn beside_raft(&self) -> u64 {
         self.ledger + self.confidential + self.index + self.fixed
     }
 }
 
-/// Bytes of all files below a folder; none if it does not exist.
+/// Returns the total size of all files under a folder, or 0 if the folder does not exist.
 fn bytes_below(folder: &Path) -> std::io::Result<u64> {
     let mut sum = 0;
     let listing = match std::fs::read_dir(folder) {
@@ -195,7 +196,7 @@ fn bytes_below(folder: &Path) -> std::io::Result<u64> {
     };
     for entry in listing {
         let entry = entry?;
-        // A file may go while we look: nodes recycle theirs.
+        // Nodes recycle their files, so a file may disappear during the scan.
         let Ok(about) = entry.metadata() else { continue };
         sum += if about.is_dir() { bytes_below(&entry.path())? } else { about.len() };
     }

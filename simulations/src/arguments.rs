@@ -69,7 +69,8 @@ pub struct Arguments {
     /// Keep the nodes running at the end, print their addresses, and wait to be interrupted.
     #[arg(long)]
     pub serve: bool,
-    /// Offer so many identifications a second, whether or not the cluster keeps up, instead of as many as it takes.
+    /// Submit this many identifications per second, even if the cluster cannot keep up. By default they are submitted
+    /// as fast as it accepts them.
     #[arg(long, value_name = "R", value_parser = rate_possible)]
     pub rate: Option<f64>,
 }

@@ -1,4 +1,4 @@
-//! The elections that a run can found: the shipped definitions, reduced to the run's size and moved to its hours.
+//! The elections that can be simulated: the shipped definitions, scaled to the run's size and moved to its hours.
 
 use crate::definition::{self, StationKind, reschedule, reschedule_genesis};
 use crate::scale::Size;
@@ -21,7 +21,7 @@ static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| {
     ElectionPlan::shipped("kg-2027-president").unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
 });
 
-/// Everything that founds an election, except the organisations' keys.
+/// The inputs for founding an election, except the organisations' keys.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Blueprint {

@@ -1,30 +1,31 @@
-//! Reproducible chance: a stream for what is drawn once, and facts by hashing for what belongs to one of millions.
+//! Reproducible randomness. Streams serve values that are drawn once. Hashing serves per-voter values, so that millions
+//! of them need no storage.
 //!
-//! Nothing here is secret and nothing here makes keys; those come from the operating system's entropy.
+//! Nothing here is secret or used for keys, which come from the operating system's entropy.
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 const CONTEXT: &str = "tamga 2025 simulated population v1";
 
-/// The seed of a day, from which every fact about it follows.
+/// The seeded source of every random choice in a simulated election.
 #[derive(Debug, Clone, Copy)]
 pub struct Chance([u8; 32]);
 
 impl Chance {
-    /// From the command line's seed.
+    /// Derives the source from the seed given on the command line.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self(blake3::derive_key(CONTEXT, &seed.to_be_bytes()))
     }
 
-    /// A stream of draws for one purpose.
+    /// Returns the stream of random numbers for one purpose.
     #[must_use]
     pub fn stream(&self, purpose: &str) -> Draws {
         Draws(ChaCha8Rng::from_seed(*blake3::keyed_hash(&self.0, purpose.as_bytes()).as_bytes()))
     }
 
-    /// 64 bits that belong to number `index` for one purpose.
+    /// Returns 64 random bits that depend only on the seed, `purpose` and `index`.
     #[must_use]
     pub fn fact(&self, purpose: &str, index: u64) -> u64 {
         let mut hasher = blake3::Hasher::new_keyed(&self.0);
@@ -34,24 +35,24 @@ impl Chance {
         u64::from_be_bytes(bytes)
     }
 
-    /// Whether something that happens `per_million` times in a million happens to number `index`.
+    /// Decides whether an event with a probability of `per_million` in a million happens to item `index`.
     #[must_use]
     pub fn happens(&self, purpose: &str, index: u64, per_million: u64) -> bool {
         below(self.fact(purpose, index), 1_000_000) < per_million
     }
 }
 
-/// A stream of draws.
+/// A stream of random numbers.
 #[derive(Debug, Clone)]
 pub struct Draws(ChaCha8Rng);
 
 impl Draws {
-    /// A number below `bound`; 0 if that is 0.
+    /// Returns a random number below `bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         below(self.0.next_u64(), bound)
     }
 
-    /// Puts a slice into random order.
+    /// Shuffles a slice.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for at in (1..items.len()).rev() {
             let other = self.below(at as u64 + 1) as usize;
@@ -60,13 +61,13 @@ impl Draws {
     }
 }
 
-/// Maps 64 random bits below `bound` (Lemire): even up to a part in 2⁶⁴ ÷ `bound`.
+/// Maps 64 random bits to a number below `bound` (Lemire's method). The bias is at most `bound` ÷ 2⁶⁴.
 #[must_use]
 pub const fn below(bits: u64, bound: u64) -> u64 {
     ((bits as u128 * bound as u128) >> 64) as u64
 }
 
-/// A random order of 0 … count − 1 in which any place can be asked for: a Feistel network with cycle walking.
+/// A random permutation of `0..count` with random access, built from a Feistel network with cycle walking.
 #[derive(Debug, Clone, Copy)]
 pub struct Permutation {
     count: u64,
@@ -75,7 +76,7 @@ pub struct Permutation {
 }
 
 impl Permutation {
-    /// The order for one purpose.
+    /// Derives the permutation for one purpose.
     #[must_use]
     pub fn new(chance: &Chance, purpose: &str, count: u64) -> Self {
         let bits = u64::BITS - count.saturating_sub(1).leading_zeros();
@@ -83,11 +84,11 @@ impl Permutation {
         Self { count, half_bits: bits.div_ceil(2).max(1), keys }
     }
 
-    /// Who stands at `place`, which is below the count.
+    /// Returns the element at index `place`, which must be below the count.
     #[must_use]
     pub fn at(&self, place: u64) -> u64 {
         debug_assert!(place < self.count);
-        // The network permutes at most four times as many numbers, so this walks a few steps.
+        // The network's domain is at most four times the count, so this loop takes only a few steps.
         let mut value = place;
         loop {
             value = self.network(value);
@@ -108,7 +109,7 @@ impl Permutation {
     }
 }
 
-/// SplitMix64's finaliser.
+/// Mixes the bits of `z` with SplitMix64's finaliser.
 const fn mix(mut z: u64) -> u64 {
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -1,4 +1,4 @@
-//! What the person who started the day sees: a bar a phase on a terminal, plain lines elsewhere.
+//! Progress output: one bar per phase on a terminal, and plain lines otherwise.
 
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use std::io::IsTerminal as _;
@@ -7,10 +7,10 @@ use std::sync::PoisonError;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// How often a phase says how far it is where there is no terminal.
+/// The interval between progress lines when the output is not a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(5);
 
-/// The place for progress: standard error.
+/// Writes progress messages to standard error.
 #[derive(Debug)]
 pub struct Console {
     bars: Option<MultiProgress>,
@@ -25,7 +25,7 @@ impl Default for Console {
 }
 
 impl Console {
-    /// A line of text.
+    /// Prints a line of text.
     pub fn line(&self, text: &str) {
         match &self.bars {
             Some(bars) => drop(bars.println(text)),
@@ -33,7 +33,7 @@ impl Console {
         }
     }
 
-    /// A phase with `total` steps.
+    /// Starts a phase that has `total` steps.
     pub fn phase(&self, name: &'static str, total: u64) -> Phase<'_> {
         let bar = self.bars.as_ref().map(|bars| {
             let template = "{prefix:<28} {bar:32.cyan/blue} {human_pos:>9}/{human_len:<9} {elapsed:>4} {msg}";
@@ -50,7 +50,7 @@ impl Console {
     }
 }
 
-/// One phase of the day.
+/// The progress display for one phase of the run.
 #[derive(Debug)]
 pub struct Phase<'a> {
     console: &'a Console,
@@ -63,7 +63,7 @@ pub struct Phase<'a> {
 }
 
 impl Phase<'_> {
-    /// So many more steps are done.
+    /// Marks `steps` more steps as done.
     pub fn advance(&self, steps: u64) {
         let done = self.done.fetch_add(steps, Ordering::Relaxed) + steps;
         if let Some(bar) = &self.bar {
@@ -77,7 +77,7 @@ impl Phase<'_> {
         }
     }
 
-    /// What is going on now.
+    /// Shows a message about the current activity.
     pub fn note(&self, text: &str) {
         match &self.bar {
             Some(bar) => bar.set_message(text.to_owned()),
@@ -85,7 +85,7 @@ impl Phase<'_> {
         }
     }
 
-    /// The phase is over.
+    /// Ends the phase and shows a final message.
     pub fn finish(self, text: &str) {
         let done = self.done.load(Ordering::Relaxed);
         let seconds = self.began.elapsed().as_secs_f64();

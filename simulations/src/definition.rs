@@ -1,5 +1,5 @@
-//! The election of 30 November 2025 as a rehearsal, read from the definition that ships with `tamga`
-//! (`client/data/elections/kg-2025-11-30`), cut down to a run's size and laid over its hours.
+//! A rehearsal of the election of 30 November 2025. It uses the definition that ships with `tamga`
+//! (`client/data/elections/kg-2025-11-30`), scaled to the run's size and moved to its hours.
 
 use crate::scale::{CONSTITUENCIES, Size};
 use crate::schedule::Schedule;
@@ -8,59 +8,60 @@ use tamga_client::author::{DefinitionPlan, GenesisPlan};
 use tamga_client::election::ElectionFile;
 use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Organisation, Station};
 
-/// Code of the definition.
+/// The name of the shipped election definition.
 pub const ELECTION: &str = "kg-2025-11-30";
-/// Code of the protocol form.
+/// The code of the protocol form.
 pub const FORM: &str = "kg-2025-rehearsal";
-/// Its version.
+/// The version of the protocol form.
 pub const FORM_VERSION: u32 = 1;
 
 static FILE: LazyLock<ElectionFile> = LazyLock::new(|| {
-    // It is part of the program, and client/tests/definition.rs reads it.
+    // The definition is compiled into the program, and the client's tests check that it is valid.
     ElectionFile::shipped(ELECTION).unwrap_or_else(|problems| panic!("the shipped definition is sound: {problems}"))
 });
 
-/// The definition as it ships.
+/// Returns the shipped definition, unchanged.
 #[must_use]
 pub fn election() -> &'static ElectionFile {
     &FILE
 }
 
-/// How long an attestation is valid in a run.
+/// The validity period of an attestation in a simulated election.
 const ATTESTATION_VALIDITY_MS: u64 = 60_000;
 
-/// What identifies the decree. Its text states neither number nor date of signing: what stands in their place says so.
+/// Returns the reference to the election's decree. The decree's text gives no number or signing date, so those fields
+/// hold a note that says so.
 #[must_use]
 pub fn decree() -> &'static Decree {
     &election().decree
 }
 
-/// The 30 constituencies with 460 candidates between them, 15 or 16 each.
+/// Returns the 30 constituencies. Each has 15 or 16 candidates, 460 in total.
 #[must_use]
 pub fn constituencies() -> &'static [Constituency] {
     &election().definition.constituencies
 }
 
-/// Most elected of one sex in a constituency.
+/// Returns the maximum number of winners of the same sex in a constituency.
 #[must_use]
 pub fn same_sex_max() -> u32 {
     election().definition.seat_rule.same_sex_max
 }
 
-/// What a station is for.
+/// The kind of a polling station.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum StationKind {
-    /// Serves the voters of its roll, and others as remote voters.
+    /// A station that serves the voters on its own roll, and also remote voters.
     Ordinary = 0,
-    /// Remote voters only.
+    /// A domestic station that serves only remote voters.
     Remote = 1,
-    /// Remote voters abroad.
+    /// A station abroad, which serves only remote voters.
     Abroad = 2,
 }
 
-/// The first stations of each kind, as many as the size has, numbered from 1: ordinary ones, remote ones, those abroad. They are
-/// open for the hours of the run.
+/// Returns as many stations of each kind as `size` specifies, open for the hours of the run. They are numbered from 1:
+/// ordinary stations first, then remote ones, then those abroad.
 #[must_use]
 pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
     let of_kind = |kind: StationKind, count: u32| {
@@ -81,7 +82,7 @@ pub(crate) fn reschedule(station: &Station, schedule: &Schedule) -> Station {
     Station { opens_ms: schedule.opens_ms, closes_ms, ..station.clone() }
 }
 
-/// What station `number` of a run is for.
+/// Returns the kind of station `number` in a run of this size.
 #[must_use]
 pub const fn kind_of(size: &Size, number: u32) -> StationKind {
     if number <= size.ordinary {
@@ -93,7 +94,7 @@ pub const fn kind_of(size: &Size, number: u32) -> StationKind {
     }
 }
 
-/// The constituency of station `number`; 0 for none.
+/// Returns the constituency of station `number`, or 0 if it has none.
 #[must_use]
 pub const fn constituency_of(size: &Size, number: u32) -> u32 {
     match kind_of(size, number) {
@@ -102,20 +103,20 @@ pub const fn constituency_of(size: &Size, number: u32) -> u32 {
     }
 }
 
-/// The precinct protocol's form.
+/// Returns the form of the precinct protocol.
 #[must_use]
 pub fn form() -> Form {
     let found = election().definition.forms.iter().find(|form| form.code == FORM && form.version == FORM_VERSION);
     found.cloned().unwrap_or_else(|| panic!("the shipped definition has form {FORM} version {FORM_VERSION}"))
 }
 
-/// Everything the definition of a run consists of.
+/// Returns the plan of the definition for a run of this size and schedule.
 #[must_use]
 pub fn plan(size: &Size, schedule: &Schedule) -> DefinitionPlan {
     DefinitionPlan { stations: stations(size, schedule), ..election().definition.clone() }
 }
 
-/// What the genesis record of a run is drafted from: the shipped definition with the hours of the run.
+/// Returns the plan of the genesis record: the shipped settings with the hours of the run.
 #[must_use]
 pub fn genesis_plan(schedule: &Schedule, organisations: Vec<Organisation>) -> GenesisPlan {
     reschedule_genesis(election().genesis_plan(organisations), schedule)
@@ -125,7 +126,8 @@ pub fn genesis_plan(schedule: &Schedule, organisations: Vec<Organisation>) -> Ge
 pub(crate) fn reschedule_genesis(plan: GenesisPlan, schedule: &Schedule) -> GenesisPlan {
     let hour = |(label, at_ms): (&str, u64)| OfficialHour { label: label.to_owned(), at_ms };
     GenesisPlan {
-        // Nodes remember used attestations for so long. In a run the shipped ten minutes would hold half of the country.
+        // Nodes remember each used attestation until it expires. On a compressed day, the shipped ten minutes would
+        // keep half of the country in memory.
         attestation_validity_ms: ATTESTATION_VALIDITY_MS,
         embargo_ms: schedule.embargo_ms(),
         official_hours: schedule.hours().map(hour).collect(),

@@ -1,9 +1,9 @@
-//! A device's disk for a whole day: the simulated one, with promises kept beside it.
+//! A device's disk for a whole day: a simulated disk, plus a plain map for promise files.
 //!
-//! A device keeps each promise in a small file of its own. The simulated disk follows every file by its sectors and names, to
-//! know what each crash would leave; with 400,000 such files that took the nodes' time. A promise is written whole and durably
-//! in one call, and the day cuts a device's power only between calls. So a plain map gives the same files. The spool, from which
-//! a device goes on after the cut, lies on the simulated disk.
+//! A device stores each promise in its own small file. The simulated disk tracks the sectors and names of every file to
+//! model crashes, and with 400,000 files that took CPU time from the nodes. A promise is written durably in one call,
+//! and the simulation cuts power only between calls, so a plain map behaves the same. The spool, from which a device
+//! recovers, stays on the simulated disk.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,7 +14,7 @@ use tamga_platform::disk::{Disk, DiskFile, LockGuard, MemDisk, Open};
 
 type Promises = BTreeMap<OsString, Box<[u8]>>;
 
-/// See the module.
+/// An in-memory disk that models power loss, but stores promise files in a cheaper map.
 #[derive(Debug, Default)]
 pub(crate) struct DeviceDisk {
     simulated: MemDisk,
@@ -22,7 +22,7 @@ pub(crate) struct DeviceDisk {
 }
 
 impl DeviceDisk {
-    /// Loses what was not synced. A promise that was removed stays away, as it may on a real disk.
+    /// Discards unsynced data. A removed promise stays removed, which is a possible outcome on a real disk too.
     pub(crate) fn power_loss(&self) {
         self.simulated.power_loss();
     }

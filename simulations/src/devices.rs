@@ -1,7 +1,8 @@
-//! The devices through which stations and the commission's office hand in their records. Each keeps them on a disk of its
-//! own until a receipt verifies, as the library does it: there is no other way into the ledger here.
+//! The devices through which the stations and the commission submit their records. They use the product's device
+//! library, which keeps each record on disk until its receipt verifies. The simulation has no other way into the
+//! ledger.
 //!
-//! The disks are in memory. Two thousand devices on the disk of this machine would make the nodes wait for it.
+//! The disks are in memory, because two thousand devices on the real disk would slow down the nodes.
 
 use crate::device_disk::DeviceDisk;
 use crate::nodes::NodesError;
@@ -14,13 +15,13 @@ use tamga_ledger::promise::Judged;
 use tamga_ledger::submission::Submission;
 use tokio::sync::RwLock;
 
-/// How long one receipt may take.
+/// The time limit for fetching one receipt.
 const RECEIPT_WITHIN: Duration = Duration::from_secs(60);
 
-/// The device's folder on its disk.
+/// The folder that a device uses on its simulated disk.
 const FOLDER: &str = "/device";
 
-/// One device: its disk, its connections, and itself unless it has no power.
+/// One device's disk and connections, and the running device itself while it has power.
 #[derive(Debug)]
 struct DeviceSlot {
     disk: Arc<DeviceDisk>,
@@ -28,17 +29,17 @@ struct DeviceSlot {
     device: RwLock<Option<Device>>,
 }
 
-/// All of them, by number.
+/// All simulated devices, addressed by number.
 #[derive(Debug)]
 pub struct Devices {
     places: Vec<DeviceSlot>,
 }
 
 impl Devices {
-    /// So many devices. They begin with different nodes.
+    /// Creates `count` devices, which are spread evenly over the nodes.
     ///
     /// # Errors
-    /// [`DeliveryError`] from the disk.
+    /// Fails if a device cannot open its disk.
     pub fn open(client: &DeviceClient, count: usize) -> Result<Self, DeliveryError> {
         let place = |number: usize| {
             let disk = Arc::default();
@@ -49,7 +50,7 @@ impl Devices {
         Ok(Self { places: (0..count).map(place).collect::<Result<_, DeliveryError>>()? })
     }
 
-    /// How many there are.
+    /// Returns the number of devices.
     #[must_use]
     pub const fn count(&self) -> usize {
         self.places.len()
@@ -59,10 +60,10 @@ impl Devices {
         Ok(self.places.get(number).ok_or(DeviceError::NoNodes)?)
     }
 
-    /// Keeps a record and sends it until its verdict is known.
+    /// Spools a record on device `number`, and submits it until its verdict is known.
     ///
     /// # Errors
-    /// [`NodesError`], but not for a refusing verdict.
+    /// Fails if the record gets no verdict. A verdict that rejects the record is not an error.
     pub async fn judged(
         &self,
         what: &'static str,
@@ -82,10 +83,10 @@ impl Devices {
         }
     }
 
-    /// The device's power is cut and comes back. Returns the numbers that it goes on from.
+    /// Cuts a device's power and restarts it. Returns the numbers that it has recovered for `author`.
     ///
     /// # Errors
-    /// [`NodesError::Delivery`].
+    /// Returns [`NodesError::Delivery`] if the device cannot reopen its disk.
     pub async fn power_cut(&self, number: usize, author: &KeyId) -> Result<UsedNumbers, NodesError> {
         let DeviceSlot { disk, client, device } = self.place(number)?;
         let mut device = device.write().await;
@@ -97,10 +98,10 @@ impl Devices {
         Ok(used)
     }
 
-    /// Fetches the receipts that are due. Returns how many records still wait: none, if all is well.
+    /// Fetches a device's outstanding receipts. Returns the number of records that still have none, which should be 0.
     ///
     /// # Errors
-    /// [`NodesError::Delivery`].
+    /// Returns [`NodesError::Delivery`] if the delivery fails.
     pub async fn deliver(&self, number: usize) -> Result<usize, NodesError> {
         let device = self.place(number)?.device.read().await;
         let device = device.as_ref().ok_or(DeviceError::Closed)?;
@@ -110,6 +111,6 @@ impl Devices {
 }
 
 fn power_on(disk: &Arc<DeviceDisk>, client: &DeviceClient) -> Result<Device, DeliveryError> {
-    // Promises are kept by the new device, not by the one that is gone.
+    // Use a fresh client, so that promises go to the restarted device and not to the old instance.
     Ok(Device::open(Arc::clone(disk) as _, Path::new(FOLDER), client.for_another_device())?.0)
 }

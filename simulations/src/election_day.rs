@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use tamga_client::device::DeviceError;
 
-/// Why the day could not be run.
+/// An error that prevents the election from being run.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "each variant is the part that failed")]
 #[non_exhaustive]
@@ -43,7 +43,7 @@ pub enum RunError {
     TooFewVoters,
 }
 
-/// The smallest scale at which every one of the nation's stations has somebody on its roll.
+/// The smallest scale at which every one of the nation's stations has a voter on its roll.
 const ALL_STATIONS_SCALE_MIN: f64 = 0.002;
 
 pub(crate) fn io_error(what: String) -> impl FnOnce(std::io::Error) -> RunError {

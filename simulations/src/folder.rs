@@ -1,10 +1,10 @@
-//! The folder of one run.
+//! The working folder of one run.
 
 use crate::election_day::{RunError, io_error};
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::{Disk as _, OsDisk};
 
-/// Where everything of a run lies; removed at the end unless it is to be kept.
+/// The folder that holds all of a run's files. It is removed on drop unless `keep` is set.
 #[derive(Debug)]
 pub(crate) struct Folder {
     pub(crate) path: PathBuf,
@@ -12,7 +12,7 @@ pub(crate) struct Folder {
 }
 
 impl Folder {
-    /// A new folder, or the empty one that was asked for, which is kept.
+    /// Uses `wanted`, which must be empty and is kept afterwards, or else creates a temporary folder.
     pub(crate) fn new(wanted: Option<&Path>, program: &str) -> Result<Self, RunError> {
         let (path, keep) = match wanted {
             Some(path) => (path.to_owned(), true),
@@ -31,7 +31,7 @@ impl Folder {
 impl Drop for Folder {
     fn drop(&mut self) {
         if !self.keep {
-            // Nothing in it is worth an error at the very end.
+            // A failed cleanup is not worth reporting at the end of a run.
             let _ = std::fs::remove_dir_all(&self.path);
         }
     }

@@ -13,9 +13,9 @@ use tamga_ledger::kinds::{HolderClass, KeyGrant, territory_scope};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-/// Members of a precinct commission.
+/// The number of members of a precinct commission.
 pub const MEMBERS: u32 = 5;
-/// Members who must sign.
+/// The number of members who must sign a precinct commission's record.
 pub const MEMBER_QUORUM: u32 = 3;
 
 const CONTEXT: &str = "tamga 2025 simulated author keys v1";
@@ -42,7 +42,7 @@ impl std::fmt::Debug for Keyring {
 }
 
 impl Keyring {
-    /// New keys.
+    /// Generates new random keys.
     #[must_use]
     pub fn new(entropy: &dyn Entropy) -> Self {
         Self { signing_seed: random_bytes(entropy), round_seed: random_bytes(entropy) }
@@ -61,13 +61,13 @@ impl Keyring {
         SigningKey::from_bytes(&derive(&self.signing_seed, purpose, station, number))
     }
 
-    /// The registry's key.
+    /// Returns the registry's signing key.
     #[must_use]
     pub fn registry(&self) -> SigningKey {
         self.key("registry", 0, 0)
     }
 
-    /// Both halves of the key that makes voter tags.
+    /// Returns both halves of the key from which voter tags are derived.
     #[must_use]
     pub fn tags(&self) -> (RegistryKey, CommissionKey) {
         (
@@ -76,37 +76,38 @@ impl Keyring {
         )
     }
 
-    /// The identification device of a station.
+    /// Returns the key of a station's identification device.
     #[must_use]
     pub fn device(&self, station: u32) -> SigningKey {
         self.key("device", station, 0)
     }
 
-    /// The scanner of a station.
+    /// Returns the key of a station's ballot scanner.
     #[must_use]
     pub fn scanner(&self, station: u32) -> SigningKey {
         self.key("scanner", station, 0)
     }
 
-    /// The members on duty who sign: a quorum, the same for the whole day.
+    /// Returns the keys of the members who sign for a station. The same quorum signs all day.
     #[must_use]
     pub fn members(&self, station: u32) -> Vec<SigningKey> {
         (0..MEMBER_QUORUM).map(|number| self.key("member", station, number)).collect()
     }
 
-    /// What a station's blindings derive from.
+    /// Returns the seed from which a station's blinding factors are derived.
     #[must_use]
     pub fn unit_seed(&self, station: u32) -> UnitSeed {
         UnitSeed::new(self.secret("unit seed", station, 0))
     }
 
-    /// The bytes of that seed. A real one never leaves the sealed envelope; tests of the attack let it slip out.
+    /// Returns the raw bytes of a station's seed, so that tests of the attack can leak it. A real seed never leaves its
+    /// sealed envelope.
     #[must_use]
     pub fn unit_seed_bytes(&self, station: u32) -> [u8; 32] {
         self.secret("unit seed", station, 0)
     }
 
-    /// What the commission registers for one station: a device, a scanner and the members.
+    /// Returns the requests to register a station's keys: its device, its scanner and its members.
     #[must_use]
     pub fn station_grants(&self, election: &ElectionId, station: u32) -> Vec<KeyGrant> {
         let unit = Scope::Unit(UnitId { station, unit: 1 });
@@ -122,7 +123,7 @@ impl Keyring {
         grants
     }
 
-    /// What the commission registers for the registry.
+    /// Returns the request to register the registry's key.
     #[must_use]
     pub fn registry_grant(&self, election: &ElectionId) -> KeyGrant {
         Grant::new(HolderClass::Registry, Scope::Election).possess(election, &self.registry())
@@ -133,12 +134,12 @@ impl Keyring {
         self.key("territory", 0, number)
     }
 
-    /// Returns the request to register that key.
+    /// Returns the request to register a territorial commission's key.
     pub(crate) fn territory_grant(&self, election: &ElectionId, number: u32) -> KeyGrant {
         Grant::new(HolderClass::Territorial, territory_scope(number)).possess(election, &self.territory(number))
     }
 
-    /// How many keys a day of this size registers.
+    /// Returns the number of keys that an election of this size registers.
     #[must_use]
     pub fn count(size: &Size) -> u64 {
         1 + u64::from(size.stations()) * u64::from(2 + MEMBERS)

@@ -1,23 +1,24 @@
-//! The national election day on real nodes, from keys to audit: the library behind the program `election-day`.
+//! Simulates a national election on real nodes, from key generation to the final audit. This library is behind the
+//! programs `election-day`, `speed`, `recovery` and `reconnect`.
 //!
-//! | layer | modules | what |
+//! | layer | modules | purpose |
 //! |---|---|---|
-//! | the day on paper | [`scale`], [`schedule`], [`definition`], [`blueprint`] | sizes, hours, and the contents of the genesis record |
-//! | the people | [`chance`], [`population`] | voters, visits, votes and hand counts by seed |
-//! | the stations | [`keys`], [`world`] | keys of authors, ballots in boxes, and the records that follow |
-//! | the cluster | [`cluster`], [`nodes`] | `tamga-node` processes, and the way to them through the client library |
-//! | the day | [`day`], [`measure`], [`console`] | the phases in order, what is measured, what is seen |
+//! | the plan | [`scale`], [`schedule`], [`definition`], [`blueprint`] | sizes, hours, and the contents of the genesis record |
+//! | the people | [`random`], [`population`] | voters, visits, votes and hand counts, derived from a seed |
+//! | the stations | [`keys`], [`world`] | authors' keys, ballot boxes, and the records that stations sign |
+//! | the cluster | [`cluster`], [`nodes`] | `tamga-node` processes and their clients |
+//! | the day | [`day`], [`measure`], [`console`] | the phases in order, measurements and progress output |
 //! | other parties | `holders`, `readers` | holders who audit and release the hidden totals; anonymous readers of the site |
 //! | afterwards | [`truth`], [`aftermath`], [`report`], [`tables`], `summary` | audit of a copy, comparison with the voters, the report |
-//! | secrecy | [`attack`] | everything that somebody who sees the ledger could try against the secrecy of the vote |
-//! | speed | [`speed`] | how fast records are taken, beside etcd |
-//! | recovery | [`recovery`] | how fast a cluster is well again: failover, restart, catch-up |
-//! | an outage | [`reconnect`] | devices come back at once with what they have kept |
-//! | the program | [`arguments`], [`election_day`], `round`, [`pace`] | the order of things |
+//! | secrecy | [`attack`] | the attacks on vote secrecy that a reader of the ledger could try |
+//! | speed | [`speed`] | write throughput, compared with etcd |
+//! | recovery | [`recovery`] | the time that failover, restart and catch-up take |
+//! | an outage | [`reconnect`] | devices that reconnect at the same time with their spooled records |
+//! | the program | [`arguments`], [`election_day`], `round`, [`pace`] | the command line and the steps of a run |
 //! | measuring programs | [`program`] | signals, reports, exit codes |
 //!
-//! The simulated world knows the truth about every ballot; the ledger only ever sees what stations would send. At the end
-//! the two are compared.
+//! The simulation knows every ballot, while the ledger sees only what stations would send. The two are compared at the
+//! end.
 
 pub mod aftermath;
 pub mod arguments;

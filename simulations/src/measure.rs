@@ -1,4 +1,4 @@
-//! What is measured and counted while the day runs.
+//! The counters and latencies that are collected during the day.
 
 use crate::schedule::INTERVALS;
 use hdrhistogram::Histogram;
@@ -7,16 +7,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// Longest latency told apart, µs.
+/// The highest latency that can be recorded, in µs. Longer ones are clamped to it.
 const LATENCY_US_MAX: u64 = 600_000_000;
-/// Problems kept word by word; further ones are counted.
+/// The maximum number of problem descriptions to keep. Further problems are only counted.
 const PROBLEMS_MAX: usize = 50;
 
-/// Latencies in µs, in buckets of three digits.
+/// A histogram of latencies in µs, accurate to three significant digits.
 #[derive(Debug)]
 pub struct Latencies(Mutex<Option<Histogram<u64>>>);
 
-/// Latencies as reported, ms.
+/// A summary of latencies for reports, in ms.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize)]
 #[expect(missing_docs, reason = "percentiles by name")]
 pub struct Percentiles {
@@ -33,7 +33,7 @@ impl Default for Latencies {
 }
 
 impl Latencies {
-    /// Adds one.
+    /// Records one latency.
     pub fn add(&self, latency: Duration) {
         let us = u64::try_from(latency.as_micros()).unwrap_or(LATENCY_US_MAX).clamp(1, LATENCY_US_MAX);
         if let Some(histogram) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner) {
@@ -41,13 +41,13 @@ impl Latencies {
         }
     }
 
-    /// How many there are.
+    /// Returns the number of recorded latencies.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).as_ref().map_or(0, Histogram::len)
     }
 
-    /// As reported.
+    /// Returns the median, the 99th percentile and the maximum.
     #[must_use]
     pub fn percentiles(&self) -> Percentiles {
         let histogram = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -63,40 +63,40 @@ impl Latencies {
     }
 }
 
-/// A number that many tasks add to.
+/// A counter that can be shared between tasks.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 
 impl Counter {
-    /// Adds one and returns how many there were before.
+    /// Increments the counter and returns its previous value.
     pub fn count(&self) -> u64 {
         self.0.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// How many there are.
+    /// Returns the counter's value.
     #[must_use]
     pub fn get(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
 }
 
-/// Everything counted.
+/// All counters and latencies of a simulated day.
 #[derive(Debug, Default)]
 #[expect(missing_docs, reason = "counters by name")]
 pub struct Measures {
     pub admitted: Counter,
     pub second_attempts: Counter,
     pub wrong_stations: Counter,
-    /// Races between two stations that admitted exactly one.
+    /// The number of races in which exactly one of two stations admitted the voter.
     pub conflicts: Counter,
     pub batches: Counter,
     pub machine_protocols: Counter,
     pub hand_protocols: Counter,
     pub own_openings: Counter,
     pub remote_openings: Counter,
-    /// Admissions by interval, by the sequenced time that the promises state.
+    /// The number of admitted voters per interval, according to the ledger time in their promises.
     pub hours: [Counter; INTERVALS],
-    /// Admissions by the interval of the simulated day in which the voter came, however late the machine was.
+    /// The number of admitted voters per interval of the simulated day, regardless of how far the machine fell behind.
     pub arrivals: [Counter; INTERVALS],
     pub verdict: Latencies,
     pub receipt: Latencies,
@@ -104,7 +104,7 @@ pub struct Measures {
 }
 
 impl Measures {
-    /// Something that must not happen, in words.
+    /// Records the description of something that should not have happened.
     pub fn problem(&self, text: String) {
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.1 += 1;
@@ -113,13 +113,13 @@ impl Measures {
         }
     }
 
-    /// What must not happen and did, with how many there were in all.
+    /// Returns the descriptions of the first problems, and the total number of problems.
     #[must_use]
     pub fn problems(&self) -> (Vec<String>, u64) {
         self.problems.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Identifications refused.
+    /// Returns the number of rejected identifications.
     #[must_use]
     pub fn refused(&self) -> u64 {
         self.second_attempts.get() + self.wrong_stations.get() + self.conflicts.get()

@@ -1,4 +1,5 @@
-//! The nodes as the day's authors see them: any node takes any record, the same bytes until a verdict is known.
+//! The clients through which simulated authors reach the nodes. A record can go to any node, and the same bytes are
+//! resubmitted until it has a verdict.
 
 use crate::devices::Devices;
 use std::sync::Arc;
@@ -16,57 +17,57 @@ use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::Entropy;
 use tokio::time::{Instant, sleep};
 
-/// Devices of the commission's office that begin with the same node. Each sends one record at a time.
+/// The number of commission devices that prefer each node. Each sends one record at a time.
 const OFFICE_DEVICES: usize = 8;
-/// How long a verdict may take.
+/// The time limit for getting a verdict.
 const VERDICT_WITHIN: Duration = Duration::from_secs(60);
-/// How long a receipt may take.
+/// The time limit for getting a receipt.
 const RECEIPT_WITHIN: Duration = Duration::from_secs(60);
 
-/// Why a record has no verdict, or not the one it needs.
+/// The reason why a record got no verdict, or not the expected one.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NodesError {
-    /// No usable answer.
+    /// No node gave a usable answer.
     #[error(transparent)]
     Device(#[from] DeviceError),
-    /// A device could not keep or deliver a record.
+    /// A device could not store or deliver a record.
     #[error(transparent)]
     Delivery(#[from] DeliveryError),
-    /// Refused at admission.
+    /// A node rejected the record at admission, so it was not recorded.
     #[error("{what} was refused by node {node} before it was recorded: {code}: {text}")]
     NotTaken {
-        /// The record.
+        /// A description of the record.
         what: &'static str,
-        /// Who refused.
+        /// The id of the node that rejected the record.
         node: u32,
-        /// The refusal's name.
+        /// The error code that the node returned.
         code: String,
-        /// What the node says.
+        /// The node's explanation.
         text: String,
     },
-    /// Promised, but not judged.
+    /// A node promised to record the record, but gave no verdict in time.
     #[error("{what} was promised, but there was no verdict within {} s", VERDICT_WITHIN.as_secs())]
     NoVerdict {
-        /// The record.
+        /// A description of the record.
         what: &'static str,
     },
-    /// Recorded, but no checkpoint covers it.
+    /// The record is in the ledger, but no published checkpoint covered it in time.
     #[error("no published checkpoint covers leaf {leaf} after {} s: {what}", RECEIPT_WITHIN.as_secs())]
     Unpublished {
-        /// Which leaf.
+        /// The record's leaf index.
         leaf: u64,
-        /// What there is.
+        /// The size of the latest checkpoint, or the error in fetching it.
         what: String,
     },
-    /// Recorded, but refused.
+    /// The record is in the ledger, but the rules rejected it.
     #[error("{what} at leaf {leaf} was to be accepted, but: {verdict}")]
     Refused {
-        /// The record.
+        /// A description of the record.
         what: &'static str,
-        /// Where it is.
+        /// The record's leaf index.
         leaf: u64,
-        /// What the rules said.
+        /// The verdict that the record got.
         verdict: Verdict,
     },
 }
@@ -78,29 +79,29 @@ impl NodesError {
     }
 }
 
-/// One node's way in.
+/// The clients for one node.
 #[derive(Debug)]
 struct Way {
     node: u32,
-    /// Begins with this node, goes on with the others.
+    /// A client that tries this node first, and then the others.
     client: DeviceClient,
-    /// Asks this node and no other.
+    /// A client that uses only this node.
     alone: DeviceClient,
 }
 
-/// All nodes.
+/// The clients for all nodes, and the devices that submit through them.
 #[derive(Debug)]
 pub struct Nodes {
     ways: Vec<Way>,
-    /// Those of the commission's office, then one for each station.
+    /// The commission's devices, followed by one device per station.
     pub devices: Devices,
 }
 
 impl Nodes {
-    /// Clients of these nodes, and the devices of so many stations. Call it inside a tokio runtime.
+    /// Creates the clients, and the devices for `stations` stations. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// [`NodesError::Device`] for endpoints that cannot be.
+    /// Returns [`NodesError::Device`] if the endpoints are invalid.
     pub fn new(
         trust: &Arc<Trust>,
         endpoints: &[NodeEndpoint],
@@ -125,7 +126,7 @@ impl Nodes {
         Ok(Self { ways, devices })
     }
 
-    /// How many there are.
+    /// Returns the number of nodes.
     #[must_use]
     pub fn count(&self) -> usize {
         self.ways.len()
@@ -140,22 +141,22 @@ impl Nodes {
         Ok(self.way(first)?.client.for_another_device())
     }
 
-    /// Devices of the commission's office.
+    /// Returns the number of the commission's devices.
     #[must_use]
     pub fn offices(&self) -> usize {
         self.count() * OFFICE_DEVICES
     }
 
-    /// The number of a station's device among [`devices`](Self::devices).
+    /// Returns the index of a station's device in [`devices`](Self::devices).
     #[must_use]
     pub fn device_of(&self, station: u32) -> usize {
         self.offices() + station as usize
     }
 
-    /// Submits a record through this device (any number), and asks on until its verdict is known.
+    /// Submits a record and waits for its verdict. `device` is taken modulo the number of devices.
     ///
     /// # Errors
-    /// [`NodesError`], but not for a refusing verdict.
+    /// Fails if the record gets no verdict. A verdict that rejects the record is not an error.
     pub async fn judged(
         &self,
         what: &'static str,
@@ -165,10 +166,10 @@ impl Nodes {
         self.devices.judged(what, device % self.devices.count().max(1), submission).await
     }
 
-    /// As [`judged`](Self::judged), for a record that has to be accepted.
+    /// Like [`submit`](Self::submit), but requires the record to be accepted.
     ///
     /// # Errors
-    /// [`NodesError`].
+    /// Fails if the record gets no verdict or is rejected.
     pub async fn accepted(
         &self,
         what: &'static str,
@@ -182,18 +183,18 @@ impl Nodes {
         Err(NodesError::Refused { what, leaf: judged.leaf.get(), verdict: judged.verdict })
     }
 
-    /// A record's receipt, verified.
+    /// Fetches and verifies a record's receipt, trying the node at index `via` first.
     ///
     /// # Errors
-    /// [`NodesError::Device`].
+    /// Returns [`NodesError::Device`] if no valid receipt arrives in time.
     pub async fn receipt(&self, via: usize, id: &RecordId, leaf: LeafIndex) -> Result<VerifiedBytes, NodesError> {
         Ok(self.way(via)?.client.receipt_at(id, leaf, RECEIPT_WITHIN).await?)
     }
 
-    /// A published checkpoint, verified, that covers a leaf; waited for.
+    /// Waits for a published checkpoint that covers `leaf`, and returns it verified.
     ///
     /// # Errors
-    /// [`NodesError::Unpublished`].
+    /// Returns [`NodesError::Unpublished`] if none appears in time.
     pub async fn checkpoint_over(&self, leaf: u64) -> Result<VerifiedCheckpoint, NodesError> {
         let began = Instant::now();
         loop {
@@ -209,7 +210,7 @@ impl Nodes {
         }
     }
 
-    /// The latest checkpoint of each node, verified; with what went wrong where there is none.
+    /// Fetches and verifies each node's latest checkpoint. Returns each node's id with its result.
     pub async fn checkpoints(&self) -> Vec<(u32, Result<VerifiedCheckpoint, DeviceError>)> {
         let ask = |way: &Way| {
             let node = way.node;

@@ -1,8 +1,8 @@
-//! How fast this machine will probably go. The hours of the day stand in the genesis record, so they have to be fixed
-//! before anything is known about the cluster.
+//! Estimates this machine's speed. The day's hours are part of the genesis record, so they must be fixed before the
+//! cluster can be measured.
 //!
-//! A guess that is too low makes the day wait for its hours; one that is too high lets voters run over them, and the
-//! ledger then counts them in a later interval. Neither changes a result.
+//! If the estimate is too low, the run waits for each hour. If it is too high, voters arrive late and the ledger counts
+//! them in a later interval. Neither changes a result.
 
 use crate::keys::Keyring;
 use crate::scale::{Size, VOTED_2025};
@@ -10,44 +10,44 @@ use ed25519_dalek::SigningKey;
 use std::time::{Duration, Instant};
 use tamga_ledger::sign::{self, Domain};
 
-/// How long signature checks are timed.
+/// The duration of the signature benchmark.
 const TIMED: Duration = Duration::from_millis(150);
-/// What a node does for an identification beside two verifications, µs: admission, outbox, Raft, both trees,
-/// system calls. Chosen below what is measured (about 100): the day is then packed too tightly rather than too
-/// loosely, and takes as long as the machine needs.
+/// A node's cost per identification apart from two signature checks, in µs: admission, outbox, Raft, both trees and
+/// system calls. It is set below the measured 100 µs, so that the schedule is too tight rather than too loose and the
+/// run never idles.
 const NODE_US: f64 = 70.0;
-/// What this program does for one, µs; below the measured 250 or so, for the same reason.
+/// This program's cost per identification, in µs. It is set below the measured 250 µs, so that the run never idles.
 const AUTHOR_US: f64 = 150.0;
-/// How much slower that work is in a debug build, where little but the cryptography is optimised.
+/// The slowdown factor of a debug build, in which little except the cryptography is optimised.
 const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
-/// What a node does for one voter on the roll, µs.
+/// A node's cost per voter on the roll, in µs.
 const ROLL_US: f64 = 1.0;
-/// Starting a process, s a node.
+/// The time to start one node's process, in seconds.
 const START_S: f64 = 0.3;
-/// Electing a leader and waiting for the checkpoints that seals speak about, s.
+/// The time to elect a leader and to wait for the checkpoints that seals refer to, in seconds.
 const ROUNDS_S: f64 = 3.5;
 /// The extra setup under rules version 4, in which holders are named and test their keys.
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
-/// How much of the machine is counted on.
+/// The fraction of the machine's CPU time that the run expects to get.
 const SHARE: f64 = 0.9;
-/// The longest that voting is laid out for: this, and so much more for the whole country. A machine that is busy for a
-/// moment must not make the day wait for hours that come too late.
+/// The longest scheduled voting period, in seconds. A full-size election adds `PATIENCE_SCALED_S` to it. The cap keeps
+/// a briefly busy machine from producing a very slow schedule.
 const PATIENCE_S: f64 = 40.0;
 const PATIENCE_SCALED_S: f64 = 1_200.0;
-/// No guess above this: latency, not arithmetic, limits then.
+/// The highest estimated rate. Above it, latency is the limit rather than CPU time.
 const RATE_MAX: f64 = 4_000.0;
 
-/// What is expected of this machine.
+/// An estimate of this machine's speed.
 #[derive(Debug, Clone, Copy)]
 pub struct Pace {
-    /// Identifications a second.
+    /// The expected number of identifications per second.
     pub rate: f64,
-    /// From the genesis record to the first voter.
+    /// The expected time from the genesis record to the first voter.
     pub setup: Duration,
 }
 
 impl Pace {
-    /// Times signature checks and reckons from there.
+    /// Times signature checks and derives an estimate from them.
     #[must_use]
     pub fn measure(size: &Size, nodes: u32) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
@@ -66,7 +66,8 @@ impl Pace {
     }
 }
 
-/// One strict verification on one core while all cores verify, µs: whatever else runs on the machine counts.
+/// Measures the time of one strict signature check while all cores are verifying, in µs. Other load on the machine is
+/// included.
 fn verification_us(cores: usize) -> f64 {
     let began = Instant::now();
     let count = || {
@@ -97,7 +98,8 @@ mod tests {
         let rate = |nodes, cores| Pace::reckon(&size, nodes, cores, 37.0).rate;
         assert!(rate(3.0, 2.0) > rate(5.0, 2.0) && rate(5.0, 4.0) > rate(5.0, 2.0));
         assert!(rate(3.0, 1_000.0) <= RATE_MAX);
-        // However slow: a hundredth of the country votes within a minute, all of it within half an hour.
+        // Even on a very slow machine, a hundredth of the country votes within a minute, and all of it within half an
+        // hour.
         let whole = Size::at(1.0).unwrap();
         for (size, most_s) in [(size, 60.0), (whole, 1_800.0)] {
             assert!(size.voting as f64 / Pace::reckon(&size, 7.0, 1.0, 10_000.0).rate < most_s);

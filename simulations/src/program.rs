@@ -1,4 +1,4 @@
-//! What the measuring programs have in common: how they are ended, what they print, their exit codes.
+//! The signal handling, output and exit codes that the measuring programs share.
 
 use serde::Serialize;
 use std::fmt::Display;
@@ -6,14 +6,14 @@ use std::future::Future;
 use std::process::ExitCode;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Something of what was promised does not hold.
+/// The exit code when a check fails.
 const BAD: u8 = 1;
-/// It could not be measured.
+/// The exit code when the measurement could not be run.
 const FAILED: u8 = 2;
 
-/// Runs a measurement, prints its report, and says by the exit code whether all is well.
+/// Runs a measurement, prints its report, and returns an exit code that says whether its checks passed.
 ///
-/// A signal that ends the program drops the measurement, and with it the process of every node.
+/// SIGINT or SIGTERM drops the measurement, which kills every node's process.
 pub async fn measure<R: Display + Serialize, E: Display>(
     name: &str,
     json: bool,

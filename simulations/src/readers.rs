@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 /// The pause between two requests of one reader.
 const PAUSE: Duration = Duration::from_secs(1);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(60);
-/// A tile's path has one number up to this index.
+/// The highest tile index whose path consists of a single number.
 const SHORT_TILE_INDEX_MAX: u64 = 999;
 
 #[derive(Default)]

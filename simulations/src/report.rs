@@ -123,11 +123,11 @@ impl RoundReport {
     }
 }
 
-/// The whole day in numbers.
+/// The figures of one election day, as they appear in the JSON report.
 #[derive(Debug, Clone, Serialize)]
 #[expect(
     missing_docs,
-    reason = "the report's own words; times in ms and s, sizes in bytes unless the name says otherwise"
+    reason = "the names are the report's keys; sizes are in bytes unless the name says otherwise"
 )]
 pub struct Report {
     pub scale: f64,
@@ -146,7 +146,7 @@ pub struct Report {
     pub verdict_ms: Percentiles,
     pub receipt_ms: Percentiles,
     pub node_rss_mib_max: u64,
-    /// Of the largest node, beside its Raft log.
+    /// The largest disk usage of any node, without its Raft log.
     pub disk_bytes: u64,
     pub entry_bytes: u64,
     pub checkpoint: CheckpointReport,
@@ -155,27 +155,27 @@ pub struct Report {
     pub audit: AuditReport,
 }
 
-/// Identifications asked for.
+/// The numbers of identifications, by outcome.
 #[derive(Debug, Clone, Copy, Serialize)]
-#[expect(missing_docs, reason = "the report's own words")]
+#[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Identifications {
     pub accepted: u64,
     pub refused: u64,
-    /// Voters before two devices at once, of whom exactly one admitted.
+    /// The number of voters who were identified at two devices at once and admitted by exactly one.
     pub conflicts: u64,
 }
 
-/// Protocols accepted.
+/// The numbers of accepted protocols.
 #[derive(Debug, Clone, Copy, Serialize)]
-#[expect(missing_docs, reason = "the report's own words")]
+#[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Protocols {
     pub machine: u64,
     pub hand: u64,
 }
 
-/// Openings accepted.
+/// The numbers of accepted openings.
 #[derive(Debug, Clone, Copy, Serialize)]
-#[expect(missing_docs, reason = "the report's own words")]
+#[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Openings {
     pub own: u64,
     pub remote: u64,
@@ -183,7 +183,7 @@ pub struct Openings {
 
 /// The last published checkpoint.
 #[derive(Debug, Clone, Serialize)]
-#[expect(missing_docs, reason = "the report's own words")]
+#[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct CheckpointReport {
     pub size: u64,
     pub sha256: String,
@@ -192,7 +192,7 @@ pub struct CheckpointReport {
 }
 
 impl CheckpointReport {
-    /// From a verified checkpoint.
+    /// Summarises a verified checkpoint.
     #[must_use]
     pub fn of(verified: &VerifiedCheckpoint) -> Self {
         let checkpoint = verified.checkpoint();
@@ -206,7 +206,7 @@ impl CheckpointReport {
 }
 
 impl Identifications {
-    /// From what was counted.
+    /// Reads the numbers from the day's counters.
     #[must_use]
     pub fn of(measures: &Measures) -> Self {
         Self { accepted: measures.admitted.get(), refused: measures.refused(), conflicts: measures.conflicts.get() }
@@ -214,7 +214,7 @@ impl Identifications {
 }
 
 impl Report {
-    /// Whether the day is a success: everything that was promised holds.
+    /// Returns whether the nodes agree, the results match the simulated votes, and the audit passed.
     #[must_use]
     pub const fn is_good(&self) -> bool {
         self.nodes_agree && self.results_match_simulation && self.audit.ok

@@ -35,7 +35,7 @@ use tamga_platform::entropy::{Entropy, OsEntropy};
 
 /// The shortest time between two official hours, so that they stay apart in the smallest day.
 const INTERVAL_MS_MIN: u64 = 400;
-/// The hours are laid out for this fraction of the expected rate, so that voters do not run over them.
+/// The day's hours are scheduled for this fraction of the expected rate, so that voters do not fall behind them.
 const SLACK: f64 = 0.93;
 /// Rules version 4 needs this many organisations, so that no single one of them can stop publication.
 const ORGANISATIONS_MIN: u32 = 4;

@@ -1,50 +1,50 @@
-//! How large the day is: the numbers of 30 November 2025 times a fraction.
+//! The size of a simulated election, as a fraction of the election of 30 November 2025.
 
 use serde::Serialize;
 
-/// Voters on the rolls on 30 November 2025.
+/// The number of voters on the rolls on 30 November 2025.
 pub const ROLL_2025: u64 = 4_294_243;
-/// Voters who voted.
+/// The number of voters who voted in 2025.
 pub const VOTED_2025: u64 = 1_584_446;
-/// Those of them who voted at a station that is not their own.
+/// The number of voters in 2025 who voted at a station other than their own.
 pub const REMOTE_2025: u64 = 190_030;
-/// Polling stations with a constituency.
+/// The number of polling stations in 2025 that belonged to a constituency.
 pub const ORDINARY_2025: u64 = 2_492;
-/// Stations for remote voting only.
+/// The number of stations in 2025 that served only remote voters.
 pub const REMOTE_STATIONS_2025: u64 = 27;
-/// Stations abroad.
+/// The number of stations abroad in 2025.
 pub const ABROAD_2025: u64 = 100;
-/// Constituencies; not scaled.
+/// The number of constituencies, which does not change with the scale.
 pub const CONSTITUENCIES: u32 = 30;
-/// Fewest ordinary stations: one a constituency, and a second one in six of them, so that there is a wrong station to go
-/// to however small the day is.
+/// The minimum number of ordinary stations: one per constituency, and a second in six of them, so that voters can go to
+/// a wrong station at any scale.
 pub const ORDINARY_MIN: u32 = CONSTITUENCIES + 6;
 
-/// The sizes of one day.
+/// The numbers of stations and voters in a simulated election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Size {
-    /// Ordinary stations.
+    /// The number of ordinary stations.
     pub ordinary: u32,
-    /// Stations for remote voting only.
+    /// The number of stations that serve only remote voters.
     pub remote: u32,
-    /// Stations abroad.
+    /// The number of stations abroad.
     pub abroad: u32,
-    /// Voters on all rolls.
+    /// The total number of voters on the rolls.
     pub roll: u64,
-    /// Voters who come.
+    /// The number of voters who turn out.
     pub voting: u64,
 }
 
-/// Not a fraction that a day can have.
+/// The error for a scale outside the supported range.
 #[derive(Debug, Clone, Copy, PartialEq, thiserror::Error)]
 #[error("a scale of {0} is not possible: use a fraction from 0.0005 to 1")]
 pub struct ScaleError(pub f64);
 
 impl Size {
-    /// The sizes at a fraction of the real day.
+    /// Returns the size of the 2025 election multiplied by `scale`.
     ///
     /// # Errors
-    /// [`ScaleError`] outside 0.0005 … 1.
+    /// Fails if `scale` is not between 0.0005 and 1.
     pub fn at(scale: f64) -> Result<Self, ScaleError> {
         if !(0.000_5..=1.0).contains(&scale) {
             return Err(ScaleError(scale));
@@ -65,17 +65,17 @@ impl Size {
         Self { ordinary: ORDINARY_2025 as u32, remote: REMOTE_STATIONS_2025 as u32, abroad: ABROAD_2025 as u32, ..self }
     }
 
-    /// All stations.
+    /// Returns the total number of stations.
     #[must_use]
     pub const fn stations(&self) -> u32 {
         self.ordinary + self.remote + self.abroad
     }
 }
 
-/// `full` times `scale`, rounded to the nearest.
+/// Multiplies `full` by `scale` and rounds to the nearest integer.
 #[must_use]
 pub fn scaled(full: u64, scale: f64) -> u64 {
-    // Below 2⁵³, so exact as a float; the product is not negative.
+    // `full` is below 2⁵³, so it converts to a float exactly. The product is never negative.
     (full as f64 * scale).round() as u64
 }
 

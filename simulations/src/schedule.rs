@@ -1,13 +1,13 @@
-//! The published turnout curve, and how it is laid over the minutes that a run takes.
+//! Maps the published turnout curve onto the few minutes that a run takes.
 //!
-//! The day is compressed and its hours are warped: an interval between two official hours takes as long as its share of
-//! the identifications at an even rate. The hours in the election's definition are the UTC times at which this run is
-//! meant to pass them, so the ledger's own turnout table fills up as on the day.
+//! The day is compressed unevenly: each interval between two official hours lasts as long as its identifications take
+//! at a constant rate. The election's official hours are the UTC times at which the run should reach them, so the
+//! ledger's turnout table fills up as it did on the real day.
 
 use crate::scale::{Size, VOTED_2025};
 
-/// Voters who came until each official hour. The figure for 20:00 is what the final one leaves when some
-/// three thousand voters abroad, where polls close up to fourteen hours later, are taken off; it was not published.
+/// The cumulative turnout at each official hour in 2025. The figure for 20:00 was not published. It is the final
+/// turnout minus about three thousand voters abroad, where polls close up to fourteen hours later.
 pub const CURVE: [(&str, u64); 8] = [
     ("10:00", 167_072),
     ("12:00", 518_473),
@@ -19,32 +19,33 @@ pub const CURVE: [(&str, u64); 8] = [
     ("abroad", VOTED_2025),
 ];
 
-/// Intervals of the day: up to each official hour, then the stations abroad.
+/// The number of intervals in the day: one up to each official hour, and a last one for the stations abroad.
 pub const INTERVALS: usize = CURVE.len();
-/// Official hours; the last interval ends without one.
+/// The number of official hours. The last interval does not end at one.
 pub const HOURS: usize = INTERVALS - 1;
 
-/// How many of `size.voting` voters have come by the end of each interval.
+/// Returns how many of the `size.voting` voters have arrived by the end of each interval.
 #[must_use]
 pub fn cumulative(size: &Size) -> [u64; INTERVALS] {
     CURVE.map(|(_, by_then)| {
-        // Rounded to the nearest; below 2¹²⁸ by far.
+        // Round to the nearest integer. The product is far below 2¹²⁸.
         let product = u128::from(by_then) * u128::from(size.voting) * 2 + u128::from(VOTED_2025);
         u64::try_from(product / (2 * u128::from(VOTED_2025))).unwrap_or(size.voting)
     })
 }
 
-/// When this run passes the points of the day, ms UTC.
+/// The times at which a run reaches each point of the day, in ms since the Unix epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Schedule {
-    /// Stations are meant to open.
+    /// The time at which the stations should open.
     pub opens_ms: u64,
-    /// Ends of the intervals; all but the last are official hours.
+    /// The end of each interval. All but the last are official hours.
     pub ends_ms: [u64; INTERVALS],
 }
 
 impl Schedule {
-    /// Lays the curve from `opens_ms` on at `rate` identifications a second, each interval at least `interval_ms_min` long.
+    /// Schedules the day from `opens_ms` at `rate` identifications per second. Each interval lasts at least
+    /// `interval_ms_min`.
     #[must_use]
     pub fn new(size: &Size, opens_ms: u64, rate: f64, interval_ms_min: u64) -> Self {
         let mut ends_ms = [0; INTERVALS];
@@ -59,24 +60,25 @@ impl Schedule {
         Self { opens_ms, ends_ms }
     }
 
-    /// The official hours with their names.
+    /// Returns the label and time of each official hour.
     pub fn hours(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         CURVE.iter().zip(self.ends_ms).take(HOURS).map(|((label, _), at_ms)| (*label, at_ms))
     }
 
-    /// When stations in the country close.
+    /// Returns the time at which domestic stations close.
     #[must_use]
     pub const fn closes_ms(&self) -> u64 {
         self.ends_ms[HOURS - 1]
     }
 
-    /// When the last station abroad closes: until then no count may be shown.
+    /// Returns the time at which the last station abroad closes. No count may be shown before then.
     #[must_use]
     pub const fn embargo_ms(&self) -> u64 {
         self.ends_ms[INTERVALS - 1]
     }
 
-    /// The ledger's column of turnout for this sequenced time: the first official hour not before it.
+    /// Returns the turnout column in which the ledger counts a record at `time_ms`: the first official hour not before
+    /// it.
     #[must_use]
     pub fn column(&self, time_ms: u64) -> usize {
         self.ends_ms[..HOURS].partition_point(|end_ms| *end_ms < time_ms)

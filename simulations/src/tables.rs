@@ -1,4 +1,4 @@
-//! The report for people: plain text, one table a question.
+//! Formats the results and measurements as plain-text tables.
 
 use crate::aftermath::DiskUse;
 use crate::measure::{Counter, Measures};
@@ -15,7 +15,7 @@ use tamga_ledger::tally::{
     CertainResult, ConstituencyResult, Elected, Outcome, Seats, certain_results, share, tally, territory_results,
 };
 
-/// Turnout at each official hour of the simulated day.
+/// Formats the turnout at each official hour of the simulated day.
 #[must_use]
 pub fn turnout(world: &World, measures: &Measures, state: &State) -> String {
     let arrivals = measures.arrivals.each_ref().map(Counter::get);
@@ -48,12 +48,13 @@ fn format_turnout(arrivals: &[u64; INTERVALS], by_wall_clock: &[u64; INTERVALS],
     out
 }
 
-/// A share in per cent; a dash where there is none to give.
+/// Formats `part` as a percentage of `whole`, or as a dash if that is undefined.
 pub(crate) fn percent(part: u64, whole: u64) -> String {
     share(part, whole).map_or_else(|_| "-".to_owned(), |share| Language::En.share(share))
 }
 
-/// Results by constituency: coverage n of N by hand, votes, invalid, difference to the machine, seats.
+/// Formats the hand count by constituency: units counted, votes, invalid ballots, difference from the machine count,
+/// and winners.
 #[must_use]
 pub fn results(state: &State) -> String {
     let tally = tally(state);
@@ -148,7 +149,7 @@ fn clip(text: &str, most: usize) -> String {
     text.chars().take(most).collect()
 }
 
-/// Latencies, sizes, the checkpoint with its cosigners, and the verdicts.
+/// Formats the latencies, the sizes, the checkpoint with its cosigners, and the results of the checks.
 #[must_use]
 pub fn summary(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
     let seconds = report.wall_seconds;

@@ -1,4 +1,4 @@
-//! What the ledger must come to, computed from the simulated voters alone, and the comparison with what it says.
+//! Computes the correct results from the simulated voters alone, and compares the ledger with them.
 
 mod version_4;
 
@@ -11,7 +11,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{BasisResult, ConstituencyResult, Coverage, Tally, seats, tally};
 
-/// The truth about the ballots.
+/// The results that the simulated ballots must produce.
 #[derive(Debug)]
 pub struct Truth {
     expected: Expected,
@@ -19,7 +19,7 @@ pub struct Truth {
 }
 
 impl Truth {
-    /// Adds up the voters of a world.
+    /// Adds up the votes of all the world's voters.
     #[must_use]
     pub fn of(world: &World) -> Self {
         let cell_papers_min = world.cell_papers_min;
@@ -27,13 +27,14 @@ impl Truth {
         Self { expected, cell_papers_min }
     }
 
-    /// Own counts of a station, if they are shown.
+    /// Returns a station's counts for its own constituency, if it has enough ballots to show them.
     fn shown(&self, station: u32) -> Option<&Vec<u64>> {
         let own = self.expected.own.get((station as usize).checked_sub(1)?)?;
         (own.iter().sum::<u64>() >= self.cell_papers_min).then_some(own)
     }
 
-    /// The nationwide total of papers that are not shown by themselves, of constituency number `constituency`.
+    /// Returns a constituency's nationwide total of hidden ballots: remote ballots, plus those of stations too small to
+    /// show their counts.
     fn elsewhere(&self, constituency: u32) -> Vec<u64> {
         let at = constituency as usize - 1;
         let mut sum = self.expected.remote.get(at).cloned().unwrap_or_default();
@@ -44,13 +45,13 @@ impl Truth {
         sum
     }
 
-    /// Whether that total may be opened.
+    /// Returns whether a total of hidden ballots is empty or large enough to be opened.
     fn opens(&self, elsewhere: &[u64]) -> bool {
         let papers: u64 = elsewhere.iter().sum();
         papers == 0 || papers >= self.cell_papers_min
     }
 
-    /// Counts of one constituency as the ledger shows them: all, less what has to stay closed.
+    /// Returns a constituency's counts as the ledger should show them: all ballots except those that must stay hidden.
     fn counts(&self, basis: Basis, constituency: u32) -> Vec<u64> {
         let rows = if basis == Basis::Machine { &self.expected.machine } else { &self.expected.hand };
         let mut counts = rows.get(constituency as usize - 1).cloned().unwrap_or_default();
@@ -73,7 +74,7 @@ impl Truth {
         Tally { constituencies: (1..=self.expected.machine.len() as u32).map(row).collect(), ..Tally::default() }
     }
 
-    /// Everything in which a ledger's state differs from the simulated day.
+    /// Describes every difference between a ledger's state and the simulated day.
     #[must_use]
     pub fn differences(&self, world: &World, measures: &Measures, state: &State) -> Vec<String> {
         let mut found = Vec::new();
@@ -181,7 +182,7 @@ fn compare_identifications(world: &World, measures: &Measures, state: &State, fo
     }
 }
 
-/// Admissions by interval as the ledger has them.
+/// Returns the number of admitted voters per interval, according to the ledger.
 #[must_use]
 pub fn ledger_hours(state: &State) -> [u64; INTERVALS] {
     let mut hours = [0; INTERVALS];

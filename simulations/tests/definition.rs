@@ -1,4 +1,4 @@
-//! The model of the day is that of the definition that ships.
+//! Checks that the simulation's constants match the shipped definition.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 

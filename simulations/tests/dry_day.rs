@@ -1,7 +1,7 @@
-//! A whole day without a cluster: every record of the simulated country goes straight to the rules, in one thread.
+//! Runs a whole election day without a cluster: each record goes straight to the rules, on one thread.
 //!
-//! What this shows needs no sockets: the records are canonical and signed by the right keys, no rule flags any of them,
-//! refusals come where they are due, and the tally equals what the voters cast.
+//! This checks that the records are canonical and signed by the right keys, that none is flagged, that exactly the
+//! expected ones are rejected, and that the tally equals the votes cast.
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
 

@@ -1,5 +1,5 @@
-//! A region was cut off: its stations went on offline, and everything that their devices kept arrives at once. Some of these voters
-//! had been admitted elsewhere while nobody could know.
+//! A region loses its connection. Its stations continue offline, and later deliver all their records at once. Some of
+//! their voters were admitted elsewhere in the meantime.
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
 
@@ -28,7 +28,7 @@ fn everything_at_once(scale: f64, stations: u32, each: u64) {
         .collect();
     assert_eq!(voters.len() as u64, u64::from(stations) * each, "rolls are large enough for this story");
 
-    // Abroad, with a connection: one voter of each of the first stations, the last one in line there.
+    // The last voter of each of the first stations also votes abroad, at an online station.
     let abroad = dry.world.desks.last().unwrap().unit.station;
     let twice: Vec<u64> = (0..SECOND_VOTES).map(|place| voters[(place + 1) * each as usize - 1].1).collect();
     let mut first_leaves = Vec::new();
@@ -37,7 +37,7 @@ fn everything_at_once(scale: f64, stations: u32, each: u64) {
         first_leaves.push(dry.admitted.last().unwrap().0);
     }
 
-    // All devices' spools at once: the clock stands still.
+    // Deliver all spools at once, without advancing the clock.
     let records: Vec<(u64, Submission)> =
         voters.iter().map(|(station, voter)| (*voter, kept(&dry, *station, *voter))).collect();
     let mut collided = Vec::new();
@@ -60,7 +60,7 @@ fn everything_at_once(scale: f64, stations: u32, each: u64) {
     for station in &offline {
         report(&mut dry, *station, Phase::OfflineEnd);
     }
-    // One of those who came offline tries again, online: the ledger knows by now.
+    // A voter who voted offline tries again online, and the ledger now knows about the first vote.
     let (station, voter) = voters[0];
     let again = dry.identify(&Visit { voter: Voter(voter), station, remote: false });
     assert_eq!(again, Verdict::Refused(tamga_ledger::verdict::Refusal::AlreadyAdmitted));
@@ -73,7 +73,7 @@ fn report(dry: &mut Dry, station: u32, which: Phase) {
     assert_eq!(dry.judge(&record), Verdict::Accepted(vec![]));
 }
 
-/// What the device kept: without attestation, its counter going on without a gap.
+/// Builds an offline identification. It has no attestation, and the device's counter continues without a gap.
 fn kept(dry: &Dry, station: u32, voter: u64) -> Submission {
     let desk = dry.world.desk(station).unwrap();
     let mut device = desk.device.try_lock().unwrap();

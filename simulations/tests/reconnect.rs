@@ -1,4 +1,4 @@
-//! A few devices come back at once after an outage, on real nodes: nothing is lost, nobody is admitted twice with a line.
+//! A few devices reconnect to real nodes after an outage. Nothing is lost, and nobody is admitted twice online.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 

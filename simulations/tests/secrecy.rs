@@ -1,5 +1,5 @@
-//! The attack on the secrecy of the vote, in small: it gains nothing on an honest day, at no checkpoint and from no node's disk, and
-//! it finds each of the leaks that are planted here. `#[ignore]` has a larger day.
+//! Runs the attack on vote secrecy against a small election. On an honest day it must gain nothing, at any checkpoint
+//! or from any node's disk. It must also find each leak that these tests plant. An ignored test runs a larger day.
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "test code")]
 
@@ -17,14 +17,14 @@ use tamga_ledger::verdict::Verdict;
 use tamga_simulations::attack::{CapturedHolder, Report, Seen, Truth, attack, attack_with_holders, score};
 use tamga_simulations::population::Voter;
 
-/// A day as bytes, and the truth about it.
+/// The ledger's bytes after an election day, and the true votes.
 struct Day {
     dry: Dry,
     entries: Vec<Vec<u8>>,
     bodies: Vec<Vec<u8>>,
     truth: Truth,
     register: Vec<String>,
-    /// Sizes of every checkpoint that is published on the day: where the sequenced time crosses an interval, and the last.
+    /// The size of every published checkpoint: one wherever the ledger's time enters a new interval, and the final one.
     sizes: Vec<usize>,
 }
 
@@ -85,7 +85,7 @@ impl Day {
         score(seen, &claims, &self.truth, self.entries.iter().take(size).map(Vec::as_slice))
     }
 
-    /// Rewrites the body of a record, as somebody would who writes what they should not. Nobody asks for signatures here.
+    /// Rewrites a record's body to plant a leak. The signatures become invalid, but the attack does not check them.
     fn rewrite<B: Body>(&mut self, leaf: usize, change: impl FnOnce(&mut B)) {
         let mut entry = Entry::from_bytes(&self.entries[leaf]).unwrap();
         let Payload::Full(signed) = &mut entry.payload else { panic!("a stub") };
@@ -107,7 +107,7 @@ impl Day {
         self.bodies.push(vec![]);
     }
 
-    /// The first leaf of a kind that a body of it satisfies.
+    /// Returns the first leaf of kind `B` that satisfies `fits`.
     fn find<B: Body>(&self, fits: impl Fn(&Record, &B) -> bool) -> usize {
         let matches = |entry: &Vec<u8>| {
             let Payload::Full(signed) = Entry::from_bytes(entry).unwrap().payload else { return false };
@@ -194,7 +194,7 @@ fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_re
     assert_eq!(leaked.opened, together.opened, "another holder's key in a file should be found");
 }
 
-/// Hand protocol of a station whose unit also has cells of a few papers.
+/// Matches the hand protocol of station 3, which also has cells with only a few ballots.
 fn hand(record: &Record, body: &Protocol) -> bool {
     body.basis == 1 && record.scope == Scope::Unit(UnitId { station: 3, unit: 1 })
 }
@@ -207,7 +207,7 @@ fn a_units_seed_in_a_protocol_is_found_and_opens_its_cells() {
     day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(seed))));
     let report = all(&day, false);
     assert!(report.how.contains("a seed that slipped out") && !report.is_secret(), "{report}");
-    // Whoever also has the bodies knows whose paper it was.
+    // An attacker who also has the confidential bodies learns whose ballot it was.
     let node = all(&day, true);
     assert!(node.right > node.by_guessing, "{node}");
 }

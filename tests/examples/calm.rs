@@ -1,10 +1,10 @@
-//! Whether a leader stays while machines are busy and disks are slow:
+//! Checks that the leader keeps its role while the CPUs are busy and the disks are slow:
 //!
 //! ```sh
 //! cargo run --release -p tamga-tests --example calm -- --minutes 60 --sync-ms 500
 //! ```
-//! Three nodes on one machine, a few voters all the time, every core kept busy, and each sync of a disk takes that long.
-//! Exit code 0: no election; 1: there were some. Linux only; needs `strace`.
+//! Three nodes on one machine get a light, steady load, while every core is busy and every sync is delayed. The exit
+//! code is 0 if there was no leader election, and 1 otherwise. Linux only; needs `strace`.
 
 use clap::Parser;
 use std::process::ExitCode;
@@ -16,16 +16,16 @@ use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::{Plan, Rehearsal};
 use tokio::time::{Instant, sleep};
 
-/// Whether a leader stays while machines are busy and disks are slow.
+/// Checks that the leader keeps its role while the CPUs are busy and the disks are slow.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// How long it is watched.
+    /// How long to watch the cluster, in minutes.
     #[arg(long, value_name = "N", default_value_t = 60)]
     minutes: u64,
-    /// How much longer each sync takes.
+    /// The extra time that each sync takes, in ms.
     #[arg(long, value_name = "MS", default_value_t = 500)]
     sync_ms: u64,
-    /// Threads that only compute, for each core.
+    /// The number of busy-looping threads per core.
     #[arg(long, value_name = "N", default_value_t = 2)]
     busy: usize,
 }
@@ -76,7 +76,7 @@ async fn main() -> ExitCode {
     ExitCode::from(u8::from(elections > 0))
 }
 
-/// The highest term that a node knows of.
+/// Returns the highest term that any node knows of.
 async fn term(rehearsal: &Rehearsal) -> u64 {
     let mut term = 0;
     for id in 1..=NODES {

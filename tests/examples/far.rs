@@ -1,10 +1,10 @@
-//! How fast records are taken when the nodes stand far from each other:
+//! Measures write throughput when the nodes are far apart:
 //!
 //! ```sh
 //! cargo run --release -p tamga-tests --example far -- --nodes 5 --apart-ms 40
 //! ```
-//! Each node has a network namespace of its own, and every packet between two of them takes half of that time. Linux
-//! only, with namespaces permitted. Clients stand beside the nodes.
+//! Each node has its own network namespace, and every packet between two nodes takes half of the round-trip time.
+//! Clients reach the nodes without delay. Linux only; needs permission to create namespaces.
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser};
 use std::error::Error;
@@ -18,10 +18,10 @@ use tamga_tests::faults::links::{CLEAR, Link, Links};
 
 #[derive(Debug, Parser)]
 struct Distance {
-    /// Nodes, one in each place.
+    /// The number of nodes, each at its own site.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(3..=7))]
     nodes: u32,
-    /// How long a packet takes from one place to another and back.
+    /// The round-trip time between two sites, in ms.
     #[arg(long, value_name = "MS", default_value_t = 40)]
     apart_ms: u64,
     #[command(flatten)]
@@ -30,7 +30,7 @@ struct Distance {
 
 #[tokio::main]
 async fn main() -> Result<ExitCode, Box<dyn Error>> {
-    // Said here: the arguments of `speed` bring its own introduction with them.
+    // Set the description here, because the flattened arguments of `speed` bring their own.
     let about = "How fast records are taken when the nodes stand far from each other";
     let matches = Distance::command().about(about).long_about(None::<&str>).get_matches();
     let Distance { nodes, apart_ms, speed } = Distance::from_arg_matches(&matches)?;

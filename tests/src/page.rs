@@ -1,4 +1,4 @@
-//! A page of the manual, followed by a reader: its commands are run as they stand there.
+//! Follows a page of the manual as a reader would, running its commands exactly as they are written.
 //!
 //! ```text
 //! page ─► blocks marked `sh` ─► values for the words in capitals ─► bash, in one folder ─► exit code, what was printed
@@ -7,10 +7,10 @@
 //! | on the page | the reader |
 //! |---|---|
 //! | a block marked `sh` | pastes it, command by command; variables and the current folder last from one to the next |
-//! | `DIGEST`, `HOST:PORT`, a fixed port | writes the value that the test has set ([`Reader::writes`]) |
-//! | `tamga-node run …` | starts the node, and goes on when all that were started are ready |
+//! | `DIGEST`, `HOST:PORT`, a fixed port | substitutes the value that the test has set ([`Reader::writes`]) |
+//! | `tamga-node run …` | starts the node, and continues once all started nodes are ready |
 //! | `tamga … &` | starts the service, and continues once it has printed the `text` block that follows |
-//! | `# exit code 1` behind a command | expects that code, and 0 everywhere else |
+//! | `# exit code 1` after a command | expects that code, and 0 everywhere else |
 //! | a block marked `text` after one marked `sh` | expects these lines in what the last command printed; `…` is anything |
 //!
 //! A command that does not do what the page says fails the test with page, line and output.
@@ -29,41 +29,43 @@ use tempfile::TempDir;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long one command may take.
+/// The time limit for one command.
 const WITHIN: Duration = Duration::from_secs(120);
-/// Variables and the current folder go from one command to the next through the file `$1`; `$2` is the command.
+/// The script that runs the command `$2`. Variables and the current folder pass between commands through the file `$1`.
 const SHELL: &str = r#"
 trap 'ended=$?; { export -p; printf "cd %q\n" "$PWD"; } > "$1"; exit $ended' EXIT
 set -a -o pipefail
 . "$1"
 eval "$2"
 "#;
-/// A node takes the place of its shell, so that it is stopped by its own process id.
+/// The script that starts a node. The node replaces its shell, so that it can be stopped by its own process id.
 const NODE: &str = r#"set -a; . "$1"; eval "exec $2""#;
 
-/// A command of a page.
+/// One command on a page of the manual.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// Page and line.
+    /// The page and line number of the command.
     pub place: String,
-    /// As it stands there.
+    /// The command as it is written on the page.
     pub command: String,
-    /// The exit code that the page names.
+    /// The exit code that the page specifies.
     pub code: i32,
-    /// Lines that it prints, if the page shows them.
+    /// The lines that the command must print, if the page shows any.
     pub prints: Vec<String>,
 }
 
-/// The commands of a page, or of the sections below one heading (`""`: all), in their order.
+/// Returns the commands in the section under `heading`, including its subsections. An empty heading selects the whole
+/// page.
 ///
 /// # Panics
-/// If there is no such heading, or a command has no end.
+/// If there is no such heading, or a command is incomplete.
 #[must_use]
 pub fn steps(page: &str, text: &str, heading: &str) -> Vec<Step> {
     let depth = |line: &str| line.bytes().take_while(|letter| *letter == b'#').count();
-    let (mut steps, mut block, mut begun): (Vec<Step>, Option<&str>, Option<(usize, String)>) =
-        (Vec::new(), None, None);
-    // How deep the heading is; none before it and after its section.
+    let mut steps: Vec<Step> = Vec::new();
+    let mut block: Option<&str> = None;
+    let mut begun: Option<(usize, String)> = None;
+    // The heading's level while we are inside its section, and `None` outside it.
     let mut within = heading.is_empty().then_some(0);
     let mut found = within.is_some();
     let mut after_commands = false;
@@ -105,7 +107,7 @@ pub fn steps(page: &str, text: &str, heading: &str) -> Vec<Step> {
     steps
 }
 
-/// Whether the shell would begin to run it: no line goes on, no quotation mark and no file in the text is open.
+/// Returns whether a shell would consider the command complete: it has no open continuation, quote or here-document.
 fn is_whole(command: &str) -> bool {
     if let Some((_, rest)) = command.split_once("<<") {
         let end = rest.trim_start_matches('-').lines().next().unwrap_or_default();
@@ -124,7 +126,7 @@ fn step(place: String, command: String) -> Option<Step> {
     (!empty).then_some(Step { place, command, code, prints: Vec::new() })
 }
 
-/// Who follows pages, in a folder of their own.
+/// A simulated reader who runs the manual's commands in a temporary folder.
 #[derive(Debug)]
 pub struct Reader {
     folder: TempDir,
@@ -139,7 +141,7 @@ pub struct Reader {
 struct Node {
     place: String,
     process: Child,
-    /// Where it says at which addresses it listens. One command can start several nodes.
+    /// The files in which the nodes write their listener addresses. One command can start several nodes.
     addresses: Vec<PathBuf>,
     /// Whether the public port answers without TLS, so that the reader can wait for the first checkpoint.
     is_plaintext: bool,
@@ -148,7 +150,7 @@ struct Node {
 }
 
 impl Reader {
-    /// With an empty folder, and `tamga` and `tamga-node` on the PATH.
+    /// Creates a reader with an empty folder, and with `tamga` and `tamga-node` on the PATH.
     ///
     /// # Panics
     /// If the programs cannot be built.
@@ -169,7 +171,7 @@ impl Reader {
     /// Puts a program on the PATH.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the link cannot be created.
     pub fn has_program(&self, program: &Path) {
         let link = self.folder.path().join("programs").join(program.file_name().unwrap());
         if !link.exists() {
@@ -177,16 +179,16 @@ impl Reader {
         }
     }
 
-    /// The folder in which the first command is run.
+    /// Returns the folder in which the first command runs.
     #[must_use]
     pub fn desk(&self) -> PathBuf {
         self.folder.path().join("desk")
     }
 
-    /// Sets a variable of the shell, as `TAMGA_PASSPHRASE` for somebody who types it when asked.
+    /// Sets a shell variable, such as `TAMGA_PASSPHRASE` in place of a typed passphrase.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the shell's state file cannot be updated.
     pub fn set(&self, name: &str, value: &str) {
         let state =
             std::fs::read_to_string(self.state()).unwrap_or_else(|_| format!("cd '{}'\n", self.desk().display()));
@@ -194,10 +196,10 @@ impl Reader {
         std::fs::write(self.state(), format!("{state}export {name}={value}\n")).unwrap();
     }
 
-    /// Puts a file or folder of the repository into the folder, at the same place.
+    /// Copies a file or folder from the repository to the same relative path in the reader's folder.
     ///
     /// # Panics
-    /// If it fails.
+    /// If the copy fails.
     pub fn brings(&self, path: &str) {
         let to = self.desk().join(path);
         std::fs::create_dir_all(to.parent().unwrap()).unwrap();
@@ -205,18 +207,19 @@ impl Reader {
         assert!(copied.success(), "{path} cannot be copied");
     }
 
-    /// From now on writes this value where a page has this word: `DIGEST`, `HOST:PORT`, `127.0.0.1:8443`.
+    /// Substitutes `value` for `word` in all later commands. Typical words are `DIGEST`, `HOST:PORT` and
+    /// `127.0.0.1:8443`.
     pub fn writes(&mut self, word: &str, value: &str) {
         self.values.retain(|(known, _)| known != word);
         self.values.push((word.to_owned(), value.to_owned()));
-        // `NEW_DIGEST` before `DIGEST`.
+        // Substitute longer words first, so that `NEW_DIGEST` takes precedence over `DIGEST`.
         self.values.sort_by_key(|(word, _)| std::cmp::Reverse(word.len()));
     }
 
-    /// Writes these values into a file that a command has made.
+    /// Applies the substitutions to a file that a command has created.
     ///
     /// # Panics
-    /// If it cannot be read or written.
+    /// If the file cannot be read or written.
     pub fn rewrites(&self, file: &str) {
         let path = self.desk().join(file);
         let text = std::fs::read_to_string(&path).unwrap();
@@ -227,10 +230,10 @@ impl Reader {
         self.values.iter().fold(text.to_owned(), |text, (word, value)| written(&text, word, value))
     }
 
-    /// Writes free ports in place of these, which another test may use now.
+    /// Substitutes free ports for the given fixed ones, which another test may be using.
     ///
     /// # Panics
-    /// If there are none.
+    /// If no port is free.
     pub fn has_free_ports(&mut self, before: &str, ports: &[&str]) {
         for port in ports {
             let free = ReservedPort::new().unwrap();
@@ -239,10 +242,10 @@ impl Reader {
         }
     }
 
-    /// The commands of a page of the repository below a heading.
+    /// Returns the commands under a heading on a page of the repository.
     ///
     /// # Panics
-    /// If there are none.
+    /// If the section has no commands.
     #[must_use]
     pub fn steps(&self, page: &str, heading: &str) -> Vec<Step> {
         let steps = steps(page, &std::fs::read_to_string(repository().join(page)).unwrap(), heading);
@@ -250,7 +253,8 @@ impl Reader {
         steps
     }
 
-    /// Follows a page of the repository (`docs/guides/founding.md`) below a heading; `""` is all of it. Returns what each command did.
+    /// Runs the commands under a heading on a page such as `docs/guides/founding.md`, and returns their results. An
+    /// empty heading selects the whole page.
     ///
     /// # Panics
     /// If a command does not do what the page says.
@@ -262,16 +266,16 @@ impl Reader {
         done
     }
 
-    /// Runs one command. A node that was started has no exit code yet: it is 0.
+    /// Runs one command. A command that starts a node is reported with exit code 0.
     ///
     /// # Errors
-    /// Page, line and output, if it does not do what the page says.
+    /// Returns the page, line and output if the command does not do what the page says.
     ///
     /// # Panics
     /// If no shell can be started.
     pub async fn does(&mut self, step: &Step) -> Result<Ran, String> {
         let command = self.filled(&step.command);
-        // Built only for pages that need it: it takes longest.
+        // Build the node only for pages that need it, because it takes the longest.
         if command.contains("tamga-node") {
             self.has_program(&tamga_node());
         }
@@ -300,10 +304,10 @@ impl Reader {
         }
     }
 
-    /// Stops the nodes that were started, as Ctrl+C does, and waits for their end.
+    /// Stops the nodes that were started, as Ctrl+C would, and waits for them to exit.
     ///
     /// # Panics
-    /// If one does not end with 0.
+    /// If a node does not exit with code 0.
     pub async fn stops_nodes(&mut self) {
         for node in &self.nodes {
             let id = node.process.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
@@ -372,7 +376,7 @@ impl Reader {
         self.nodes.push(Node { place: step.place.clone(), process, addresses, is_plaintext, log, ready: false });
     }
 
-    /// Where the last command left the shell.
+    /// Returns the shell's current folder after the last command.
     fn current(&self) -> PathBuf {
         let state = std::fs::read_to_string(self.state()).unwrap();
         let folder = state.lines().rev().find_map(|line| line.strip_prefix("cd "));
@@ -408,7 +412,8 @@ impl Default for Reader {
 }
 
 impl Node {
-    /// The status of `/readyz`, and then of the first checkpoint: until there is one, readers are told to ask again.
+    /// Returns the HTTP status of `/readyz` and then of the checkpoint, which is unavailable until the first one is
+    /// published.
     async fn says(&self) -> Result<u16, String> {
         for addresses in &self.addresses {
             let status = self.says_at(addresses).await?;
@@ -435,7 +440,7 @@ fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// The text with the value in place of the word, where the word stands alone.
+/// Replaces each whole-word occurrence of `word` in `text` with `value`.
 fn written(text: &str, word: &str, value: &str) -> String {
     let part = |letter: char| letter.is_alphanumeric() || letter == '_';
     let mut whole = String::new();
@@ -451,7 +456,7 @@ fn written(text: &str, word: &str, value: &str) -> String {
     whole + rest
 }
 
-/// The first of these lines that does not stand in the text behind the one before it.
+/// Returns the first of `lines` that does not appear in `printed` after the previous one.
 fn missing<'a>(lines: &'a [String], printed: &str) -> Option<&'a str> {
     let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let printed = plain(printed);

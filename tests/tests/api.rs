@@ -1,5 +1,5 @@
-//! The HTTP side for programs, against a running cluster: lists page by page, tags, compression, budgets, problems, and the
-//! OpenAPI document that describes them.
+//! Tests the HTTP API against a running cluster: pagination, ETags, compression, rate limits, problem responses, and
+//! conformance to the OpenAPI document.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -40,7 +40,7 @@ async fn programs_read_the_day_page_by_page() {
     what_is_new_is_told(address, early).await;
 }
 
-/// Lists follow the checkpoint in the background.
+/// Waits until the API's lists, which are updated in the background, have reached `size`.
 async fn lists_have_come_up_to(address: SocketAddr, size: u64) {
     until("the lists to have come up to the checkpoint", async || {
         let lists = http::found(address, "/api/v1/irregularities").await.json();
@@ -49,7 +49,7 @@ async fn lists_have_come_up_to(address: SocketAddr, size: u64) {
     .await;
 }
 
-/// What is in memory is answered before the router; HEAD never is. Both say the same.
+/// Cached responses bypass the router, but HEAD requests never do. Both paths must give the same answer.
 async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
     let fields = |answer: &Answer| {
         let own = |name: &str| !matches!(name, "x-request-id" | "date");
@@ -80,7 +80,7 @@ async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
     assert_eq!(packed.header("content-encoding"), Some("gzip"));
 }
 
-/// An act set aside by another, and a complaint: listed with what stands now.
+/// An act that another has cancelled, and a complaint, are listed with their current status.
 async fn decisions_are_listed(address: SocketAddr) {
     let acts = whole_list(address, "/api/v1/acts?", 1).await;
     let told: Vec<_> = acts.iter().map(|act| (&act["effect"], &act["issuer"], &act["in_force"])).collect();
@@ -116,7 +116,7 @@ async fn the_same_documents_come_over_grpc(address: SocketAddr) {
         let reply = reading.get_document(request).await.unwrap().into_inner();
         assert_eq!(Some(reply.content_type.as_str()), answer.header("content-type"), "{path}");
         assert_eq!(reply.etag, answer.header("etag").unwrap_or_default(), "{path}");
-        // How long ago something was is another number at another moment.
+        // Ages differ between two requests.
         if !matches!(path, "/api/v1/nodes" | "/api/v1/checkpoint") {
             assert!(reply.body == answer.body, "{path}");
         }
@@ -182,7 +182,7 @@ impl Stream {
         }
     }
 
-    /// Events until so many protocols have come.
+    /// Reads events until `count` protocols have arrived.
     async fn until_protocols(&mut self, count: usize) -> Vec<Event> {
         let mut events = Vec::new();
         while of(&events, "protocol").count() < count {
@@ -196,7 +196,7 @@ fn of<'a>(events: &'a [Event], name: &str) -> impl Iterator<Item = &'a Event> {
     events.iter().filter(move |event| event.name == name)
 }
 
-/// Who listened since before the day was told all of it; who comes back is told what came meanwhile, once.
+/// A client that subscribed before the day gets every event. One that reconnects gets each missed event exactly once.
 async fn what_is_new_is_told(address: SocketAddr, mut early: Stream) {
     let listed = whole_list(address, "/api/v1/records?kind=protocol&", 200).await;
     let told = early.until_protocols(listed.len()).await;
@@ -214,7 +214,7 @@ async fn what_is_new_is_told(address: SocketAddr, mut early: Stream) {
     let missed = Stream::open(address, Some(third)).await.until_protocols(listed.len() - 3).await;
     let again: Vec<&Value> = of(&missed, "protocol").map(|event| &event.data).collect();
     assert_eq!(again, listed.iter().skip(3).collect::<Vec<_>>());
-    // Whoever has everything, or names a place that this ledger does not have, waits for what is new.
+    // A client that is up to date, or that names an unknown event id, waits for new events.
     for id in [told.last().unwrap().id, u64::MAX] {
         let mut stream = Stream::open(address, Some(id)).await;
         let first = [stream.event().await, stream.event().await].map(|event| event.name);
@@ -244,15 +244,15 @@ async fn who_asks_too_much_is_told_when_to_come_again() {
     let wait: u64 = refused.header("retry-after").unwrap().parse().unwrap();
     assert!((1..=6).contains(&wait), "{refused:?}");
     assert_eq!(refused.json()["type"], json!("urn:tamga:problem:too-many-requests"));
-    // What the operator asks is not counted.
+    // Requests to the admin listener are not rate-limited.
     assert_eq!(http::get(rehearsal.node(1).admin_address(), "/healthz").await.unwrap().status, 200);
 }
 
-/// Checks of the document that hold for every request that schemathesis makes of it.
+/// The schemathesis checks that every response must pass.
 const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_conformance,response_headers_conformance,\
                       response_schema_conformance,unsupported_method,allow_header_conformance";
 
-/// A tool nobody here wrote makes requests out of the document, sensible ones and others, and holds the answers against it.
+/// Schemathesis generates valid and invalid requests from the OpenAPI document, and checks the responses against it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     let tool = std::env::var("TAMGA_SCHEMATHESIS").unwrap_or_else(|_| "schemathesis".to_owned());
@@ -268,7 +268,7 @@ async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     let agreed = rehearsal.agreed(rehearsal.ids()).await.checkpoint().size.get();
     lists_have_come_up_to(rehearsal.public(1), agreed).await;
     let document = format!("http://{}/api/openapi.json", rehearsal.public(1));
-    // A fixed seed: what the gate asks today it asks tomorrow. Streams never end, so they are left out.
+    // A fixed seed keeps CI reproducible. Streams never end, so they are excluded.
     let ran = tokio::process::Command::new(&tool)
         .args(["run", &document, "--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--no-color"])
         .args(["--exclude-path", "/api/v1/events", "--request-timeout", "60", "--checks", CHECKS])
@@ -420,8 +420,8 @@ async fn other_sites_may_read(address: SocketAddr) {
     assert_eq!(written.status, 405);
 }
 
-/// Every address of the document, with real parameters, against the schema it names: required fields and plain types. A tool
-/// nobody here wrote goes further (`.ci/run`).
+/// Requests every documented path with real parameters, and checks the required fields and basic types against its
+/// schema. Schemathesis checks more (`.ci/run`).
 async fn the_document_is_true_of_the_answers(address: SocketAddr, leaf: u64) {
     let document = http::found(address, "/api/openapi.json").await.json();
     assert!(document["openapi"].as_str().unwrap().starts_with("3.1"));
@@ -454,11 +454,12 @@ async fn the_document_is_true_of_the_answers(address: SocketAddr, leaf: u64) {
     for (path, item) in document["paths"].as_object().unwrap() {
         let described = &item["get"]["responses"]["200"]["content"];
         if described.get("text/event-stream").is_some() {
-            // It never ends; the browser reads it.
+            // This stream never ends. The browser test covers it.
             continue;
         }
         if item.get("get").is_none() || path.contains("{serial}") {
-            // Asked by those who may (`members`); of equipment that there is (`day_cli`).
+            // The stories `members` and `day_cli` cover these, because they need an authorised caller or registered
+            // equipment.
             continue;
         }
         let answer: Answer = http::found(address, &real(path)).await;
@@ -474,7 +475,7 @@ async fn the_document_is_true_of_the_answers(address: SocketAddr, leaf: u64) {
     assert!(strange.is_empty(), "not described: {strange:#?}");
 }
 
-/// Whether a value is as its schema says; fields that the schema does not name go to `strange`.
+/// Checks a value against its schema. Fields that the schema does not name are added to `strange`.
 fn holds(document: &Value, schema: &Value, value: &Value, place: &str, strange: &mut BTreeSet<String>) {
     if let Some(reference) = schema["$ref"].as_str() {
         let name = reference.rsplit('/').next().unwrap();

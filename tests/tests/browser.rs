@@ -1,4 +1,5 @@
-//! The site in a real browser: Debian's Chromium, driven by Playwright (`tests/browser/run.mjs`), accessibility judged by axe-core.
+//! Tests the site in Debian's Chromium, driven by Playwright (`tests/browser/run.mjs`), with accessibility checks by
+//! axe-core.
 //!
 //! Needs `chromium`, `node`, and `npm ci` in `tests/browser` (`.ci/run` sees to all three). Screenshots stay in
 //! `target/browser/`.
@@ -42,7 +43,7 @@ async fn people_read_and_verify_in_a_browser() {
     let voted = day::vote(&rehearsal).await;
     pictures.taken("day", &seen).await;
     let day = day::count(&rehearsal, voted, false).await;
-    // Another checkpoint after the one that covers the day, so that courts' bundles have a proof between two.
+    // Wait for a second checkpoint, so that the court bundles contain a consistency proof.
     rehearsal.agreed(rehearsal.ids()).await;
     day::enter_printer(&rehearsal).await;
     let checkpoint = rehearsal.agreed(rehearsal.ids()).await;
@@ -96,7 +97,7 @@ async fn people_read_and_verify_in_a_browser() {
     let plan_file = rehearsal.folder().join("plan.json");
     std::fs::write(&plan_file, plan.to_string()).unwrap();
     if let Some(held) = std::env::var_os("TAMGA_BROWSER_HOLD") {
-        // For whoever writes the pages: the cluster stays until this file is gone.
+        // To help with work on the pages, keep the cluster running until this file is deleted.
         std::fs::write(&held, plan.to_string()).unwrap();
         while Path::new(&held).exists() {
             tokio::time::sleep(std::time::Duration::from_millis(500)).await;
@@ -111,7 +112,7 @@ async fn people_read_and_verify_in_a_browser() {
             .kill_on_drop(true)
             .output()
     );
-    // At its end the browser leaves a page open and waits for a protocol.
+    // The browser's last test leaves a page open and waits for a new protocol.
     let entry = tamga_ledger::receipt::Receipt::from_bytes(&receipt).unwrap().entry;
     let correct = async {
         while !waiting.exists() {
@@ -136,7 +137,7 @@ async fn people_read_and_verify_in_a_browser() {
     pictures.taken("annulled", &seen).await;
 }
 
-/// Pictures of the pages for people who look at them, in `target/browser/STAGE`.
+/// Takes screenshots of the pages for manual review, in `target/browser/STAGE`.
 struct Pictures<'a> {
     node: &'a Path,
     folder: &'a Path,
@@ -161,7 +162,7 @@ impl Pictures<'_> {
     }
 }
 
-/// A court annuls the vote at station 1; node 1 has published it.
+/// Has a court annul the vote at station 1, and waits until node 1 has published the act.
 async fn annul(rehearsal: &Rehearsal) {
     let world = &rehearsal.world;
     let act = LegalAct {
@@ -194,7 +195,7 @@ async fn a_station_goes_through_its_day_with_the_keyboard_while_everything_fails
     assert!(ran.status.success(), "{said}{}", String::from_utf8_lossy(&ran.stderr));
 }
 
-/// Courts' bundles as `tamga bundle` writes them, and files that must not pass for one; a file each, in the rehearsal's folder.
+/// Writes court bundles with `tamga bundle`, and invalid ones that must be rejected, to the rehearsal's folder.
 async fn court_files(rehearsal: &Rehearsal, receipt: &[u8]) -> Value {
     let url = format!("http://{}", rehearsal.public(1));
     let id = rehearsal.world.trust.election_id().to_string();
@@ -233,7 +234,7 @@ async fn court_files(rehearsal: &Rehearsal, receipt: &[u8]) -> Value {
     let other = vectors["courts"].as_array().unwrap().iter().find(|one| one["accepted"] == json!(true)).unwrap();
     let mut noise = made[0].clone();
     noise.truncate(noise.len() / 2);
-    // Of the constituency's entries those of other stations, which nothing here needs.
+    // Add the entries of the constituency's other stations, which this bundle does not need.
     let mut crowded = CourtBundle::from_bytes(&made[1]).unwrap();
     let about: Vec<_> = good.items.iter().filter(|item| item.asked).map(|item| item.leaf).collect();
     crowded.subject = good.subject.clone();
@@ -263,21 +264,21 @@ async fn court_files(rehearsal: &Rehearsal, receipt: &[u8]) -> Value {
     json!({ "good": files, "wrong": refused, "neither": neither })
 }
 
-/// The same note with another root, well written.
+/// Returns a well-formed copy of the note with a different root.
 fn other_root(note: &str) -> String {
     let root = note.lines().nth(2).unwrap();
     let first = if root.starts_with('A') { "B" } else { "A" };
     note.replacen(root, &format!("{first}{}", &root[1..]), 1)
 }
 
-/// One byte changed in each part that is checked.
+/// Returns copies of the receipt with one byte changed in each part that is verified.
 fn forgeries(receipt: &[u8]) -> Map<String, Value> {
     let parsed = tamga_ledger::receipt::Receipt::from_bytes(receipt).unwrap();
     let at = |part: &[u8]| receipt.windows(part.len()).position(|window| window == part).unwrap();
     let path = parsed.proof.sha256.path().first().unwrap();
     let blake3 = parsed.proof.blake3.path().first().unwrap();
     let bit = |place: usize| (place, receipt[place] ^ 1);
-    // In a text one letter becomes another that base64 knows: what can't be read would be unchecked, not refuted.
+    // In text, substitute another valid base64 letter. Unreadable data would count as unchecked, not as refuted.
     let letter = |place: usize| (place, if receipt[place] == b'A' { b'B' } else { b'A' });
     let places = [
         ("entry", bit(at(&parsed.entry) + parsed.entry.len() - 3)),

@@ -1,5 +1,5 @@
-//! A node that was away for too long is killed again and again while it takes the entries from the others. It goes on where it
-//! was each time, and ends with the ledger of the others.
+//! A node that has been away for too long is killed repeatedly while it fetches entries from its peers. It resumes
+//! where it stopped each time, and ends up with the same ledger.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -14,14 +14,14 @@ use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
 const VICTIM: u32 = 4;
-/// Entries that it lacks: three parts of at most 2,048.
+/// The number of entries that the node lacks, which is three parts of at most 2,048.
 const LACKING: usize = 4_400;
-/// Stations of the load that run beside each other, times five.
+/// The number of concurrent loads. Each has five stations.
 const LOADS: usize = 4;
-/// How often it is to die in the middle: before the first part, behind the first, behind the second.
+/// The minimum number of kills during catch-up: before the first part, after the first, and after the second.
 const DEATHS_MIN: usize = 3;
 
-/// The log goes as soon as it may, so that whoever was away at all has to catch up.
+/// Purges the Raft log as early as possible, so that any node that was away has to catch up from the ledger.
 #[derive(Debug)]
 pub(crate) struct PurgesEarly;
 
@@ -29,13 +29,13 @@ impl Ground for PurgesEarly {
     fn prepare(&self, _: u32, _: &Path, config: &mut Config) -> io::Result<()> {
         config.tuning.compact_entries = Some(1);
         config.tuning.log_entries_kept = Some(0);
-        // Nothing but the ledger itself says how far a start is.
+        // Without a saved state, only the ledger shows how far a node has got.
         config.tuning.save_entries = Some(1_000_000);
         Ok(())
     }
 }
 
-/// Bytes of entries in a node's ledger.
+/// Returns the total size of the entries in a node's ledger.
 fn entry_bytes(data: &Path) -> u64 {
     let Ok(files) = std::fs::read_dir(data.join("ledger/entries")) else { return 0 };
     files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum()
@@ -73,11 +73,11 @@ async fn a_node_that_is_killed_again_and_again_while_it_catches_up_ends_with_the
     let mut reached = had;
     loop {
         rehearsal.node_mut(VICTIM).restart().unwrap();
-        // At first as soon as it has begun; then further than ever before, or at the end. What it took before a crash is not
-        // taken again.
+        // The first kill comes as soon as the catch-up starts, and each later one after new progress or at the end.
+        // Entries fetched before a crash are not fetched again.
         let ended = until("more entries to come", async || {
             match rehearsal.node_mut(VICTIM).check_alive() {
-                // Somebody else was given its port while it was away; they give it back.
+                // Another process took the node's port while it was down. Retry until the port is free.
                 Err(ClusterError::Ended { tail, .. }) if tail.contains("in use") => {
                     rehearsal.node_mut(VICTIM).restart().unwrap();
                 }

@@ -1,5 +1,5 @@
-//! Five organisations found an election on five machines: nobody ever holds another's key, everybody reads before signing, and
-//! a cluster starts from the result.
+//! Five organisations found an election on five machines. None ever holds another's key, each reviews the draft before
+//! signing, and a cluster starts from the result.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a story")]
 
@@ -40,14 +40,14 @@ date = "2025-11-30"
 file = "decree.txt"
 "#;
 
-/// What one organisation has: a folder with its secrets, and one with what it was handed.
+/// One organisation's machine: a folder with its secrets, and a folder with the files that it has received.
 struct Organisation {
     name: String,
     id: u32,
     secret: PathBuf,
     desk: PathBuf,
     passphrase: String,
-    /// Where its node will be reached.
+    /// The port on which its node will listen.
     port: ReservedPort,
 }
 
@@ -101,7 +101,7 @@ impl Organisation {
         made.json()["fingerprint"].as_str().unwrap().to_owned()
     }
 
-    /// Where its node logs to.
+    /// Opens its node's log file.
     fn log(&self) -> std::fs::File {
         std::fs::File::options().create(true).append(true).open(self.secret("node/log")).unwrap()
     }
@@ -110,7 +110,7 @@ impl Organisation {
         self.desk(&format!("{}.card.json", self.name))
     }
 
-    /// Draft, cards and parts as they lie on this desk.
+    /// Returns the arguments that name this organisation's copies of the draft, the cards and the parts.
     fn papers(&self, all: &[Self], parts: usize) -> Vec<String> {
         let mut papers = vec![self.desk("draft.cbor")];
         all.iter().for_each(|one| papers.extend(["--card".to_owned(), self.desk(&format!("{}.card.json", one.name))]));
@@ -118,7 +118,7 @@ impl Organisation {
         papers
     }
 
-    /// The draft as a person reads it before signing.
+    /// Shows the draft as a person would read it before signing.
     async fn reads(&self, papers: &[String], lang: &str) -> Ran {
         let papers: Vec<&str> = papers.iter().map(String::as_str).collect();
         run(tamga(), &[&["ceremony", "show", "--lang", lang], &papers[..]].concat()).await
@@ -130,14 +130,14 @@ impl Organisation {
     }
 }
 
-/// One file goes from one desk to all others: the only way anything travels.
+/// Copies one file to all other organisations. Nothing else passes between them.
 fn hand_out(from: &Organisation, all: &[Organisation], name: &str) {
     for to in all.iter().filter(|to| to.id != from.id) {
         std::fs::copy(from.desk(name), to.desk(name)).unwrap();
     }
 }
 
-/// Everything secret that a folder holds, as its bytes.
+/// Returns the bytes of all of an organisation's secrets.
 fn secrets(organisation: &Organisation) -> Vec<Vec<u8>> {
     let files = ["cosigner", "log", "promise", "batch", "tls"].map(|name| format!("node/keys/{name}.key"));
     let own = ["organisation/record.key", "organisation/standby.key", "passphrase"].map(str::to_owned);
@@ -148,7 +148,7 @@ fn secrets(organisation: &Organisation) -> Vec<Vec<u8>> {
 async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key() {
     let root = tempfile::tempdir().unwrap();
     let all: Vec<Organisation> = (1..=5).map(|id| Organisation::new(root.path(), id)).collect();
-    // Cards: each makes its own and hands it out.
+    // Each organisation creates its card and hands it out.
     let mut fingerprints = BTreeSet::new();
     for one in &all {
         fingerprints.insert(one.makes_keys_and_card().await);
@@ -171,7 +171,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
 
     somebody_deceives(&all, parts.len(), &id).await;
 
-    // Each reads the same aloud, signs on its own machine, and the signatures are merged.
+    // Each organisation reads the same id aloud and signs on its own machine. The signatures are then merged.
     let mut shares = Vec::new();
     for one in &all {
         let papers = one.papers(&all, parts.len());
@@ -207,7 +207,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     commission.ceremony("merge", &draft, &enough).await.ended_with(0);
     hand_out(commission, &all, "genesis.cbor");
 
-    // Nobody holds what is another's: no secret of one is anywhere on the machine of another.
+    // No organisation's secret is anywhere on another's machine.
     for one in &all {
         for secret in secrets(one) {
             for other in all.iter().filter(|other| other.id != one.id) {
@@ -220,19 +220,19 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     the_cluster_starts(&all, &id).await;
 }
 
-/// What each of these looks like to whoever reads before signing.
+/// Checks that an organisation that reviews the draft notices each kind of deception.
 async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
     let victim = &all[2];
     let liar = &all[4];
     let papers = victim.papers(all, parts);
     let card = victim.desk(&format!("{}.card.json", liar.name));
     let honest = std::fs::read_to_string(&card).unwrap();
-    // A card altered on its way, the proofs left as they were.
+    // A card is altered in transit, with its proofs unchanged.
     std::fs::write(&card, honest.replace("Organisation", "Orgamisation")).unwrap();
     let refuted = victim.ceremony("show", &papers, &[]).await.ended_with(1);
     assert!(refuted.out.contains("did not sign this card"), "{refuted:?}");
     std::fs::write(&card, &honest).unwrap();
-    // The draft lists keys of the drafter's instead of those on the card that was handed over.
+    // The draft lists the drafter's keys instead of those on the card.
     let other = Organisation::new(&liar.desk.join("second"), liar.id);
     other.makes_keys_and_card().await;
     std::fs::copy(other.own_card(), &card).unwrap();
@@ -240,7 +240,7 @@ async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
     assert!(refuted.out.contains("DO NOT SIGN") && refuted.out.contains(&liar.name), "{refuted:?}");
     std::fs::write(&card, honest).unwrap();
     std::fs::remove_dir_all(liar.desk.join("second")).unwrap();
-    // Another definition than the one that was handed out.
+    // The definition differs from the one that was handed out.
     let refuted = victim.ceremony("show", &victim.papers(all, parts - 1), &[]).await.ended_with(1);
     assert!(refuted.out.contains("definition parts"), "{refuted:?}");
     for (lang, stop) in [("ky", "КОЛ КОЙБОҢУЗ"), ("ru", "НЕ ПОДПИСЫВАЙТЕ"), ("en", "DO NOT SIGN")]
@@ -248,14 +248,14 @@ async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
         let refuted = victim.reads(&victim.papers(all, parts - 1), lang).await.ended_with(1);
         assert!(refuted.out.starts_with(stop), "{refuted:?}");
     }
-    // Another id than the one that was read aloud: nothing is signed.
+    // The id differs from the one that was read aloud, so nothing is signed.
     let key = victim.secret("organisation/record.key");
     let out = victim.desk("never.json");
     let wrong = id.chars().rev().collect::<String>();
     let more = ["--id", &wrong, "--key", &key, "--passphrase-file", &victim.passphrase, "--out", &out];
     victim.ceremony("sign", &papers, &more).await.ended_with(2);
     assert!(!Path::new(&out).exists());
-    // A key of another organisation is not one of the signers' own.
+    // Another organisation's key is not accepted as the signer's own.
     let more =
         ["--id", id, "--key", &victim.secret("organisation/standby.key"), "--passphrase-file", &victim.passphrase];
     let more = [&more[..], &["--out", &out]].concat();
@@ -310,14 +310,14 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
     }
 }
 
-/// Prometheus' own tool reads the metrics and finds nothing against their names; it loads the alerts and runs their tests.
+/// Checks the metric names with Prometheus's own tool, which also loads the alerts and runs their tests.
 async fn prometheus_is_content(metrics: &str) {
     let promtool = PathBuf::from("promtool");
     if Command::new(&promtool).arg("--version").output().await.is_err() {
         return skipped("metrics and alerts", "promtool is not installed (Debian: prometheus)");
     }
     let checked = run_with(promtool.clone(), &["check", "metrics"], metrics).await;
-    // Names of earlier versions stay.
+    // Metric names from earlier versions are kept.
     let kept = ["tamga_clock_off_ms", "tamga_clock_skew_ms"];
     let faults: Vec<&str> =
         checked.err.lines().filter(|line| !kept.iter().any(|name| line.starts_with(name))).collect();
@@ -326,17 +326,17 @@ async fn prometheus_is_content(metrics: &str) {
     run(promtool, &["test", "rules", rules.to_str().unwrap()]).await.ended_with(0);
 }
 
-/// One thing that the doctor looks at: its state, and what it says.
+/// Returns the state and the message of one of the doctor's checks.
 fn check(report: &serde_json::Value, name: &str) -> (String, String) {
     let found = report["checks"].as_array().unwrap().iter().find(|check| check["check"] == name);
     let found = found.unwrap_or_else(|| panic!("{name}: {report:#}"));
     (found["state"].as_str().unwrap().to_owned(), found.to_string())
 }
 
-/// What an operator does when something seems wrong: with all nodes, without one of them, and with the own node stopped.
+/// Runs `doctor` with all nodes up, with a peer down, and with the operator's own node stopped.
 async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) {
     let file = one.secret("node/node.toml");
-    // No passphrase: nobody should need it for a look.
+    // A health check must not need the passphrase.
     let doctor = async |more: &[&str]| run(tamga_node(), &[&["doctor", "--config", &file][..], more].concat()).await;
     let until = async |code: i32, name: &str, state: &str| {
         let began = Instant::now();
@@ -352,7 +352,7 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
     };
     until(0, "peers", "well").await;
 
-    // Somebody has logged what must not be logged.
+    // Put a secret in the log.
     let passphrase = std::fs::read_to_string(&one.passphrase).unwrap().trim().to_owned();
     let key = std::fs::read_to_string(one.secret("node/keys/batch.key")).unwrap();
     let line = key.lines().nth(2).unwrap();

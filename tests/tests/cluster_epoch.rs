@@ -1,6 +1,6 @@
-//! Three of five nodes are lost with their disks, after records were acknowledged that nobody published. No majority can ever
-//! meet again. The organisations decide that the two that are left begin a new cluster epoch from the last published size;
-//! what came behind is submitted again; new nodes join; the published tree goes on as if nothing had been.
+//! Three of five nodes are lost with their disks, after records were acknowledged but not published. No majority can
+//! form again. The organisations decide that the two survivors start a new cluster epoch from the last published size.
+//! Later records are resubmitted, new nodes join, and the published tree continues unchanged.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -22,14 +22,14 @@ use tamga_tests::rehearsal::judged;
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
 
-/// Those that are left, and those that are lost.
+/// The nodes that survive.
 const LEFT: [u32; 2] = [1, 2];
 const LOST: [u32; 3] = [3, 4, 5];
-/// Who comes for those that are lost, of the same organisations.
+/// The nodes that replace the lost ones, in the same organisations.
 const NEW: [u32; 3] = [6, 7, 8];
 const SIGNERS: [&str; 4] = ["org-1", "org-2", "org-3", "org-4"];
 
-/// The decision to go on with nodes, signed by four organisations, in a file.
+/// Writes the decision to continue with `voters`, signed by four organisations, to a file.
 async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, serde_json::Value) {
     let draft = desk.path(&format!("{name}.cbor"));
     let record = desk.path(&format!("{name}.record"));
@@ -51,7 +51,7 @@ async fn recover(rehearsal: &Rehearsal, node: u32, decision: &str) -> Ran {
     run(tamga_node(), &["recover", "--config", &config_file(rehearsal, node), "--decision", decision, "--json"]).await
 }
 
-/// The organisation's standby key beside a node's own, as its operator puts it there once the own one may not sign any more.
+/// Installs the organisation's standby key, as an operator would once the node's own key may no longer sign.
 fn lay_out_standby(rehearsal: &Rehearsal, node: u32) {
     let folder = rehearsal.node(node).config().unwrap().keys_dir.join("next");
     std::fs::create_dir_all(&folder).unwrap();
@@ -62,14 +62,14 @@ fn lay_out_standby(rehearsal: &Rehearsal, node: u32) {
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).unwrap();
 }
 
-/// A decision of all organisations, submitted to a node that is left.
+/// Submits a decision of all organisations to a surviving node.
 async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judged {
     let judged = judged(&rehearsal.client_alone(1), &rehearsal.decision(change)).await;
     assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
     judged
 }
 
-/// Starts a successor; of the new epoch it knows only what its operator states.
+/// Starts a successor, which knows about the new epoch only from its configuration.
 async fn join(rehearsal: &mut Rehearsal, node: &GeneratedNode, epoch: u32) {
     let id = node.public.id;
     rehearsal.join(node);
@@ -80,7 +80,7 @@ async fn join(rehearsal: &mut Rehearsal, node: &GeneratedNode, epoch: u32) {
     rehearsal.node_mut(id).restart().unwrap();
 }
 
-/// Acknowledged, with a verdict, at a time when nothing can be published.
+/// Admits voters with a verdict while nothing can be published.
 async fn admitted_unpublished(rehearsal: &Rehearsal, count: u32) -> Vec<Submission> {
     let client = rehearsal.client_alone(1);
     let mut records = Vec::new();
@@ -123,13 +123,14 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     std::fs::remove_dir_all(rehearsal.data(3)).unwrap();
     let kept_of_four = rehearsal.data(4).join("raft");
 
-    // Two of five never agree on anything again. They still show what is published, and the organisations decide by that.
+    // Two of five nodes can never commit again. They still serve the published ledger, on which the organisations
+    // decide.
     let desk = Desk::of(&rehearsal);
     let (decision, drafted) = decided(&desk, "recovery", &["1", "2"]).await;
     assert!(drafted["decision"].as_str().unwrap().contains("the cluster begins anew from size"), "{drafted:#}");
     let (other, _) = decided(&desk, "other", &["1", "2", "4"]).await;
 
-    // A running node is not recovered, nor one that the decision does not name.
+    // Recovery refuses a running node, and one that the decision does not name.
     let running = recover(&rehearsal, 1, &decision).await.ended_with(1);
     assert!(running.out.contains("stop the node first") || running.err.contains("stop the node first"), "{running:?}");
     for node in LEFT {
@@ -149,12 +150,12 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
         let done = recover(&rehearsal, node, &decision).await.ended_with(0).json();
         assert_eq!((&done["size"], &done["cluster_epoch"]), (&published.size.get().into(), &2.into()), "{done:#}");
         assert!(done["resubmitted"].as_u64().unwrap() >= 10, "{done:#}");
-        // It cosigned cuts behind the size that nobody published: that key is over.
+        // The key cosigned unpublished checkpoints beyond that size, so it may never sign again.
         assert_eq!(done["silenced"].as_array().unwrap().len(), 1, "{done:#}");
         assert!(rehearsal.data(node).join("before-epoch-2").join("ledger").is_dir());
         let again = recover(&rehearsal, node, &other).await.ended_with(1);
         assert!(again.err.contains("by another decision already"), "{again:?}");
-        // Again, with the commands of the manual: nothing is done twice.
+        // Repeat the recovery with the manual's commands. Nothing is done twice.
         reader.writes("node.toml", &config_file(&rehearsal, node));
         for step in steps.iter().filter(|step| step.command.starts_with("tamga-node")) {
             reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"));
@@ -162,7 +163,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
         lay_out_standby(&rehearsal, node);
     }
 
-    // They begin: first the decision, at the very size, then everything that was given up.
+    // The nodes record the decision at exactly that size, followed by all the records that were discarded.
     for node in LEFT {
         rehearsal.node_mut(node).restart().unwrap();
     }
@@ -184,7 +185,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     // Nobody publishes alone: two organisations are no quorum. New nodes come for the lost ones.
     assert_eq!(rehearsal.checkpoint(1).await.unwrap().checkpoint().size, published.size);
     for organisation in &rehearsal.founded.organisations {
-        // The programs have drawn numbers of these keys meanwhile.
+        // The programs have used sequence numbers of these keys in the meantime.
         rehearsal.world.scribe.resume(sign::public_key(&organisation.record).id(), 100);
     }
     for (id, lost) in NEW.into_iter().zip(LOST) {
@@ -212,7 +213,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     .await;
     assert!(agreed.organisations().len() >= 4);
 
-    // The published tree was never rolled back: the new one begins with it, then comes the decision, then what was given up.
+    // The published tree was not rolled back. The new one extends it with the decision and the discarded records.
     let copy = Copy::fetch(rehearsal.public(6), &rehearsal.walked(6).await.unwrap()).await;
     let size = usize::try_from(published.size.get()).unwrap();
     assert_eq!(root::<Sha256>(&copy.entries[..size]), *published.roots.sha256.as_bytes());
@@ -226,7 +227,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
         assert!(Entry::from_bytes(&copy.entries[leaf]).unwrap().verdict.is_accepted());
     }
 
-    // Who was left behind is heard by nobody, although its disk was never lost.
+    // A node that was left out is ignored, although it still has its disk.
     assert!(kept_of_four.is_dir());
     rehearsal.node_mut(4).restart().unwrap();
     until("the node that was left behind to be refused", async || {

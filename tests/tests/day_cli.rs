@@ -1,4 +1,5 @@
-//! A commission does its whole day with the programs, on running nodes: keys, custody, phases, a void, protocols, copies, tables.
+//! A commission runs its whole day with the programs against running nodes: keys, custody, phases, a void, protocols,
+//! copies and tables.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -47,7 +48,7 @@ async fn a_commission_does_its_whole_day_with_the_programs() {
 
 const UNIT: [&str; 4] = ["--station", "1", "--unit", "1"];
 
-/// A scanner from the store into the unit, lost afterwards.
+/// Tracks a scanner from storage to the unit, where it is then lost.
 async fn equipment(desk: &Desk<'_>, keeper: &Person, chair: &Person) {
     let piece = |event: &'static str| ["custody", event, "--serial", "АСУ-2", "--item", "scanner"];
     let both = [keeper, chair];
@@ -72,7 +73,7 @@ async fn equipment(desk: &Desk<'_>, keeper: &Person, chair: &Person) {
     assert!(words.contains("АСУ: в работе, единица 1/1"), "{words}");
 }
 
-/// The inventory and the history of one piece in the API, over gRPC the same, and on pages in three languages.
+/// The inventory and one item's history appear in the HTTP API, over gRPC, and on the pages in three languages.
 async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
     let address = desk.rehearsal.public(1);
     let history = "/api/v1/custody/%D0%90%D0%A1%D0%A3-2";
@@ -145,7 +146,7 @@ async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
     say(&close, "accepted with flags balance-broken").await;
 }
 
-/// A protocol, its correction, an observer's copy, a table.
+/// Records a protocol, its correction, an observer's copy and a summary table.
 async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
     let seed = desk.path("unit.seed");
     std::fs::write(&seed, "07".repeat(32)).unwrap();
@@ -213,7 +214,8 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
     assert_eq!(tables["tables"][0]["check"]["lines"], json!([]), "{tables:#}");
 }
 
-/// A reading box's counts from the first batch to the nation's sum. Cells of fewer than three papers are never shown by themselves.
+/// Follows a ballot scanner's counts from the first batch to the nationwide sum. Cells with fewer than three ballots
+/// are never shown individually.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let mut rehearsal = Rehearsal::start(Plan::closing_early(3)).await;
@@ -238,7 +240,8 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     for station in 2..=5 {
         rehearsal.open_station(station).await;
     }
-    // Four of their own and one from the second constituency at station 1; one at station 2; two of station 1 at station 5.
+    // Station 1 has four local voters and one from constituency 2. Station 2 has one voter, and station 5 has two from
+    // station 1.
     for (station, home, number) in
         [(1, 1, 0), (1, 1, 1), (1, 1, 2), (1, 1, 3), (1, 3, 0), (2, 2, 0), (5, 1, 4), (5, 1, 5)]
     {
@@ -280,7 +283,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
     let results = desk.shown(&["results"]).await.ended_with(0).json();
     let machine = &results["results"]["tally"]["constituencies"][0]["machine"];
-    // What the papers above say: [2,0,0,0,0] + [0,1,0,0,1] of station 1, and [0,1,0,0,0] + [1,0,0,1,0] from stations 2 and 5.
+    // The ballots above: [2,0,0,0,0] + [0,1,0,0,1] at station 1, and [0,1,0,0,0] + [1,0,0,1,0] at stations 2 and 5.
     assert_eq!((&machine["counts"], &machine["remote_counts"]), (&json!([3, 2, 0, 1, 1]), &json!([1, 1, 0, 1, 0])));
     let hand = &results["results"]["tally"]["constituencies"][0]["hand"];
     assert_eq!((&hand["counts"], &hand["remote_counts"]), (&machine["counts"], &machine["remote_counts"]), "{hand:#}");
@@ -294,7 +297,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     reader.follows("docs/guides/operations.md", "The confidential bodies are erased").await;
 }
 
-/// Drafts a stage's seal; what the program said.
+/// Drafts a stage seal and returns the program's output.
 async fn seal(desk: &Desk<'_>, stage: &str, more: &[&str]) -> Ran {
     let key = desk.path("organisations/org-1/record.key");
     let out = desk.path("seal.cbor");
@@ -302,7 +305,7 @@ async fn seal(desk: &Desk<'_>, stage: &str, more: &[&str]) -> Ran {
     desk.tamga(&[&draft[..], &["--reserve-with", &key], more].concat()).await
 }
 
-/// Signs and submits the seal in one step: its only key is at hand. It has to be confirmed.
+/// Signs and submits the seal in one step, since its only key is available. This needs confirmation.
 async fn seal_submitted(desk: &Desk<'_>, verdict: &str) {
     let key = desk.path("organisations/org-1/record.key");
     let draft = desk.path("seal.cbor");
@@ -321,7 +324,7 @@ async fn roll_sealed(desk: &Desk<'_>) {
     for record in &records {
         desk.rehearsal.accepted(record).await;
     }
-    // A station without a roll would lose its voters for good: that has to be confirmed.
+    // A station without a roll would lose its voters permanently, so this needs confirmation.
     let lacking = until("the rolls to be published", async || {
         let said = seal(desk, "roll", &[]).await;
         if said.err.contains("without a roll, whose voters could not vote: 4") { Ok(said) } else { Err(said) }
@@ -336,7 +339,7 @@ async fn roll_sealed(desk: &Desk<'_>) {
     assert!(again["error"].as_str().unwrap().contains("is there already"), "{again:#}");
 }
 
-/// After the count: voting, results and archive, each with what is still missing said first.
+/// Seals the voting, the results and the archive. Each command first reports what is still missing.
 async fn stages_sealed(desk: &Desk<'_>) {
     let world = &desk.rehearsal.world;
     let early = seal(desk, "results", &[]).await.ended_with(2).json();
@@ -353,7 +356,7 @@ async fn stages_sealed(desk: &Desk<'_>) {
     assert_eq!(drafted["expected"], "accepted", "the node has told the root over admitted voters: {drafted:#}");
     seal_submitted(desk, "accepted").await;
 
-    // One paper of constituency 2 was cast elsewhere: its total may never be opened.
+    // Constituency 2 has a single remote ballot, so its total may never be opened.
     let lacking = seal(desk, "results", &[]).await.ended_with(2);
     assert!(lacking.err.contains("cast elsewhere are not opened: 2"), "{lacking:?}");
     seal(desk, "results", &["--yes"]).await.ended_with(0);
@@ -363,7 +366,8 @@ async fn stages_sealed(desk: &Desk<'_>) {
     assert_eq!(desk.shown(&["results"]).await.ended_with(0).json()["results"]["sealed"], true);
 }
 
-/// As docs/guides/holders.md says: a drill, each unit's part checked and sealed, two holders who open them.
+/// Follows docs/guides/holders.md: runs a drill, checks and encrypts each unit's part, and has two holders decrypt
+/// them.
 async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader {
     let page = "docs/guides/holders.md";
     let mut reader = Reader::new();
@@ -390,7 +394,7 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
         reader.writes("1-1.sealed", &format!("sealed/{station}-1.sealed"));
         reader.follows(page, "A unit seals its part").await;
     }
-    // A part that opens something else than the ledger has is found at the station.
+    // A part that does not match the ledger's commitments is detected at the station.
     let other = std::fs::read_to_string(parts[0]).unwrap().replace("\"station\": 1", "\"station\": 5");
     std::fs::write(&unit, other).unwrap();
     let mut seal = reader.steps(page, "A unit seals its part").remove(0);
@@ -403,11 +407,11 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
     reader
 }
 
-/// The same papers counted by hand, in protocols that the commission types in from paper, and their nation's sum.
+/// Records the hand counts of the same ballots, transcribed by the commission, and opens their nationwide sum.
 async fn by_hand(desk: &Desk<'_>, commission: &Person, units: &[[&str; 4]]) {
     let scan = desk.path("scan");
     std::fs::write(&scan, "a photograph").unwrap();
-    // List, own and other papers, and what is in them.
+    // Each station's roll size, local ballots, remote ballots and votes.
     let stations: [(u32, u32, u32, &[&str]); 5] = [
         (50, 4, 1, &["--counts", "2,1,0,0,1", "--remote", "2=0,1,0,0,0"]),
         (50, 1, 0, &["--remote", "1=0,1,0,0,0"]),
@@ -437,7 +441,7 @@ async fn by_hand(desk: &Desk<'_>, commission: &Person, units: &[[&str; 4]]) {
     assert!(mixed["error"].as_str().unwrap().contains("opening-exists"), "{mixed:#}");
 }
 
-/// Station 1 opens: who is there and as what, what is in use, under which seals, how many are on the list, nothing counted yet.
+/// Opens station 1 with its members' roles, equipment, seals, roll size and zero counts.
 async fn opened(desk: &Desk<'_>, members: &[&Person; 3]) {
     let role = |name: &str, key: &str| ["--role".to_owned(), format!("{name}={key}")];
     let [a, b, c] = members;
@@ -473,7 +477,7 @@ async fn opened(desk: &Desk<'_>, members: &[&Person; 3]) {
     assert_eq!(unit["report"]["status"], "open");
 }
 
-/// The command line of a batch of a station's only unit.
+/// Returns the command line for a batch of a station's only unit.
 fn batch(desk: &Desk<'_>, station: usize, number: u32, last: bool) -> Vec<String> {
     let file = |what: &str| desk.path(&format!("{station}.{what}"));
     let number = number.to_string();
@@ -485,7 +489,7 @@ fn batch(desk: &Desk<'_>, station: usize, number: u32, last: bool) -> Vec<String
     all
 }
 
-/// Station 1: two windows, a file with faults, a change behind the scanner's back, the opening.
+/// Runs station 1: two batches, an invalid file, a change that the scanner did not make, and the opening.
 async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     let counts = |text: &str| std::fs::write(desk.path("1.counts"), text).unwrap();
     let one = batch(desk, 1, 1, false);
@@ -519,8 +523,8 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     assert!(again["error"].as_str().unwrap().contains("opening-exists"), "{again:#}");
 }
 
-/// Several people draft for the commission before anything of it is published, at all nodes; drafts are signed and
-/// submitted in another order. Numbers that nobody ever uses, asked for by a stranger, block nobody.
+/// Several people draft for the commission at different nodes before anything is published, then sign and submit in
+/// another order. Sequence numbers that a stranger reserves and never uses block nobody.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
     let rehearsal = Rehearsal::ready(Plan::of(3)).await;
@@ -573,8 +577,8 @@ async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
     }
 }
 
-/// One bad key does not refuse the others without a word: it is named, with its file and the reason, before the
-/// commission signs.
+/// One bad key does not silently cause the others to be rejected. It is reported, with its file and the reason, before
+/// the commission signs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_bad_key_is_named_before_anybody_signs() {
     let rehearsal = Rehearsal::ready(Plan::of(3)).await;
@@ -603,7 +607,7 @@ async fn a_bad_key_is_named_before_anybody_signs() {
     }
 }
 
-/// The manual's own commands: whoever has never seen the programs does the day from the page.
+/// A newcomer can run the whole day with the manual's commands.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_commission_does_its_day_from_the_manual() {
     const PAGE: &str = "docs/guides/election-day.md";

@@ -1,5 +1,5 @@
-//! The organisations change who must cosign, and one of them changes its node's keys, while stations go on. Receipts from
-//! before and after verify offline from the genesis digest; whoever does not know of the change is not fooled.
+//! The organisations change who must cosign, and one changes its node's keys, while stations keep submitting. Receipts
+//! from before and after verify offline from the genesis digest, and a verifier unaware of the change is not fooled.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -24,9 +24,9 @@ use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, http, rehearsal};
 
 const SOME: usize = 40;
-/// So many to a roll that the load, which comes from both ends of it, does not reach the middle.
+/// A roll large enough that the load, which works from both ends, does not reach the middle.
 const VOTERS: u32 = 3_000;
-/// A voter there.
+/// A voter in the middle of the roll.
 const MIDDLE: u32 = VOTERS / 2;
 /// The node whose keys change.
 const NODE: u32 = 2;
@@ -35,14 +35,14 @@ async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judged {
     rehearsal.accepted(&rehearsal.decision(change)).await
 }
 
-/// Who must cosign, as a node proves it.
+/// Returns the current trust policy and the history with which a node proves it.
 async fn walked(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
     let bytes = http::found(rehearsal.public(node), "/history").await.body;
     let history = History::from_bytes(&bytes).unwrap();
     (rehearsal.world.trust.follow(&history).unwrap(), history)
 }
 
-/// Waits until a node proves a way on which a decision lies.
+/// Waits until a node's history includes a decision.
 async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judged) -> (Trust, History) {
     until("a decision to be proven", async || {
         let (trust, history) = walked(rehearsal, node).await;
@@ -52,7 +52,7 @@ async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judged) -> (Trust, Hi
     .await
 }
 
-/// What a node has published last, by the policy that it proves.
+/// Waits until a node has published beyond `leaf`, verified under the policy that its history proves.
 async fn published_beyond(rehearsal: &Rehearsal, node: u32, leaf: u64) -> Vec<String> {
     until("a checkpoint beyond the change", async || {
         let (trust, _) = walked(rehearsal, node).await;
@@ -66,7 +66,7 @@ async fn published_beyond(rehearsal: &Rehearsal, node: u32, leaf: u64) -> Vec<St
     .await
 }
 
-/// Puts new keys beside a node's, as its operator does.
+/// Installs new keys beside a node's current ones, as its operator would.
 fn lay_out(folder: &Path, new: &GeneratedNode) {
     std::fs::create_dir_all(folder).unwrap();
     let secrets = &new.identity.secrets;
@@ -99,7 +99,7 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
     let url = |rehearsal: &Rehearsal, node: u32| format!("http://{}", rehearsal.public(node));
     let file = |rehearsal: &Rehearsal, name: &str| rehearsal.folder().join(name).to_str().unwrap().to_owned();
 
-    // A receipt from before, in a file.
+    // Save a receipt from before the change.
     let (first, judged) = rehearsal.admit(1, Voter { home: 1, number: MIDDLE }).await;
     let early = rehearsal.receipt(&first, &judged).await;
     assert!(early.history.is_empty());
@@ -107,7 +107,7 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
     let id = first.signed.id().to_string();
     shell.tamga(&["prove", &url(&rehearsal, 1), "--record", &id, "--out", &before]).await.ended_with(0);
 
-    // The operator lays the new keys beside the old ones; the node that restarts for it is one of three.
+    // The operator installs the new keys beside the old ones, and restarts one of the three nodes.
     let keys_dir = rehearsal.node(NODE).config().unwrap().keys_dir;
     let new = generate_node(&OsEntropy, NODE, "org-2/node-2b").unwrap();
     lay_out(&keys_dir.join("next"), &new);
@@ -135,7 +135,7 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
     let change = decide(&rehearsal, &Governance::PolicyEpoch { number: 1, policy: text }).await;
     load.more(SOME).await;
 
-    // Every node proves the way, and the checkpoint on it satisfies both policies: node 2 signed it with both keys.
+    // Every node proves the change. Its checkpoint satisfies both policies, because node 2 signed it with both keys.
     for node in rehearsal.ids() {
         let (trust, history) = proven(&rehearsal, node, &change).await;
         assert_eq!(trust.epoch_at(TreeSize::new(change.leaf.get() + 1).unwrap()), 1);
@@ -147,7 +147,7 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
         assert!(cosigners.contains(&"org-2/node-2b".to_owned()), "{cosigners:?}");
     }
 
-    // The old keys go: the new ones are the node's main ones from its next start on.
+    // Remove the old keys, so that the new ones are the node's main keys from its next start.
     assert!(rehearsal.node_mut(NODE).end_in_order().await.is_some_and(|status| status.success()));
     for name in ["cosigner", "log", "promise"] {
         std::fs::rename(keys_dir.join("next").join(format!("{name}.key")), keys_dir.join(format!("{name}.key")))
@@ -158,13 +158,13 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
     let acknowledged = load.end().await;
     assert!(acknowledged.len() >= 3 * SOME);
 
-    // A client that knows the genesis record only learns the way by itself; promises of the node are signed with its new key.
+    // A client that knows only the genesis record fetches the history by itself. The node's promises use its new key.
     let (late, judged) = rehearsal.admit(1, Voter { home: 1, number: MIDDLE + 1 }).await;
     let receipt = rehearsal.receipt(&late, &judged).await;
     assert!(receipt.history.steps.len() >= 2);
     let again = rehearsal::judged(&rehearsal.client_alone(NODE), &late).await;
     assert_eq!(again, judged);
-    // Offline: with the way it verifies, without it nothing does; the one from before verifies as ever.
+    // Offline, the new receipt verifies only with the history. The old receipt still verifies.
     let trust = rehearsal.world.trust.follow(&receipt.history).unwrap();
     let bare = Receipt::from_bytes(&receipt.bytes).unwrap();
     assert!(bare.verify(&trust).is_ok());
@@ -178,13 +178,13 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
         assert_eq!(verified["outcome"], json!("verified"));
     }
 
-    // The whole ledger, from a node and from a copy.
+    // Audit the whole ledger, from a node and from a copy.
     let copy = file(&rehearsal, "copy");
     shell.tamga(&["download", &url(&rehearsal, 1), &copy]).await.ended_with(0);
     for place in [url(&rehearsal, NODE), copy.clone()] {
         let audited = shell.tamga(&["audit", &place]).await.ended_with(0).json();
         assert_eq!((&audited["audit"]["ok"], &audited["checkpoint"]["policy_epoch"]), (&json!(true), &json!(1)));
-        // Each checkpoint on both sides of the change, under the policy of its time; the node's list, the copy's index.
+        // Each checkpoint is verified under the policy of its time, from both the node's list and the copy's index.
         assert!(audited["audit"]["checkpoints_archived"].as_u64() > Some(2), "{audited}");
     }
     std::fs::remove_file(Path::new(&copy).join("history")).unwrap();
@@ -194,7 +194,7 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
     browse(&rehearsal, &shell, &early.receipt.checkpoint().checkpoint().size).await;
     revoked(&rehearsal).await;
 
-    // A power cut: every node starts by the policy that its own ledger puts in force, and goes on.
+    // After a power cut, every node restarts with the policy that its own ledger puts in force.
     rehearsal.power_cut().await;
     rehearsal.power_back().await;
     let (_, judged) = rehearsal.admit(2, Voter { home: 2, number: MIDDLE }).await;
@@ -203,8 +203,8 @@ async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_off
     }
 }
 
-/// A court's bundle out of a running node, over the change: each record under the checkpoint that first covered it, by the policy of
-/// its time.
+/// Builds a court bundle that spans the change. Each record is proven under the checkpoint that first covered it, with
+/// the policy of that time.
 async fn court(rehearsal: &Rehearsal, shell: &Shell, [early, late]: [&str; 2]) {
     let url = |node: u32| format!("http://{}", rehearsal.public(node));
     let file = |name: &str| rehearsal.folder().join(name).to_str().unwrap().to_owned();
@@ -217,17 +217,17 @@ async fn court(rehearsal: &Rehearsal, shell: &Shell, [early, late]: [&str; 2]) {
     assert!(told["outcome"] == json!("verified") && sizes.len() >= 2, "{told}");
     let station = file("station.court");
     shell.tamga(&["bundle", &url(1), "--station", "1", "--out", &station]).await.ended_with(0);
-    // Also by what audits ledgers; by nothing else than the pinned digest.
+    // The audit command accepts it too, given only the pinned digest.
     shell.tamga(&["audit", &station]).await.ended_with(0);
     run(tamga(), &["verify", &station, "--genesis", &"ab".repeat(32)]).await.ended_with(2);
-    // Without the way over the change it proves nothing.
+    // Without the history of the change, it proves nothing.
     let mut bundle = CourtBundle::from_bytes(&std::fs::read(&records).unwrap()).unwrap();
     bundle.history = History::default();
     std::fs::write(&records, bundle.to_bytes()).unwrap();
     shell.tamga(&["verify", &records]).await.ended_with(1);
 }
 
-/// The archive: by size and by time, each proven against the latest.
+/// Browses the checkpoint archive by size and by time. Each checkpoint is proven against the latest.
 async fn browse(rehearsal: &Rehearsal, shell: &Shell, early: &TreeSize) {
     let url = format!("http://{}", rehearsal.public(1));
     let size = early.to_string();
@@ -237,7 +237,7 @@ async fn browse(rehearsal: &Rehearsal, shell: &Shell, early: &TreeSize) {
     let since = shell.tamga(&["checkpoint", &url, "--since", &size]).await.ended_with(0).json();
     assert_eq!((&since["extends"]["size"], &since["checkpoint"]["policy_epoch"]), (&json!(early.get()), &json!(1)));
     shell.tamga(&["checkpoint", &url, "--size", "999999"]).await.ended_with(2);
-    // "As of" the moment at which that one was published, by the node's clock: that one, or a later one of the same instant.
+    // A query for its publication time returns that checkpoint, or a later one with the same timestamp.
     let page = http::found(rehearsal.public(1), &format!("/api/v1/checkpoints?covering={size}")).await.json();
     let at = page["published_ms"].as_u64().unwrap().to_string();
     let shown = shell.tamga(&["checkpoint", &url, "--at", &at]).await.ended_with(0).json();
@@ -262,7 +262,7 @@ async fn browse(rehearsal: &Rehearsal, shell: &Shell, early: &TreeSize) {
     }
 }
 
-/// A device's key is taken back: what it signed stays, nothing more of it is taken.
+/// Revokes a device's key. Its earlier records stay, but no new ones are accepted.
 async fn revoked(rehearsal: &Rehearsal) {
     let world = &rehearsal.world;
     let device = public_key(&world.keys.device(3));
@@ -276,7 +276,7 @@ async fn revoked(rehearsal: &Rehearsal) {
             let answered = rehearsal.client_alone(node).submit(&late).await.map_err(|error| error.to_string())?;
             match answered.outcome {
                 tamga_client::device::Outcome::Refused { refusal, .. } if refusal.code == "key-revoked" => Ok(()),
-                // A node that has not applied it yet promises; then the rules refuse.
+                // A node that has not applied the revocation yet gives a promise, and the rules then reject the record.
                 tamga_client::device::Outcome::Promised { promise, .. } => match promise.judged {
                     Some(judged) => {
                         assert_eq!(judged.verdict, Verdict::Refused(Refusal::KeyRevoked));

@@ -1,4 +1,4 @@
-//! Publication fails closed: without the quorum of organisations nothing is published; with it, it goes on.
+//! Publication fails closed: it stops without a quorum of organisations, and resumes when the quorum returns.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -18,7 +18,7 @@ async fn with_three_of_five_organisations_nothing_is_published_and_with_four_it_
     let left: Vec<u32> = rehearsal.ids().filter(|id| !gone.contains(id)).collect();
     let published = rehearsal.checkpoint(left[0]).await.unwrap();
 
-    // Three of five are a majority of Raft: records are judged. Many more checkpoints than one are cut meanwhile.
+    // Three of five are a Raft majority, so records are judged. Many checkpoints are cut in the meantime.
     let load = Load::begin(&rehearsal);
     load.more(60).await;
     let acknowledged = load.end().await;

@@ -1,5 +1,5 @@
-//! Disks fill up while a crowd votes. A node whose disk is full refuses what is new, stays up and readable, never leads, and
-//! goes on by itself when there is space again. Nothing acknowledged is lost, not even when all disks are full at once.
+//! Disks fill up during voting. A node with a full disk rejects new records, stays readable, never leads, and recovers
+//! by itself when there is space again. No acknowledged record is lost, even when all disks are full at once.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -15,16 +15,16 @@ use tamga_tests::faults::needs::{mounts, skipped};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
 
-/// Verdicts between one fault and the next.
+/// The number of verdicts between two faults.
 const SOME: usize = 60;
-/// Each node's file system.
+/// The size of each node's file system.
 const DISK_MIB: u32 = 64;
-/// Below this a node's disk is low; below a quarter of it, full.
+/// A node's disk counts as low below this much free space, and as full below a quarter of it.
 const RESERVE_BYTES: u64 = 8 << 20;
-/// What a disk that fills up has left when its node notices. What was under way still fits: frames, notes, and one more log
-/// segment (1 MiB), which may be laid out in the very moment of filling up.
+/// The free space left when a node notices that its disk is full. Writes in progress still fit: frames, notes, and one
+/// more 1 MiB log segment, which may be allocated at that very moment.
 const LEFT_BYTES: u64 = (2 << 20) - (64 << 10);
-/// What is left for checkpoints that were cut before, when all disks are as full as they get.
+/// The space left for checkpoints that were already cut when all disks are full.
 const ARCHIVE_BYTES: u64 = 512 << 10;
 
 async fn open(story: &str) -> Option<(Rehearsal, Arc<FaultyGround>)> {
@@ -55,7 +55,7 @@ async fn says_full(rehearsal: &Rehearsal, node: u32, full: bool) {
     .await;
 }
 
-/// A device that soon gives up on one node.
+/// Returns a device that uses one node and gives up quickly.
 fn impatient(rehearsal: &Rehearsal, node: u32) -> DeviceClient {
     let address = rehearsal.public(node).to_string();
     let endpoint = NodeEndpoint { node, address, transport: Transport::Tls };
@@ -81,7 +81,7 @@ async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers
         ground.with_disk(victim, |disk| disk.fill_up_to(LEFT_BYTES)).unwrap();
         says_full(&rehearsal, victim, true).await;
         crowd.more_elsewhere(&[victim], SOME).await;
-        // To the last byte: a node that is full already does not mind.
+        // A node that already counts as full tolerates losing the last byte.
         ground.with_disk(victim, |disk| disk.fill_up_to(0)).unwrap();
         crowd.more_elsewhere(&[victim], SOME).await;
         let others: Vec<u32> = rehearsal.ids().filter(|id| *id != victim).collect();
@@ -107,13 +107,12 @@ async fn with_all_disks_full_nothing_is_taken_everything_is_readable_and_space_e
     for node in rehearsal.ids() {
         says_full(&rehearsal, node, true).await;
     }
-    // Not to the last byte: what was cut before may still be published, and needs its place in the archive. A write that fails
-    // is fatal, whatever it was for.
+    // Leave some space, because checkpoints that were already cut may still be archived. Any failed write is fatal.
     for node in rehearsal.ids() {
         ground.with_disk(node, |disk| disk.fill_up_to(ARCHIVE_BYTES)).unwrap();
         stays_readable(&mut rehearsal, node).await;
     }
-    // Nobody is told anything any more that is new: a device is answered that there is no room, or not at all.
+    // No new record is acknowledged. A device gets a disk-full answer, or none at all.
     let device = impatient(&rehearsal, 1);
     let late = rehearsal.world.identification(5, Voter { home: 1, number: 299 });
     assert!(device.submit_for_verdict(&late).await.is_err(), "a full cluster took a record");

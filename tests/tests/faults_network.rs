@@ -1,6 +1,6 @@
-//! Wires between nodes are cut in every way, and packets are lost, late, doubled and out of order, while a crowd votes. Whoever
-//! has a majority goes on; nobody is admitted twice, also not by a leader that does not know yet that it is none; when the
-//! wires are whole again, all nodes agree and nothing acknowledged is missing.
+//! Links between nodes are cut in every way, and packets are lost, delayed, duplicated and reordered during voting. A
+//! majority keeps working, and nobody is admitted twice, even by a leader that does not yet know it was deposed. After
+//! healing, all nodes agree and no acknowledged record is missing.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -14,12 +14,12 @@ use tamga_tests::faults::needs::{namespaces, skipped};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
-/// Verdicts between one fault and the next.
+/// The number of verdicts between two faults.
 const SOME: usize = 60;
-/// Flaps of the leader's wires.
+/// The number of times that the leader's links go down and up again.
 const FLAPS: usize = 4;
 
-/// Elections sooner than a nation needs: the stories have many.
+/// Shortens the election timeouts, because these tests have many leader elections.
 fn tuning() -> CoreTuning {
     CoreTuning {
         heartbeat_ms: Some(200),
@@ -29,7 +29,7 @@ fn tuning() -> CoreTuning {
     }
 }
 
-/// Nodes in namespaces, our switch between them, and what befalls their packets.
+/// Starts nodes in network namespaces connected by our switch, and returns the links that control their packets.
 async fn switched(story: &str, nodes: u32) -> Option<(Rehearsal, Links)> {
     if let Err(why) = namespaces() {
         skipped(story, &why);
@@ -41,7 +41,7 @@ async fn switched(story: &str, nodes: u32) -> Option<(Rehearsal, Links)> {
     Some((rehearsal, links))
 }
 
-/// The wires are whole: all nodes serve, agree, and the crowd's chronicle holds.
+/// Heals all links, then checks that all nodes are ready and agree, and that the clients' history is linearizable.
 async fn healed(rehearsal: &Rehearsal, links: &Links, crowd: Crowd) {
     links.heal();
     rehearsal.leader(rehearsal.ids()).await;
@@ -56,7 +56,7 @@ fn others(rehearsal: &Rehearsal, node: u32) -> Vec<u32> {
     rehearsal.ids().filter(|id| *id != node).collect()
 }
 
-/// The leader is alone; then it hears nobody; then nobody hears it. Each time the others elect and go on.
+/// Isolates the leader, then cuts its inbound links, then its outbound ones. Each time the others elect a new leader.
 async fn the_leader_is_cut_off(rehearsal: &Rehearsal, links: &Links, crowd: Crowd) {
     crowd.more(SOME).await;
     for cut in [Links::isolate, Links::deafen, Links::mute] {
@@ -116,7 +116,7 @@ async fn five_nodes_parted_along_a_ring_and_with_flapping_wires_in_foul_weather(
     links.heal();
     links.weather(FOUL);
 
-    // The leader's wires flap, whoever leads.
+    // The current leader's links flap.
     for _ in 0..FLAPS {
         let leader = until("a leader", async || {
             let status = rehearsal.status(1).await?;

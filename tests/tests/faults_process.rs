@@ -1,5 +1,5 @@
-//! Processes die and stand still, leaders above all, while a crowd votes. A leader that was paused wakes up believing that it
-//! leads: what it then says must not contradict what happened meanwhile.
+//! Processes, especially leaders, are killed and paused during voting. A paused leader wakes up believing that it still
+//! leads, and its answers must not contradict what has happened in the meantime.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -11,7 +11,7 @@ use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::signals::{pause, resume};
 use tamga_tests::{Plan, Rehearsal};
 
-/// Verdicts between one fault and the next.
+/// The number of verdicts between two faults.
 const SOME: usize = 60;
 
 async fn open(nodes: u32) -> Rehearsal {
@@ -46,7 +46,7 @@ async fn a_paused_leader_wakes_up_to_a_world_that_went_on_without_it() {
         resume(&rehearsal, leader);
         crowd.more(SOME).await;
         let leader = rehearsal.leader(rehearsal.ids()).await;
-        // A follower that stands still is not missed.
+        // A paused follower does not hold up the cluster.
         let follower = leader % 3 + 1;
         pause(&rehearsal, follower);
         crowd.more_elsewhere(&[follower], SOME).await;

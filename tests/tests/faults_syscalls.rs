@@ -1,5 +1,5 @@
-//! The operating system refuses: a write, a sync, a rename, an open fails in a running node, or in one that starts. The node
-//! stops with a code and says why; nothing is tried twice; after the next start nothing acknowledged is missing.
+//! A write, sync, rename or open fails in a running or starting node. The node exits with an error code and a reason,
+//! and retries nothing. After its next start, no acknowledged record is missing.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -14,17 +14,17 @@ use tamga_tests::faults::syscalls::{Failure, Tracer, injected};
 use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::{Plan, Rehearsal};
 
-/// Verdicts between one fault and the next.
+/// The number of verdicts between two faults.
 const SOME: usize = 40;
-/// What a node ends with when its storage fails.
+/// A node's exit code when its storage fails.
 const FAILED: i32 = 1;
 
-/// A failure at the n-th call of one thread, from then on or once.
+/// Describes a failure of a thread's n-th call, which happens either once or from then on.
 const fn at(call: &'static str, error: &'static str, from: u32, lasting: bool) -> Failure<'static> {
     Failure { call, error, from, lasting }
 }
 
-/// The failure meets a node that runs: it stops by itself, and says which call of which file it was.
+/// Injects the failure into a running node, which must exit and name the call and the file.
 async fn strikes(rehearsal: &mut Rehearsal, crowd: &Crowd, victim: u32, failure: Failure<'_>) {
     let trace = rehearsal.folder().join(format!("{}-{}-{victim}.strace", failure.call, failure.error));
     let said_before = rehearsal.log(victim).len();
@@ -35,7 +35,7 @@ async fn strikes(rehearsal: &mut Rehearsal, crowd: &Crowd, victim: u32, failure:
     let said = rehearsal.log(victim).split_off(said_before);
     assert_eq!(status.code(), Some(FAILED), "{failure:?}: {status}: {said}");
     assert!(injected(&trace), "{failure:?}: it ended for another reason: {said}");
-    // For the operator: that it had to stop, and what the system said.
+    // The log tells the operator that the node had to stop, and gives the system's error.
     let words = if failure.error == "EIO" { "os error 5" } else { "os error 28" };
     assert!(said.contains("had to stop") && said.contains(words), "{failure:?}: {said}");
     crowd.more_elsewhere(&[victim], SOME).await;
@@ -69,7 +69,7 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
 }
 
-/// Every call of a kind that a start makes fails once, in a start of its own.
+/// Each call that a node makes during startup fails once, in a separate start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_start_fails_says_so_and_the_next_start_finds_everything() {
     if let Err(why) = strace() {
@@ -92,7 +92,7 @@ async fn a_node_whose_start_fails_says_so_and_the_next_start_finds_everything() 
             let said_before = rehearsal.log(victim).len();
             rehearsal.node_mut(victim).restart().unwrap();
             let mut ended = ends_or_serves(&mut rehearsal, victim).await;
-            // Looked at once: a node that serves goes on making calls, and the one that fails may be among the next.
+            // Check only once: a running node keeps making calls, so the failure may still be to come.
             let struck = injected(&trace);
             if ended.is_none() && struck && call == "fdatasync" {
                 ended = ends_or_lost_its_index(&mut rehearsal, victim, said_before).await;
@@ -112,7 +112,7 @@ async fn a_node_whose_start_fails_says_so_and_the_next_start_finds_everything() 
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
 }
 
-/// The exit code of a node that ended by itself; none once it serves.
+/// Returns the exit code of a node that exits, or `None` once it is ready.
 async fn ends_or_serves(rehearsal: &mut Rehearsal, node: u32) -> Option<i32> {
     let process = rehearsal.node_mut(node);
     until("an end or a service", async || {
@@ -124,8 +124,8 @@ async fn ends_or_serves(rehearsal: &mut Rehearsal, node: u32) -> Option<i32> {
     .await
 }
 
-/// The exit code of a node whose sync has failed. It survives only that of a file which it can do without, and of those only
-/// the index is synced: then none.
+/// Returns the exit code of a node after a failed sync, or `None` if it survives. It may survive only if the file was
+/// the index, which is the one dispensable file that it syncs.
 async fn ends_or_lost_its_index(rehearsal: &mut Rehearsal, node: u32, said_before: usize) -> Option<i32> {
     until("the end of a node whose sync has failed", async || {
         if let Some(status) = rehearsal.node_mut(node).ended_within(Duration::from_millis(1)).await {

@@ -1,4 +1,4 @@
-//! What an election stands on reaches the ledger with the programs, on running nodes: the definition, the voters' roll.
+//! Submits an election's definition and voter roll to running nodes with the programs.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -24,7 +24,7 @@ async fn definition_and_roll_reach_the_ledger_by_command() {
     roll(&desk, &mut reader).await;
 }
 
-/// As docs/guides/election-files.md says, from its own text.
+/// Runs the commands in docs/guides/election-files.md.
 async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     const PAGE: &str = "docs/guides/election-files.md";
     let mut parts = Vec::new();
@@ -52,7 +52,7 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     // This election was founded on parts, which may be named in place of the folder.
     reader.writes("http://HOST:PORT election", &format!("{} {}", desk.url, parts.join(" ")));
     reader.follows(PAGE, "Into the ledger").await;
-    // As after an interruption: the same records, and nothing is recorded twice.
+    // Resubmit the same records, as after an interruption. Nothing is recorded twice.
     let applied = desk.rehearsal.applied(1).await;
     let records = reader.desk().join("definition.records");
     let again = submit(&parts, records.to_str().unwrap()).await.ended_with(0).json();
@@ -60,12 +60,12 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     assert_eq!(desk.rehearsal.applied(1).await, applied);
 }
 
-/// The number of one who does not exist.
+/// Returns a synthetic personal number.
 fn number(one: u32) -> String {
     format!("2{one:013}")
 }
 
-/// As docs/guides/voter-roll.md says, from its own text.
+/// Runs the commands in docs/guides/voter-roll.md.
 async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     const PAGE: &str = "docs/guides/voter-roll.md";
     let registry = desk.person("registry").await;
@@ -107,7 +107,8 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     }
     std::fs::create_dir(file("registry")).unwrap();
     std::fs::copy(registry.key(), file("registry/record.key")).unwrap();
-    let (roll, records) = (file("roll.tamga"), file("roll.records"));
+    let roll = file("roll.tamga");
+    let records = file("roll.records");
     reader.writes("HOST:PORT", &desk.rehearsal.public(1).to_string());
     reader.writes("election.toml", "election/election.toml");
     reader.follows(PAGE, "Import").await;
@@ -141,7 +142,7 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     assert!(ghost["stopped"]["verdict"].as_str().unwrap().contains("stage-closed"), "no ghost voters: {ghost:#}");
 }
 
-/// "Am I on the list, and where": an operator asks for a voter, and the node answers the registry and nobody else.
+/// An operator looks up a voter's station. The node answers the registry and nobody else.
 async fn listed(desk: &Desk<'_>, registry: &Person, keys: &[&str], roll: &str) {
     let node = format!("1={}", desk.rehearsal.public(1));
     let ask = async |voter: u32, at: &[&str], key: &str, lang: &str| {
@@ -180,7 +181,7 @@ async fn amend(desk: &Desk<'_>, registry: &Person, roll: &str, name: &str) -> Ra
     desk.tamga(&[&place[..], &["--key", &key, "--records", &records, "--basis", "moved"]].concat()).await
 }
 
-/// One moves, one is struck off, one is added; then the ledger has what the corrected table has.
+/// One voter moves, one is removed and one is added. The ledger then matches the corrected table.
 async fn amendments(
     desk: &Desk<'_>,
     registry: &Person,
@@ -194,14 +195,14 @@ async fn amendments(
     let done = amend(desk, registry, &corrected, "first").await.ended_with(0).json();
     // Station 1 loses the mover, station 2 the one struck off; then station 1 gains one and station 2 the mover.
     assert_eq!((&done["records"], &done["accepted"]), (&json!(4), &json!(4)), "{done:#}");
-    // A table of three voters only, as a filter gives it: nobody is struck off before the number is repeated.
+    // A filtered table with only three voters removes nobody until the operator confirms the number of removals.
     let few = import("few.tamga", &voters[1..4]).await;
     let asked = amend(desk, registry, &few, "few").await.ended_with(2).json();
     assert!(asked["error"].as_str().unwrap().contains("--strikes 37"), "{asked:#}");
     let again = amend(desk, registry, &corrected, "second").await.ended_with(0).json();
     assert_eq!(again["records"], 0, "nothing is left to amend: {again:#}");
     let place = desk.rehearsal.public(1);
-    // Lists are made behind the checkpoint.
+    // The lists are updated after the checkpoint.
     let leaf = until("amendments are listed", async || {
         let listed = http::found(place, "/api/v1/records?kind=roll-amendment").await.json();
         let leaf = listed["items"][0]["leaf"].as_u64();

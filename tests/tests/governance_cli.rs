@@ -17,7 +17,7 @@ const OLD: u32 = 5;
 /// Four of five are the policy's quorum; the organisation of the node that joins has to be among them.
 const SIGNERS: [&str; 4] = ["org-2", "org-1", "org-3", "org-5"];
 
-/// Where the organisations meet: the same folder here, machines of their own out there.
+/// The organisations' working folder. In reality each would have its own machine.
 struct Desk {
     folder: PathBuf,
     url: String,
@@ -58,20 +58,20 @@ impl Desk {
         self.governance(&[&place[..], &["--node", &first, "--node", &second]].concat()).await
     }
 
-    /// All steps of a decision, by these organisations; what `submit` said.
+    /// Drafts, signs and submits a decision as these organisations, and returns the output of `submit`.
     async fn decided(&self, rehearsal: &Rehearsal, by: &[&str], what: &[&str]) -> Ran {
         let draft = self.path("decision.cbor");
         let drafted = self.draft(by, &draft, what).await.ended_with(0).json();
         self.signed(rehearsal, by, &draft, &drafted).await
     }
 
-    /// The steps after the draft.
+    /// Signs, merges and submits a draft.
     async fn signed(&self, rehearsal: &Rehearsal, by: &[&str], draft: &str, drafted: &Value) -> Ran {
         let record = self.path("decision.record");
         let mut shares = Vec::new();
         for organisation in by {
             let (signed, share) = self.sign(draft, organisation).await;
-            // Whoever signs reads the same decision.
+            // Every signer sees the same decision.
             let signed = signed.ended_with(0).json();
             assert_eq!((&signed["decision"], &signed["record"]), (&drafted["decision"], &drafted["record"]));
             shares.push(share);
@@ -92,7 +92,7 @@ async fn is(rehearsal: &Rehearsal, node: u32, what: Option<&str>) {
     .await;
 }
 
-/// The new operator's keys, with the organisation's standby key as cosigner, and what is handed round.
+/// Generates the new node's keys, with the organisation's standby key as cosigner, and the file to hand round.
 async fn keys(desk: &Desk, rehearsal: &Rehearsal) -> (GeneratedNode, String) {
     let node = rehearsal.successor(NEW, OLD);
     let folder = desk.path("new-keys");
@@ -118,7 +118,7 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     };
     let (node, public) = keys(&desk, &rehearsal).await;
 
-    // What cannot be is said before anybody signs.
+    // An impossible decision is reported before anyone signs.
     let draft = desk.path("refused.cbor");
     let share = desk.path("org-4.json");
     let add = ["add", "--organisation", "org-5", "--role", "learner", "--keys", &public];
@@ -134,13 +134,13 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     let incomplete = desk.governance(&["merge", &draft, &alone, "--out", &record]).await.ended_with(2);
     assert!(!Path::new(&record).exists(), "{incomplete:?}");
 
-    // The node comes: added, then a voter.
+    // The new node is added, and then promoted.
     rehearsal.join(&node);
     let added = desk.decided(&rehearsal, &SIGNERS, &add).await.ended_with(0).json();
     assert_eq!(added["accepted"], true, "{added:#}");
     is(&rehearsal, NEW, Some("learner")).await;
     rehearsal.serves(NEW).await;
-    // The same record again adds nothing and is told the same.
+    // Resubmitting the record adds nothing and gets the same answer.
     let again = desk.submit(&desk.path("decision.record"), &rehearsal).await.ended_with(0).json();
     assert_eq!(again["leaf"], added["leaf"]);
     let id = NEW.to_string();
@@ -149,7 +149,7 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     desk.decided(&rehearsal, &others, &["role", "--node", &id, "--role", "voter"]).await.ended_with(0);
     is(&rehearsal, NEW, Some("voter")).await;
 
-    // The old one goes.
+    // The old node is removed.
     assert!(rehearsal.node_mut(OLD).end_in_order().await.is_some_and(|status| status.success()));
     let old = OLD.to_string();
     let remove = ["remove", "--node", &old, "--reason", "replaced"];
@@ -157,13 +157,14 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     let drafted = desk.draft(&SIGNERS, &ahead, &remove).await.ended_with(0).json();
     desk.decided(&rehearsal, &others, &remove).await.ended_with(0);
     is(&rehearsal, OLD, None).await;
-    // Decided twice: said before anybody signs. What was drafted earlier the ledger keeps as refused, and the command says so.
+    // A repeated decision is reported before anyone signs. One drafted earlier is recorded as rejected, and the command
+    // says so.
     let late = desk.draft(&SIGNERS, &draft, &remove).await.ended_with(2);
     assert!(late.out.contains("node-unknown"), "{late:?}");
     let twice = desk.signed(&rehearsal, &SIGNERS, &ahead, &drafted).await.ended_with(1).json();
     assert_eq!((&twice["accepted"], &twice["outcome"]), (&false.into(), &"refuted".into()), "{twice:#}");
 
-    // Its organisation cosigns by the new one.
+    // Its organisation cosigns through the new node.
     let (_, judged) = rehearsal.admit(1, Voter { home: 1, number: 3 }).await;
     rehearsal.published(NEW, judged.leaf.get() + 1).await;
     // Publication needs four of five; the fifth signature may join later.
@@ -175,8 +176,7 @@ async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files
     the_manual_leads_organisations_to_the_same(&desk, &rehearsal).await;
 }
 
-/// What docs/guides/operations.md tells operators and organisations to do, from its own text: one more node is added, and what else can be
-/// decided is drafted.
+/// Runs the commands in docs/guides/operations.md, which add one more node and draft the other kinds of decision.
 async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Rehearsal) {
     const PAGE: &str = "docs/guides/operations.md";
     const NAMES: [(&str, &str); 4] =
@@ -200,7 +200,7 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
         "No majority is left, or the nodes contradict each other",
     ] {
         for mut step in reader.steps(PAGE, heading) {
-            // A running node, and stopped ones: other stories have them.
+            // Other stories cover the commands that run a node or need a stopped one.
             if ["run", "standing", "recover"].iter().any(|one| step.command.starts_with(&format!("tamga-node {one}"))) {
                 continue;
             }
@@ -208,7 +208,7 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
             if step.command.contains(" release ") {
                 step.code = 2;
             }
-            // Each organisation, where its key is.
+            // Each organisation signs in the folder that has its key.
             let signs = step.command.contains("record sign");
             for (word, name) in NAMES.iter().take(if signs { 4 } else { 1 }) {
                 let mut own = step.clone();

@@ -1,4 +1,4 @@
-//! Nodes die by SIGKILL while stations submit: whatever was acknowledged is there afterwards, and the dead rejoin.
+//! Nodes are killed with SIGKILL while stations submit. Every acknowledged record survives, and the nodes rejoin.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -9,7 +9,7 @@ use tamga_tests::load::Load;
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
-/// Records acknowledged before, between and after the deaths.
+/// The number of records acknowledged before, between and after the kills.
 const SOME: usize = 120;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -20,7 +20,7 @@ async fn leader_and_follower_are_killed_under_load_and_nothing_acknowledged_is_l
 
     let leader = rehearsal.leader(rehearsal.ids()).await;
     rehearsal.node_mut(leader).kill().await;
-    // The others elect a new leader and go on.
+    // The others elect a new leader and continue.
     load.more(SOME).await;
     let others: Vec<u32> = rehearsal.ids().filter(|id| *id != leader).collect();
     assert_ne!(rehearsal.leader(others).await, leader);
@@ -38,7 +38,7 @@ async fn leader_and_follower_are_killed_under_load_and_nothing_acknowledged_is_l
     let judged = acknowledged.iter().filter_map(|one| one.promise.judged.as_ref());
     let admitted = judged.clone().filter(|judged| judged.verdict.is_accepted()).count();
     assert!(acknowledged.len() >= 5 * SOME && admitted > 0, "{} {admitted}", acknowledged.len());
-    // Nobody was admitted twice: as many as there are voters, at most.
+    // Nobody was admitted twice, so there are no more admissions than voters.
     assert!(admitted <= 4 * rehearsal.world.plan.voters as usize);
     let known = |verdict: &Verdict| verdict.is_accepted() || *verdict == Verdict::Refused(Refusal::AlreadyAdmitted);
     assert!(judged.clone().all(|judged| known(&judged.verdict)));
@@ -74,7 +74,7 @@ async fn a_power_cut_of_all_nodes_loses_nothing_and_the_tree_goes_on() {
     }
 }
 
-/// A consistency proof of a node, verified by `ct-merkle` (SHA-256) and by the client's own verifier (both trees).
+/// Verifies a node's consistency proof with `ct-merkle` (SHA-256) and with the client's own verifier (both trees).
 async fn extends(rehearsal: &Rehearsal, old: &Copy, new: &Copy) {
     use tamga_ledger::tree::{Blake3Tree, ConsistencyProof, Hash, Sha256Tree};
     let path = format!("/api/v1/proofs/consistency?from={}&to={}", old.size(), new.size());

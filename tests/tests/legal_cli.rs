@@ -1,5 +1,5 @@
-//! A commission records an act with the programs, a complaint is filed by an observer, and anybody sees the results before and
-//! after.
+//! A commission records an act with the programs, an observer files a complaint, and anyone can see the results before
+//! and after.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -12,7 +12,8 @@ use tamga_tests::program::{run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
-/// Draft, signature, record, verdict: what `submit` said. `what` is the end of the draft's command line.
+/// Drafts, signs and submits a record, and returns the output of `submit`. `what` is the end of the draft's command
+/// line.
 async fn recorded(desk: &Desk<'_>, command: &str, by: &str, what: &[&str]) -> Value {
     let draft = desk.path("a.cbor");
     let share = desk.path("a.json");
@@ -24,7 +25,7 @@ async fn recorded(desk: &Desk<'_>, command: &str, by: &str, what: &[&str]) -> Va
     let files = ["--document", &document, "--out", &draft];
     desk.tamga(&[&place[..], &files, what].concat()).await.ended_with(0);
     desk.tamga(&[command, "sign", &draft, "--key", &key, "--out", &share]).await.ended_with(0);
-    // What is read before it is signed, in the signer's language.
+    // The signer reviews the record in their own language.
     for (lang, words) in [("ky", "кол коюшу керек"), ("ru", "должны подписать"), ("en", "to be signed by")]
     {
         let again = desk.path(&format!("{lang}.json"));
@@ -106,8 +107,7 @@ async fn moments_outlast_a_start(rehearsal: &mut Rehearsal) {
     assert!(then.text().contains("This is how it was at"), "{}", then.text());
 }
 
-/// Voting goes on for longer: until a time as people write it. What would be 1970, or lies before the station closes,
-/// is no such time.
+/// Extends voting until a time in human-readable form. A time in 1970, or before the station's closing, is rejected.
 async fn extended(desk: &Desk<'_>, court: &[&str]) {
     let now_ms = SystemClock.now_ms();
     let document = desk.path("document.pdf");

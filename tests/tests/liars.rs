@@ -1,5 +1,5 @@
-//! Nodes and mirrors that lie, over real processes and sockets: what honest nodes and a watcher see, and the files that convict,
-//! verified by the program that a court would use.
+//! Nodes and mirrors lie, over real processes and sockets. Honest nodes and a watcher detect it, and write evidence
+//! files that a court could verify with the program.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -40,7 +40,7 @@ async fn dial_as(rehearsal: &Rehearsal, own: u32, wanted: u32) -> Channel {
     Endpoint::from_static("http://peer").timeout(SOON).connect_with_connector(connector).await.unwrap()
 }
 
-/// Another ledger's checkpoint of that size, cosigned by these nodes and signed as the log by the first.
+/// Forges a checkpoint of the same size for another ledger. These nodes cosign it, and the first also signs as the log.
 fn forged(rehearsal: &Rehearsal, honest: &Checkpoint, nodes: &[u32]) -> String {
     let mut lie = honest.clone();
     lie.roots.sha256 = Hash::new([7; 32]);
@@ -70,7 +70,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// What the program says of a file.
+/// Returns the program's report on an evidence file.
 async fn told(rehearsal: &Rehearsal, file: &Path) -> Ran {
     let genesis = rehearsal.world.trust.election_id().to_string();
     run(tamga(), &["evidence", "verify", file.to_str().unwrap(), "--genesis", &genesis]).await
@@ -96,7 +96,7 @@ async fn mirror_of(note: String) -> SocketAddr {
                 let found = request[..length].starts_with(b"GET /checkpoint ");
                 let (status, body) = if found { ("200 OK", note.as_str()) } else { ("404 Not Found", "") };
                 let head = format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
-                // Whoever went away does not need it.
+                // Ignore the error: the client has disconnected.
                 let _ = stream.write_all((head + body).as_bytes()).await;
             });
         }
@@ -121,12 +121,12 @@ async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confir
             let told = told(&rehearsal, &file).await.ended_with(0);
             let organisation = &rehearsal.world.trust.node(2).unwrap().organisation;
             assert!(told.out.contains(organisation.as_str()), "{told:?}");
-            // With another election's digest it is nothing.
+            // It proves nothing under another election's digest.
             let other = "ab".repeat(32);
             run(tamga(), &["evidence", "verify", file.to_str().unwrap(), "--genesis", &other]).await.ended_with(2);
         }
     }
-    // Nothing false was published, and publishing goes on.
+    // Nothing false was published, and publication continues.
     let before = honest.checkpoint().size.get();
     rehearsal.admit(1, Voter { home: 1, number: 3 }).await;
     let after = rehearsal.agreed(rehearsal.ids()).await;
@@ -156,7 +156,7 @@ async fn a_watcher_is_silent_over_honest_nodes_and_convicts_a_quorum_that_shows_
     assert_eq!(convicting.len(), 1);
     let told = told(&rehearsal, &convicting[0]).await.ended_with(0);
     assert!(told.out.contains("What follows"), "{told:?}");
-    // A reader does what docs/guides/verify.md says, from its own text.
+    // A reader runs the commands in docs/guides/verify.md.
     let mut reader = Reader::new();
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("TAMGA_GENESIS", &rehearsal.world.trust.election_id().to_string());
@@ -169,6 +169,6 @@ async fn a_watcher_is_silent_over_honest_nodes_and_convicts_a_quorum_that_shows_
     let replay = [format!("http://{mirror}"), nodes[0].clone()];
     watch(&rehearsal, &state, &replay).await.ended_with(0);
     let alone = [format!("http://{mirror}")];
-    // Alone it gives nothing to compare with: nobody has lied, and nothing could be checked.
+    // A single source gives nothing to compare with, so the result is unchecked, not refuted.
     watch(&rehearsal, &state, &alone).await.ended_with(2);
 }

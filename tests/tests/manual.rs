@@ -1,8 +1,8 @@
-//! The manual against the programs: every command in README.md and docs/*.md is one that `tamga` and `tamga-node` take, and the
-//! `node.toml` of docs/guides/operations.md has every key with its default.
+//! Checks the manual against the programs. `tamga` and `tamga-node` must accept every command in `README.md` and under
+//! `docs/`, and the `node.toml` in `docs/guides/operations.md` must have every key with its default.
 //!
-//! Nothing is run here. The programs' own definitions of their arguments are compiled into this test, and only parse. Stories run
-//! the commands from the pages' text (`tamga_tests::page`); a test here finds those that no story runs.
+//! No command is run here: the programs' argument definitions are compiled into this test, and only parse. Stories run
+//! the commands from the pages' text (`tamga_tests::page`), and a test here finds the commands that no story runs.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -21,8 +21,8 @@ mod tamga;
 #[path = "../../node/src/arguments.rs"]
 mod tamga_node_arguments;
 
-/// What the manual writes for the reader's own values, where a program takes no text but a number or a key. All other words in
-/// capitals are texts or files.
+/// The manual's placeholders for arguments that must be a number or a key, each with a valid value. All other words in
+/// capitals are text or file names.
 const PLACEHOLDERS: [(&str, &str); 12] = [
     ("NEW_DIGEST", DIGEST),
     ("DIGEST", DIGEST),
@@ -43,10 +43,10 @@ const KEY_ID: &str = "cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd";
 /// A command of the manual.
 #[derive(Debug)]
 struct Command {
-    /// Page and line.
+    /// The page and line number.
     place: String,
     words: Vec<String>,
-    /// Named in a sentence, where what is needed besides may be left out.
+    /// Whether the command is only mentioned in a sentence, where required arguments may be left out.
     in_passing: bool,
 }
 
@@ -59,7 +59,7 @@ fn pages() -> Vec<PathBuf> {
     pages
 }
 
-/// Every command of the two programs in a page: in blocks marked `sh`, and between backticks elsewhere.
+/// Returns every `tamga` and `tamga-node` command on a page, from `sh` blocks and from inline code.
 fn commands(page: &str, text: &str) -> Vec<Command> {
     let mut found = Vec::new();
     let mut block = None;
@@ -74,7 +74,7 @@ fn commands(page: &str, text: &str) -> Vec<Command> {
             Some(true) => {
                 let (from, mut whole) = begun.take().unwrap_or((number, String::new()));
                 whole.push_str(line.trim_end_matches('\\'));
-                // Without words a quotation mark is still open.
+                // The split fails while a quote is still open.
                 let words = shlex::split(&whole).filter(|_| !line.ends_with('\\'));
                 let Some(words) = words else {
                     begun = Some((from, whole + "\n"));
@@ -95,7 +95,7 @@ fn commands(page: &str, text: &str) -> Vec<Command> {
     found.map(|(place, words, in_passing)| Command { place, words, in_passing }).collect()
 }
 
-/// The commands of one line, without what the shell does with files.
+/// Splits a shell line into its commands, and drops the redirections.
 fn parted(words: Vec<String>) -> Vec<Vec<String>> {
     let mut all = vec![Vec::new()];
     let mut words = words.into_iter();
@@ -114,7 +114,7 @@ fn parted(words: Vec<String>) -> Vec<Vec<String>> {
     all
 }
 
-/// A word with values in place of placeholders.
+/// Replaces the placeholders in a word with valid values.
 fn filled(word: &str) -> String {
     // Typed once, and then taken from the shell's variable.
     let word = &word.replace("$TAMGA_GENESIS", "DIGEST");
@@ -127,7 +127,7 @@ fn filled(word: &str) -> String {
     filled.collect()
 }
 
-/// What the program says against a command.
+/// Returns the error that the program's parser reports for a command, if any.
 fn fault(command: &Command) -> Option<String> {
     // The name of a pinned election stands for its digest.
     let before = std::iter::once("").chain(command.words.iter().map(String::as_str));
@@ -172,7 +172,7 @@ fn every_command_of_the_manual_is_one_that_the_programs_take() {
     assert!(whole >= 80, "only {whole} commands were found");
 }
 
-/// Commands that no story runs from the page: the page, how the command begins, and why.
+/// The commands that no story runs from their page: the page, the start of the command, and the reason.
 const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/test-an-auditor.md", "tamga audit honest", "`tamga-planted` makes the copies: simulations/planted/tests/audit.rs"),
     ("docs/guides/test-an-auditor.md", "for copy in", "as above"),
@@ -197,7 +197,8 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/station.md", "tamga registry serve", "as above"),
 ];
 
-/// Every command below a heading that a story names beside the page, or of the whole page (`("docs/reference/audit.md", "")`).
+/// Returns the commands that stories run from a page: those under a heading that a story names along with the page, or
+/// all of them if a story passes an empty heading.
 fn run_by_stories(page: &str, text: &str) -> Vec<Step> {
     let tests = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")).unwrap();
     let stories = tests.map(|file| file.unwrap().path()).filter(|path| !path.ends_with("manual.rs"));
@@ -256,7 +257,7 @@ fn a_wrong_command_is_named_with_its_page_and_line() {
     assert!(faults[1].contains("--memroy"), "{}", faults[1]);
 }
 
-/// The file in docs/guides/operations.md: as it stands, and with the keys that it has behind `#`.
+/// Returns the `node.toml` of `docs/guides/operations.md` as written, and with its commented-out keys enabled.
 fn configuration() -> [String; 2] {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/operations.md");
     let page = std::fs::read_to_string(page).unwrap();

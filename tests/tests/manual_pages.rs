@@ -1,10 +1,10 @@
-//! An election is founded from the text of the manual, by organisations that each have a folder of their own. No node is started.
+//! Founds an election with the manual's commands. Each organisation has its own folder, and no node is started.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use tamga_tests::page::{Reader, Step};
 
-/// What the test does besides, as a step.
+/// Wraps a command that is not on any page as a step.
 fn besides(command: String) -> Step {
     Step { place: "the test".to_owned(), command, code: 0, prints: Vec::new() }
 }
@@ -59,7 +59,7 @@ async fn organisations_found_an_election_as_the_ceremony_says() {
     }
 }
 
-/// A table of protocols is checked as the head of the page says; the reader's editor fills the mapping in.
+/// Checks a table of protocols as the top of the page describes. A stand-in editor fills in the mapping.
 #[tokio::test]
 async fn a_table_gets_a_mapping_and_is_checked() {
     let mut reader = Reader::new();
@@ -68,7 +68,7 @@ async fn a_table_gets_a_mapping_and_is_checked() {
     reader.does(&besides("cp client/data/samples/protocols-utf8.csv table.csv".to_owned())).await.unwrap();
     let steps = reader.steps("docs/guides/check-protocols.md", "Checking tables of protocols");
     for mut step in steps.into_iter().take_while(|step| !step.command.starts_with("cd ")) {
-        // The sample has faults.
+        // The sample contains errors.
         step.code = i32::from(step.command.contains("protocols check"));
         reader.does(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
     }

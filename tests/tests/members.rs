@@ -1,5 +1,5 @@
-//! The organisations replace a node while stations go on: the new one learns, answers, votes, cosigns; the old one is cut off
-//! for good. Nothing that was acknowledged is lost on the way.
+//! The organisations replace a node while stations keep submitting. The new node learns, answers, votes and cosigns,
+//! and the old one is cut off permanently. No acknowledged record is lost.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -27,10 +27,10 @@ use tamga_tests::world::unit;
 use tamga_tests::{Plan, Rehearsal, Voter, http, program};
 
 const SOME: usize = 60;
-/// The node that comes, and the one that goes.
+/// The node that joins.
 const NEW: u32 = 4;
 const OLD: u32 = 3;
-/// How `tamga-node run` ends when the node must not come back under its id.
+/// The exit code of `tamga-node run` when the node must not return under its id.
 const NEW_ID: i32 = 3;
 
 async fn decide(rehearsal: &Rehearsal, change: &Governance) -> (Submission, Judged) {
@@ -39,7 +39,7 @@ async fn decide(rehearsal: &Rehearsal, change: &Governance) -> (Submission, Judg
     (record, judged)
 }
 
-/// What node `told_by` says that node `id` is in Raft; none if it is in force no more.
+/// Returns the Raft role of node `id` according to node `told_by`, or `None` if it is no longer a member.
 async fn member(rehearsal: &Rehearsal, told_by: u32, id: u32) -> Result<Option<String>, String> {
     let status = rehearsal.status(told_by).await?;
     let nodes = status["nodes"].as_array().ok_or("no nodes")?.clone();
@@ -71,7 +71,7 @@ fn client_of_new(rehearsal: &Rehearsal, joined: &VerifiedBytes) -> DeviceClient 
     client(&nodes).unwrap()
 }
 
-/// The same question in the body of a POST, as CBOR and as JSON; who may not ask is told why, and nothing else.
+/// Posts the same inquiry as CBOR and as JSON. An unauthorised caller learns only why it was rejected.
 async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<LeafIndex>) {
     let world = &rehearsal.world;
     let address = rehearsal.public(1);
@@ -113,11 +113,11 @@ async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<
         assert_eq!(refused.status, status, "{}", refused.text());
         assert!(!refused.text().contains(&inquiry.tag.to_string()));
     }
-    // No address takes a question.
+    // An inquiry cannot be put in a URL.
     assert_eq!(http::get(address, "/api/v1/inquiries").await.unwrap().status, 405);
 }
 
-/// What a node answers about a voter, to the registry and to the device before which the voter stands.
+/// Asks a node about a voter, as the registry and as the device at which the voter is present.
 async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) -> Option<LeafIndex> {
     let world = &rehearsal.world;
     let now_ms = SystemClock.now_ms();
@@ -137,7 +137,8 @@ async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) ->
     let again = client.inquire(&of_device, &device, now_ms).await.unwrap().answer;
     assert_eq!(again.admitted, answer.admitted);
     assert!(again.size >= answer.size);
-    // Nobody else learns anything: not a device without the voter, nor with another device's voter, nor the commission.
+    // Nobody else learns anything: neither a device without the voter or with another device's voter, nor the
+    // commission.
     let strangers =
         [(&of_registry, device), (&of_device, world.keys.device(2)), (&of_registry, world.commission.clone())];
     for (question, key) in strangers {
@@ -171,20 +172,20 @@ async fn an_organisation_replaces_its_node_and_nothing_stops() {
     rehearsal.serves(NEW).await;
     let joined = rehearsal.receipt(&record, &judged).await;
 
-    // A learner answers linearizably: what a voter's admission was answered with a moment ago, it knows.
+    // A learner's reads are linearizable: it knows of an admission that was acknowledged a moment ago.
     let learner = client_of_new(&rehearsal, &joined);
     let voter = Voter { home: 1, number: 7 };
     assert_eq!(admitted(&rehearsal, &learner, voter).await, None);
     let (_, judged) = rehearsal.admit(1, voter).await;
     assert_eq!(admitted(&rehearsal, &learner, voter).await, Some(judged.leaf));
 
-    // It votes, and takes the place of the old one; stations go on.
+    // It is promoted and replaces the old node, while stations keep submitting.
     let load = Load::begin(&rehearsal);
     load.more(SOME).await;
     decide(&rehearsal, &node_set_role(NEW, NodeRole::Voter)).await;
     becomes(&rehearsal, NEW, Some("voter")).await;
     load.more(SOME).await;
-    // The old one is stopped in order first: what it has promised is sequenced. Then it is removed.
+    // The old node shuts down cleanly first, so that its promised records are sequenced. Then it is removed.
     assert!(rehearsal.node_mut(OLD).end_in_order().await.is_some_and(|status| status.success()));
     let (_, removed) = decide(&rehearsal, &node_remove(OLD, RemovalReason::Replaced)).await;
     becomes(&rehearsal, OLD, None).await;
@@ -203,7 +204,7 @@ async fn an_organisation_replaces_its_node_and_nothing_stops() {
     let reuse = rehearsal.decision(&node_add(&organisation, NodeRole::Voter, again.public));
     assert_eq!(rehearsal.judged(&reuse).await.verdict, Verdict::Refused(Refusal::NodeIdUsed));
 
-    // The quorum needs the new node now: of nodes 1, 2 and 4, two go on without the third.
+    // The quorum now needs the new node: of nodes 1, 2 and 4, two continue without the third.
     rehearsal.node_mut(2).kill().await;
     load.more(SOME).await;
     rehearsal.restart(2).await;
@@ -211,7 +212,7 @@ async fn an_organisation_replaces_its_node_and_nothing_stops() {
     let acknowledged = load.end().await;
     let last = acknowledged.iter().filter_map(|one| one.promise.judged.as_ref()).map(|judged| judged.leaf).max();
     assert!(last > Some(removed.leaf));
-    // The new node's organisation cosigns by it: all three are there, as the policy demands.
+    // The new node cosigns for its organisation, so all three have signed, as the policy demands.
     let agreed = rehearsal.agreed([1, 2, NEW]).await;
     assert_eq!(agreed.organisations().len(), 3);
     for one in &acknowledged {
@@ -220,8 +221,8 @@ async fn an_organisation_replaces_its_node_and_nothing_stops() {
     }
 }
 
-/// A node's disk is lost. Under its old id it ends by itself and says why, whoever it is; the others go on; a node with a new id
-/// takes its place.
+/// A node loses its disk. Under its old id it exits and says why, whatever its role. The others continue, and a node
+/// with a new id replaces it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced() {
     let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
@@ -256,7 +257,7 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
         .await;
     }
 
-    // Of nodes 1, 2 and 4, two go on without the third; all three cosign.
+    // Of nodes 1, 2 and 4, two continue without the third. All three cosign.
     rehearsal.node_mut(2).kill().await;
     load.more(SOME).await;
     rehearsal.restart(2).await;
@@ -268,8 +269,8 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
     }
 }
 
-/// A node that the genesis record does not know is repaired like any other: who the nodes are it finds in the decisions that the
-/// one node it can reach has, each signed by the organisations, and in its own saved state.
+/// A node that joined after genesis is repaired like any other. It learns the membership from its saved state, and from
+/// the signed decisions of the one node that it can reach.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_was_added_is_repaired_from_the_others() {
     const ADDED: u32 = 5;
@@ -282,7 +283,7 @@ async fn a_node_that_was_added_is_repaired_from_the_others() {
         program::run(program::tamga_node(), &arguments[..if json { 4 } else { 3 }]).await
     };
     rehearsal.join(&node);
-    // Nobody has decided on it yet: nobody says who it is.
+    // No decision has added the node yet, so no peer can identify it.
     rehearsal.node_mut(ADDED).kill().await;
     let stranger = repair(false).await.ended_with(1);
     assert!(stranger.err.contains("names node 5"), "{stranger:?}");

@@ -1,5 +1,5 @@
-//! `tamga mirror` over a real cluster: made, grown, killed in the middle, lied to; what it publishes, a plain web server serves and
-//! `tamga audit` accepts. The web server is Python's `http.server`: nobody here wrote it.
+//! Tests `tamga mirror` on a real cluster: it is created, updated, killed midway and lied to. A plain web server
+//! (Python's `http.server`) serves its output, and `tamga audit` accepts it.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -19,10 +19,10 @@ use tokio::net::TcpListener;
 use tokio::process::{Child, Command};
 use tokio::sync::Notify;
 
-/// What a relay does with an answer: its number from 1, its path, its bytes. `None`: never answered.
+/// Rewrites a response, given its number (from 1), path and bytes. `None` means that the request is never answered.
 type Change = Box<dyn Fn(u32, &str, Vec<u8>) -> Option<Vec<u8>> + Send + Sync>;
 
-/// Stands in front of a node and changes what it says. Stops when it is dropped.
+/// A proxy that rewrites a node's responses. It stops when dropped.
 struct Relay {
     address: SocketAddr,
     stalled: Arc<Notify>,
@@ -78,7 +78,7 @@ impl Relay {
     }
 }
 
-/// Python's web server over a folder.
+/// Serves a folder with Python's web server.
 async fn serve(python: &Path, folder: &Path) -> (Child, String) {
     let mut server = Command::new(python)
         .args(["-u", "-m", "http.server", "--bind", "127.0.0.1", "0", "--directory"])
@@ -112,7 +112,7 @@ impl Story {
         self.tamga(&["mirror", source, self.mirror.to_str().unwrap()]).await
     }
 
-    /// Anybody's audit of what the web server serves; the entries it covers.
+    /// Audits the mirror through the web server, and returns the number of entries.
     async fn audited(&self) -> u64 {
         let audit = self.tamga(&["audit", &self.server]).await.ended_with(0).json();
         assert_eq!(audit["audit"]["ok"], true, "{audit:#}");
@@ -148,7 +148,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
     let (_server, server) = serve(&python, &mirror).await;
     let story = Story { rehearsal, mirror, server };
 
-    // Made.
+    // Create the mirror.
     let node = format!("http://{}", story.node(1));
     let made = story.update(&node).await.ended_with(0).json();
     assert_eq!((&made["before"], &made["changed"]), (&Value::Null, &true.into()), "{made:#}");
@@ -156,7 +156,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
     let page = story.tamga(&["checkpoint", &story.server]).await.ended_with(0).json();
     assert_eq!(size(&page), size(&made));
 
-    // Grown, from another node.
+    // Update it from another node.
     let day = day::pass(&story.rehearsal, false).await;
     story.rehearsal.agreed(story.rehearsal.ids()).await;
     let grown = story.update(&format!("http://{}", story.node(2))).await.ended_with(0).json();
@@ -193,7 +193,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
     for (prefix, name) in lies {
         let change = move |_, path: &str, mut body: Vec<u8>| {
             if path.starts_with(prefix) && !path.starts_with("/checkpoints") {
-                // Of a checkpoint the last digit of its size: what is no note at all would be nobody's claim.
+                // Change the last digit of a checkpoint's size. An unparsable note would not be a signed claim at all.
                 let size = body.iter().enumerate().filter(|(_, byte)| **byte == b'\n').nth(1).map(|(at, _)| at - 1);
                 let place = if path.starts_with("/checkpoint") { size.unwrap() } else { body.len() / 2 };
                 body[place] ^= 1;
@@ -205,11 +205,11 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
         assert_eq!(refused["outcome"], "refuted", "{name}: {refused:#}");
         assert_eq!(story.files(), before, "{name}");
     }
-    // One that is not there, or shows less, is no reason for anything.
+    // A source that is down or behind leaves the mirror unchanged.
     story.update("http://127.0.0.1:9").await.ended_with(2);
     assert_eq!(story.files(), before);
 
-    // And then the honest one is believed, because it is checked.
+    // The honest source is still accepted afterwards.
     let whole = story.update(&node).await.ended_with(0).json();
     assert_eq!(whole["confidential"], true, "{whole:#}");
     assert_eq!(story.audited().await, size(&whole));
@@ -222,8 +222,8 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
 /// Attributes in which a mirror's pages differ from a node's: `node/site/src/files.rs` says why.
 const DIFFERENT: [&str; 5] = ["href", "src", "action", "integrity", "data-events"];
 
-/// A page without these attributes, and without scripts that have no others. The text to pass on names the newest moment that is
-/// kept, which may be another one at a node.
+/// Strips those attributes from a page, and the scripts that have no others. The share text names the newest saved
+/// moment, which may differ on a node.
 fn alike(page: &str) -> String {
     let mut page = page.to_owned();
     if let Some((before, rest)) = page.split_once("<details class=\"share-text\">") {
@@ -240,13 +240,13 @@ fn alike(page: &str) -> String {
     page.replace("<script defer></script>", "")
 }
 
-/// A page of the past without the line on top that says so: a mirror's also says what it does not have of that time.
+/// Strips the banner from a historical page. A mirror's banner also lists the data that it lacks for that time.
 fn without_first_note(page: &str) -> String {
     let (before, rest) = page.split_once("<p class=\"note preliminary\">").unwrap();
     format!("{before}{}", rest.split_once("</p>").unwrap().1)
 }
 
-/// A new mirror beside the node that it was made from: the same pages, and no link that leads nowhere.
+/// Checks that a new mirror has the same pages as its source node, and no broken links.
 async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
     let node = story.node(1);
     let folder = story.rehearsal.folder().join("new");
@@ -259,7 +259,7 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
     for lang in ["ky", "ru", "en"] {
         for section in sections.into_iter().chain(["tables", "verify", "find"]) {
             let address = format!("/{lang}/{section}");
-            // Python's server leads on from a folder's name to the folder.
+            // Python's server redirects a folder's name to the folder.
             let lies = format!("{}/", address.trim_end_matches('/'));
             let there = http::found(node, &address).await;
             let here = http::found(server, &lies).await;
@@ -287,7 +287,7 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
     let mut compared = 0;
     for moment in past.iter().filter(|path| path.is_dir()) {
         let query = moment.file_name().unwrap().to_str().unwrap();
-        // Hours lead to the moment before them that is kept, which may be another one at a node.
+        // An hour resolves to the last saved moment before it, which may differ on a node.
         if query.contains('-') {
             continue;
         }
@@ -310,13 +310,13 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
             );
         }
     }
-    // Where mirrors of earlier versions had them; and what is shared from a mirror is found at a node.
+    // The paths of earlier mirror versions still work, and a link shared from a mirror also works on a node.
     assert!(http::found(server, "/en/constituencies/1.html").await.text().contains("<html lang=\"en\">"));
     let moved = http::ask(node, "GET", "/ru/results/at=21-00/", &[("accept", "text/html")]).await.unwrap();
     assert_eq!((moved.status, moved.header("location")), (308, Some("/ru/results?at=21-00")));
 }
 
-/// What docs/guides/verify.md tells citizens and courts to do, from its own text, with a node that shows its own certificate.
+/// Runs the commands that docs/guides/verify.md gives citizens and courts, against a node with its own certificate.
 async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     let mut reader = Reader::new();
     let home = reader.desk().display().to_string();
@@ -335,7 +335,7 @@ async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     }
     reader.follows("docs/reference/audit.md", "").await;
     reader.follows("docs/reference/exports.md", "").await;
-    // One round of what goes on until it is stopped.
+    // Run one round of a command that normally continues until it is stopped.
     let nodes = [("https://ONE:PORT", 1), ("https://TWO:PORT", 2), ("https://MIRROR:PORT", 3)];
     for (word, id) in nodes {
         reader.writes(word, &format!("https://{}", story.rehearsal.public(id)));

@@ -1,4 +1,4 @@
-//! One voter, one vote, everywhere, at once: many voters, each before two devices of two stations through two nodes.
+//! Each voter is admitted only once, even when many voters try two stations through two nodes at the same time.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -12,15 +12,15 @@ use tamga_tests::copy::Copy;
 use tamga_tests::rehearsal::judged;
 use tamga_tests::{Plan, Rehearsal, Voter, World, http};
 
-/// Races under way together.
+/// The number of concurrent races.
 const AT_ONCE: usize = 16;
 
-/// What the two devices were told.
+/// The answers that the two devices got.
 struct Race {
     told: [(RecordId, Judged); 2],
 }
 
-/// The voter stands at home and at a station of the other constituency (or the remote one) at the same moment.
+/// Identifies a voter at their home station and at another constituency's (or the remote one) at the same moment.
 async fn race(world: Arc<World>, voter: Voter, clients: [DeviceClient; 2]) -> Race {
     let away = match (voter.home, voter.number % 2) {
         (_, 0) => 5,

@@ -1,4 +1,4 @@
-//! The manual, followed by a reader: every command of these pages is run from the page's own text and does what the page says.
+//! Runs every command on these pages of the manual, and checks that it does what the page says.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -77,7 +77,7 @@ async fn somebody_tests_an_auditor_with_planted_errors() {
     reader.follows("docs/guides/test-an-auditor.md", "").await;
 }
 
-/// From an empty folder to the first open polling station, with nothing but the page: at most 15 commands, 3 files written by hand,
+/// Goes from an empty folder to the first open station using only the page: at most 15 commands, 3 handwritten files,
 /// and the id typed once.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
@@ -97,7 +97,7 @@ async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
             ["cec", "university", "observers"].iter().for_each(|name| reader.rewrites(&format!("{name}/node.toml")));
         }
     }
-    // What a person reads: sixteen groups of four digits.
+    // People read the id as sixteen groups of four digits.
     let id = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
     reader.writes("DIGEST", &id.unwrap_or_else(|| panic!("{printed}")).to_uppercase());
     for step in &steps[drafted + 1..] {

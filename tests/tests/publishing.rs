@@ -1,4 +1,5 @@
-//! Publication goes on by itself, says whom it waits for, and what is published verifies with any one key of the log.
+//! Publication resumes by itself and reports whose signature it is waiting for. Checkpoints verify with any one log
+//! key.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -17,10 +18,10 @@ use tamga_tests::{Plan, Rehearsal, Voter, http};
 use tokio::process::Command;
 use tokio::time::{Instant, sleep_until};
 
-/// By how much a clock may differ in this story. The default, a minute, would be waited for.
+/// The maximum clock skew in this test. The default of one minute would make the test wait that long.
 const LIMIT: Duration = Duration::from_secs(6);
 
-/// What a node's admin listener answers.
+/// Fetches a path from a node's admin listener.
 async fn admin(rehearsal: &Rehearsal, node: u32, path: &str) -> Result<String, String> {
     let answer = http::get(rehearsal.node(node).admin_address(), path).await.map_err(|error| error.to_string())?;
     Ok(answer.text().to_owned())
@@ -32,8 +33,8 @@ async fn follower(rehearsal: &Rehearsal) -> u32 {
     rehearsal.ids().rev().find(|id| *id != leader).unwrap()
 }
 
-/// Everybody has to sign, and one node stands still for longer than clocks may differ. When it goes on it signs what it
-/// missed: no further record is needed. Meanwhile operators and the person who submits hear whose signature is missing.
+/// Every node must sign, and one is paused for longer than the maximum clock skew. When it resumes, it signs what it
+/// missed without any further record. In the meantime, operators and the submitter see whose signature is missing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_a_pause_the_last_record_is_published_without_another_one() {
     let tuning = CoreTuning { skew_withhold_ms: Some(LIMIT.as_millis() as u64), ..CoreTuning::default() };
@@ -65,7 +66,7 @@ async fn after_a_pause_the_last_record_is_published_without_another_one() {
         })
         .await;
     };
-    // The verdict at once, then whom it waits for.
+    // The command prints the verdict at once, and then whose signature it is waiting for.
     said(&out, "accepted").await;
     said(&err, &format!("waiting for the signature of: {organisation}")).await;
     assert!(!std::fs::read_to_string(&out).unwrap().contains("published"));
@@ -96,13 +97,13 @@ async fn after_a_pause_the_last_record_is_published_without_another_one() {
     .await;
 }
 
-/// The keys that a node names for other people's clients.
+/// Returns the log keys that a node lists for third-party clients.
 async fn log_keys(rehearsal: &Rehearsal, node: u32) -> Vec<VerifierKey> {
     let election = http::get(rehearsal.public(node), "/api/v1/election").await.unwrap().json();
     election["log_keys"].as_array().unwrap().iter().map(|key| key.as_str().unwrap().parse().unwrap()).collect()
 }
 
-/// Which of the log's keys have not signed what a node shows at this address.
+/// Returns the log keys that have not signed the checkpoint at `path`.
 async fn silent(rehearsal: &Rehearsal, node: u32, path: &str, keys: &[VerifierKey]) -> Result<SignedNote, String> {
     let shown = http::get(rehearsal.public(node), path).await.map_err(|error| error.to_string())?;
     let note = SignedNote::from_bytes(&shown.body).map_err(|error| format!("{error}: {shown:?}"))?;
@@ -132,7 +133,7 @@ async fn any_one_key_of_the_log_verifies_what_any_node_shows() {
         let page = http::get(rehearsal.public(node), "/ru/how").await.unwrap();
         assert!(keys.iter().all(|key| page.text().contains(&key.to_string())));
     }
-    // A policy for other tools, and one of them.
+    // Write a policy for third-party tools, and run one of them.
     let policy = rehearsal.folder().join("policy");
     let note = rehearsal.folder().join("checkpoint");
     let url = format!("http://{}", rehearsal.public(2));
@@ -149,7 +150,7 @@ async fn any_one_key_of_the_log_verifies_what_any_node_shows() {
     assert!(ran.status.success() && said.contains("4 comparisons, 0 wrong"), "{said}");
 }
 
-/// `tests/checker/go`, built; none, loudly, where there is no Go or its modules cannot be had.
+/// Builds `tests/checker/go`. If Go or its modules are unavailable, reports the skip and returns `None`.
 async fn interop(folder: &Path) -> Option<PathBuf> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("checker/go");
     let program = folder.join("interop");

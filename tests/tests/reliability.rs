@@ -1,19 +1,19 @@
-//! docs/reference/reliability.md and SECURITY.md say which test shows which claim. Here: every file they link to is there, and holds the
-//! test it names.
+//! `docs/reference/reliability.md` and `SECURITY.md` name the test behind each claim. This checks that every linked
+//! file exists and contains the named test.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Links of a Markdown text: what is shown, and where it leads.
+/// Returns the text and the target of each link in a Markdown document.
 fn links(text: &str) -> Vec<(&str, &str)> {
     let after = text.split("](").skip(1).map(|rest| rest.split(')').next().unwrap_or_default());
     let shown = text.split("](").map(|before| before.rsplit('[').next().unwrap_or_default());
     shown.zip(after).collect()
 }
 
-/// What is wrong with one link of a document in `folder`; leaving the repository is not looked at.
+/// Describes the problem with a link in a document in `folder`, if there is one. External links are not checked.
 fn fault(folder: &Path, shown: &str, target: &str) -> Option<String> {
     if target.contains("://") || target.starts_with('#') {
         return None;
@@ -35,7 +35,7 @@ fn faults(folder: &Path, text: &str) -> Vec<String> {
     links(text).into_iter().filter_map(|(shown, target)| fault(folder, shown, target)).collect()
 }
 
-/// The names of tests in a document of the repository, all of which exist.
+/// Checks a document's links, and returns its text and the number of tests that it names.
 fn named_tests(document: &str) -> (String, usize) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(document);
     let text = std::fs::read_to_string(&path).unwrap();

@@ -1,5 +1,5 @@
-//! A node whose disk has rotted: it refuses to start and says where and what to do; the command repairs it from the running
-//! nodes, with proof; it rejoins, agrees and cosigns.
+//! A node with a corrupted disk refuses to start, and says where the damage is and what to do. The repair command
+//! restores it from the running nodes, with proofs. It then rejoins, agrees and cosigns.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -18,9 +18,9 @@ struct Damage {
     what: &'static str,
     file: &'static str,
     harm: fn(&mut Vec<u8>),
-    /// What the command names.
+    /// The text that the command must print.
     says: &'static str,
-    /// Whether the node refuses to start with it. (What is not read at start is found when it is read, and by fsck.)
+    /// Whether the node refuses to start. Data that is not read at startup is checked when it is read, and by fsck.
     refused: bool,
 }
 
@@ -98,7 +98,7 @@ async fn repair(rehearsal: &Rehearsal, id: u32, more: &[&str]) -> Ran {
     program::run(program::tamga_node(), &arguments).await
 }
 
-/// Starts a damaged node, which has to end by itself; returns what it logged.
+/// Starts a damaged node, which must exit by itself, and returns its log.
 async fn refuses_to_start(rehearsal: &mut Rehearsal, id: u32) -> String {
     exits_with(rehearsal, id, 1).await
 }
@@ -119,7 +119,7 @@ fn harm(path: &Path, how: fn(&mut Vec<u8>)) {
     std::fs::write(path, bytes).unwrap();
 }
 
-/// A record for every few frames, so that there is something to damage in the middle.
+/// Admits enough voters to write several frames, so that one in the middle can be damaged.
 async fn admit_some(rehearsal: &Rehearsal, from: u32, count: u32) -> u64 {
     let mut last = 0;
     for number in from..from + count {
@@ -152,7 +152,7 @@ async fn each_kind_of_rot_is_repaired_from_the_running_nodes() {
             let log = refuses_to_start(&mut rehearsal, VICTIM).await;
             assert!(log.contains(damage.says) && log.contains("tamga-node repair --config"), "{what}: {log}");
         }
-        // The others go on meanwhile.
+        // The others continue in the meantime.
         admit_some(&rehearsal, voter, 2).await;
         voter += 2;
         let looked = repair(&rehearsal, VICTIM, &["--dry-run", "--json"]).await;
@@ -197,7 +197,7 @@ async fn a_node_that_could_vote_twice_is_told_to_take_a_new_id() {
     rehearsal.agreed(rehearsal.ids()).await;
     rehearsal.node_mut(VICTIM).kill().await;
     let log = rehearsal.data(VICTIM).join("raft/wal/0000000000000001.wal");
-    // Everything behind the header, as if another file had been written over it.
+    // Overwrite everything after the header, as if another file had been written over it.
     harm(&log, |bytes| {
         let used = bytes.iter().rposition(|byte| *byte != 0).unwrap();
         bytes[512..=used].iter_mut().for_each(|byte| *byte = byte.wrapping_mul(31) ^ 0x6b);

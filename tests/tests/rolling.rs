@@ -1,5 +1,5 @@
-//! All nodes are stopped in order and started again, one after the other, while stations go on: every request of every
-//! station is answered, and nothing that was answered is lost.
+//! All nodes are shut down and restarted one after another while stations keep submitting. Every request is answered,
+//! and no acknowledged record is lost.
 //!
 //! A station here is a well-behaved client: it knows all nodes and sends the same bytes again until somebody answers,
 //! within the deadline that devices have by default. Odd stations use a stream, even ones single calls.
@@ -27,10 +27,10 @@ use tamga_tests::world::{STATIONS, Voter, World};
 use tamga_tests::{Plan, Rehearsal, program};
 use tokio::task::JoinSet;
 
-/// Answers that are waited for with every node up, and with one down.
+/// The number of answers to wait for with every node up, and again with one down.
 const SOME: usize = 60;
 
-/// How a station sends.
+/// The transport that a station uses.
 enum Line {
     Calls(DeviceClient),
     Stream(SubmitStream),
@@ -45,7 +45,7 @@ impl Line {
     }
 }
 
-/// Stations that insist on an answer to everything.
+/// Stations that resubmit each record until it is answered.
 struct Stations {
     answered: Arc<AtomicUsize>,
     failed: Arc<Mutex<Vec<String>>>,
@@ -125,8 +125,8 @@ fn voters(world: &World, station: u32) -> Vec<Voter> {
     }
 }
 
-/// Stops a node in order, lets the others work, starts it again and waits until it takes records. Returns whether it
-/// was the leader, and so handed leadership over.
+/// Shuts a node down cleanly, lets the others work, then restarts it and waits until it accepts records. Returns
+/// whether it was the leader, and so handed over its leadership.
 async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) -> bool {
     stations.more(SOME).await;
     let led = rehearsal.leader(rehearsal.ids()).await == id;
@@ -135,7 +135,7 @@ async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) -> b
     let status = rehearsal.node_mut(id).end_in_order().await.expect("the node did not end");
     assert!(status.success(), "node {id} ended with {status}: {}", rehearsal.log(id));
     if led {
-        // The others did not have to find out by its silence.
+        // The leader handed over, so the others did not have to wait for a timeout.
         assert!(count_transfers(rehearsal) > transfers_before, "{}", rehearsal.log(id));
     }
     stations.more(SOME).await;
@@ -143,7 +143,8 @@ async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) -> b
     led
 }
 
-/// Everything promised is in everybody's ledger, once, with the verdict that was promised; no voter came in twice.
+/// Checks that every promised record is in every ledger once, with the promised verdict, and that no voter was admitted
+/// twice.
 async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged]) {
     for one in acknowledged.iter().filter(|one| one.promise.judged.is_none()) {
         let receipt = rehearsal.client(1).receipt(&one.promise.record, GENEROUS).await;
@@ -168,7 +169,7 @@ async fn a_rolling_restart_fails_no_request() {
     let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
     rehearsal.keep_addresses();
     let stations = Stations::begin(&rehearsal);
-    // Whoever leads is restarted twice, as leader both times, and everybody at least once.
+    // Restart the current leader twice, and every node at least once.
     for _ in 0..2 {
         let leader = rehearsal.leader(rehearsal.ids()).await;
         restarted(&mut rehearsal, &stations, leader).await;
@@ -180,7 +181,7 @@ async fn a_rolling_restart_fails_no_request() {
     nothing_is_lost(&rehearsal, &acknowledged).await;
 }
 
-/// What each node says that the nodes run.
+/// Returns each node's software version, according to node `told_by`.
 async fn software(rehearsal: &Rehearsal, told_by: u32) -> Vec<Option<String>> {
     let status = rehearsal.status(told_by).await.unwrap();
     let own = status["software"].as_str().map(str::to_owned);
@@ -191,7 +192,7 @@ async fn software(rehearsal: &Rehearsal, told_by: u32) -> Vec<Option<String>> {
     others.collect()
 }
 
-/// Waits until a node has written a file of its shelf that is not there now.
+/// Waits until a node has written a new file of its on-disk index.
 async fn has_shelved_anew(rehearsal: &Rehearsal, id: u32) {
     let shelf = || -> BTreeSet<String> {
         let files = std::fs::read_dir(rehearsal.node(id).data.join("state")).into_iter().flatten().flatten();

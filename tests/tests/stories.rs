@@ -1,4 +1,5 @@
-//! All stories with real processes, in one program, so that several run at a time: what most of them do is wait.
+//! All end-to-end tests with real processes. They share one program so that several can run at once, since they mostly
+//! wait.
 //!
 //! One of them: `cargo test -p tamga-tests --test stories one_voter`.
 

@@ -1,5 +1,5 @@
-//! Wrong certificates, unknown keys, bad signatures, bytes that are no records: each is answered with its own code and what
-//! to do about it; nothing is logged, nothing is lost, nobody falls over.
+//! Sends wrong certificates, unknown keys, bad signatures and malformed bytes. Each gets its own error code and advice.
+//! None reaches the ledger, nothing is lost, and no node crashes.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -39,12 +39,12 @@ use tonic::transport::{Channel, Endpoint};
 
 const SOON: Duration = Duration::from_secs(15);
 
-/// How many entries every node has, once they agree.
+/// Waits until the nodes agree, and returns their number of entries.
 async fn size(rehearsal: &Rehearsal) -> u64 {
     rehearsal.agreed(rehearsal.ids()).await.checkpoint().size.get()
 }
 
-/// The cluster still works, and nothing was added but what this adds.
+/// Checks that the cluster still works, and that the ledger has gained only the record that this check adds.
 async fn unharmed(rehearsal: &Rehearsal, before: u64, number: u32) {
     assert_eq!(size(rehearsal).await, before, "something was logged");
     for node in rehearsal.ids() {
@@ -119,7 +119,7 @@ fn bad_submissions(world: &World) -> Vec<(&'static str, &'static str, Vec<u8>)> 
     ]
 }
 
-/// The same identification with another header, signed as it stands.
+/// Signs the same identification with a modified header.
 fn resigned(world: &World, facts: &IdentificationFacts, device: &SigningKey, edit: impl Fn(&mut Record)) -> Submission {
     let secret = codec::encode(&IdentificationSecret {
         salt: Digest(random_bytes(&OsEntropy)),
@@ -136,7 +136,7 @@ fn resigned(world: &World, facts: &IdentificationFacts, device: &SigningKey, edi
     Submission { signed: record.sign(&[device]).unwrap(), confidential: secret }
 }
 
-/// A bit of the nonce, which any value may have: only the signature tells.
+/// Flips a bit of the nonce. Any nonce is valid, so only the signature can reveal the change.
 fn header_bit(good: &Submission) -> Vec<u8> {
     let mut record = good.signed.parse().unwrap();
     record.nonce.0[3] ^= 1;
@@ -145,7 +145,7 @@ fn header_bit(good: &Submission) -> Vec<u8> {
     other.to_bytes()
 }
 
-/// The first byte string's length with one byte more than it needs.
+/// Encodes the first byte string's length with one byte more than necessary.
 fn longer_form(bytes: &[u8]) -> Vec<u8> {
     // array(2), array(2), byte string with a length of one or two bytes.
     assert_eq!(bytes[..2], [0x82, 0x82]);
@@ -180,11 +180,11 @@ async fn what_is_no_record_is_refused_by_its_own_code_and_not_logged() {
             let refusal = NodeRefusal::verify(&signed, promise_key).unwrap();
             assert_eq!((refusal.node, refusal.code.as_str()), (node, code), "{what}: {}", refusal.text);
             assert_eq!(refusal.submission, tamga_ledger::submission::submission_digest(&bytes), "{what}");
-            // Says what is wrong and, after it, what to do.
+            // The message says what is wrong and what to do about it.
             assert!(refusal.text.len() > 40 && refusal.text.len() < 600, "{what}: {}", refusal.text);
             texts.insert(code, refusal.text);
         }
-        // Far beyond any submission: not even read.
+        // A message far larger than any submission is not even read.
         let status = send(&channel, vec![0; 1 << 20]).await.unwrap_err();
         assert!(matches!(status.code(), tonic::Code::OutOfRange | tonic::Code::ResourceExhausted), "{status}");
     }
@@ -207,7 +207,7 @@ async fn what_is_no_record_is_refused_by_its_own_code_and_not_logged() {
     }
 }
 
-/// Well signed, but against the rules: a permission is refused, and the refusal has its leaf and its reason.
+/// A correctly signed identification that breaks the rules is recorded as rejected, with its leaf and reason.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn identifications_without_a_sound_attestation_are_recorded_as_refused() {
     let rehearsal = Rehearsal::open(Plan::of(3)).await;
@@ -265,14 +265,14 @@ async fn identifications_without_a_sound_attestation_are_recorded_as_refused() {
     for number in [1, 2, 6, 7, 8] {
         rehearsal.admit(1, voter(number)).await;
     }
-    // And the first one's record, sent again, is what it was: the same leaf.
+    // Resubmitting the first record returns the same leaf.
     let again = rehearsal.judged(&first).await;
     assert!(again.verdict.is_accepted());
 }
 
 // ---- certificates ----
 
-/// A connection to a node's port for nodes, with this certificate; `wanted` is who should be there.
+/// Connects to a node's peer port with the certificate `own`, expecting to reach node `wanted`.
 async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: SocketAddr) -> std::io::Result<Channel> {
     let dialer =
         TlsDialer::new(&Shown::new(own).unwrap(), &LivePins::new(pins.clone()), Arc::new(TcpDialer), SOON).unwrap();
@@ -285,7 +285,7 @@ async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: SocketAddr) 
     endpoint.connect_with_connector(connector).await.map_err(std::io::Error::other)
 }
 
-/// Where a node listens for nodes.
+/// Returns the address of a node's peer listener.
 fn peer_address(rehearsal: &Rehearsal, node: u32) -> SocketAddr {
     let text = std::fs::read_to_string(rehearsal.data(node).join("addresses.json")).unwrap();
     let addresses: serde_json::Value = serde_json::from_str(&text).unwrap();
@@ -296,7 +296,7 @@ fn identity(rehearsal: &Rehearsal, node: u32) -> &TlsIdentity {
     &rehearsal.founded.nodes[node as usize - 1].identity.tls
 }
 
-/// Bytes as they are: for messages whose types consensus keeps to itself.
+/// A codec that passes bytes through, for messages whose types are private to consensus.
 #[derive(Clone, Copy, Default)]
 struct Raw;
 
@@ -370,7 +370,7 @@ async fn only_nodes_with_their_own_certificates_are_nodes() {
     let cluster = trust.election_id().0;
     let address = peer_address(&rehearsal, 1);
 
-    // A stranger's certificate: the connection is of no use.
+    // A stranger's certificate gives an unusable connection.
     let stranger = TlsIdentity::generate("tamga node 2", &["localhost".to_owned()]).unwrap();
     let done = match dial(&stranger, &pins, 1, address).await {
         Err(error) => Err(error.to_string()),
@@ -380,7 +380,7 @@ async fn only_nodes_with_their_own_certificates_are_nodes() {
         }
     };
     assert!(done.is_err(), "{done:?}");
-    // The node tells its operator; the others tell a node that is not the one they wanted.
+    // The node logs this for its operator. A caller also detects when it has reached the wrong node.
     tamga_tests::wait::until("a line in the log", async || {
         let log = rehearsal.log(1);
         if log.lines().any(|line| line.contains("WARN") && line.contains("certificate")) { Ok(()) } else { Err(log) }
@@ -398,12 +398,12 @@ async fn only_nodes_with_their_own_certificates_are_nodes() {
     // A proven node that forwards noise and forged records: none becomes a leaf.
     let mut noise: Vec<Bytes> = (0..20).map(|n| random_bytes::<64>(&OsEntropy)[..n * 3].to_vec().into()).collect();
     let bad = bad_submissions(&rehearsal.world).into_iter();
-    // Here no embargo holds: that one would be a record like any other.
+    // There is no embargo here, so that record would be valid.
     noise.extend(bad.filter(|(_, code, _)| *code != "embargo").map(|(_, _, bytes)| Bytes::from(bytes)));
     let request = ForwardRequest { submissions: noise };
     for node in rehearsal.ids().filter(|node| *node != 2) {
         let channel = dial(identity(&rehearsal, 2), &pins, node, peer_address(&rehearsal, node)).await.unwrap();
-        // Taken or not: they never get further than the leader's own check.
+        // Whether or not the call succeeds, the leader's own check stops the records.
         let _ = PeerClient::new(channel).forward(request.clone()).await;
     }
     // Nobody took the forged term over. (Terms may grow by themselves on a busy machine, but not that far.)
@@ -458,7 +458,7 @@ async fn a_node_with_keys_of_another_does_not_start() {
 
 // ---- bytes that are no protocol ----
 
-/// Sends bytes and waits until the node closes or answers, or lets the sender wait; never longer than this is patient.
+/// Sends bytes and waits until the node answers or closes the connection, or until a timeout.
 async fn throw(address: SocketAddr, bytes: &[u8]) {
     let Ok(mut stream) = TcpStream::connect(address).await else { return };
     // The node may close before everything is sent.

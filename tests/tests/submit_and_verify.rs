@@ -1,5 +1,5 @@
-//! A whole small day, every kind of record, over real nodes; then everything is verified by the program `tamga`, which
-//! believes the genesis digest and nothing else.
+//! Runs a small election day with every kind of record on real nodes. `tamga` then verifies everything, trusting only
+//! the genesis digest.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -53,7 +53,7 @@ impl Story {
         }
     }
 
-    /// Closes all stations, hands everything in, and seals what is to be sealed.
+    /// Closes all stations, submits their records, and seals the stages.
     async fn count(&mut self) -> Vec<Vec<u64>> {
         let world = Arc::clone(&self.rehearsal.world);
         let mut sums = Sums::default();
@@ -138,8 +138,8 @@ async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() 
             tamga_ledger::entry::Payload::Stub(_) => panic!("nothing was refused"),
         })
         .collect();
-    // Changes of the cluster, of keys and of the roll, legal acts, complaints, refusals, voids, observers' copies, summary tables and custody are
-    // stories of their own.
+    // Other stories cover changes of the cluster, keys and roll, legal acts, complaints, refusals, voids, observers'
+    // copies, summary tables and custody.
     let elsewhere = [
         Kind::Governance,
         Kind::KeyRevocation,
@@ -151,7 +151,7 @@ async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() 
         Kind::Countersign,
         Kind::SummaryTable,
         Kind::Custody,
-        // Version 2 of the rules has them only.
+        // These kinds exist only from version 2 of the rules.
         Kind::UnitClosure,
         Kind::Statement,
     ];
@@ -180,7 +180,7 @@ async fn the_program_checks_a_node(story: &Story) {
     let other = ElectionId([7; 32]).to_string();
     let foreign = run(tamga(), &["checkpoint", &story.url(1), "--genesis", &other, "--json"]).await.ended_with(2);
     assert_eq!(foreign.json()["outcome"], json!("unchecked"));
-    // Nobody there, or no such leaf: nothing was checked.
+    // If the node or the leaf does not exist, the result is unchecked.
     let nobody = story.tamga(&["checkpoint", "http://127.0.0.1:1"]).await.ended_with(2);
     assert_eq!(nobody.json()["outcome"], json!("unchecked"));
     let out = story.rehearsal.folder().join("none");
@@ -227,14 +227,14 @@ async fn the_program_proves_offline(story: &Story) {
     a_changed_proof_is_refuted(story, &file).await;
 }
 
-/// Each change leaves a proof that can be read: one that can't is unchecked, not refuted.
+/// Each change leaves the proof readable, because an unreadable proof counts as unchecked, not as refuted.
 async fn a_changed_proof_is_refuted(story: &Story, file: &Path) {
     let good = std::fs::read(file).unwrap();
     let (ProofFile::Bundle(bundle), _) = read_proof(&good).unwrap() else { panic!("no bundle") };
     let place = |part: &[u8]| good.windows(part.len()).position(|bytes| bytes == part).unwrap();
     let signature = place(&bundle.receipt.entry) + bundle.receipt.entry.len() - 1;
     let hash = place(bundle.receipt.proof.sha256.path()[0].as_bytes());
-    // In the last cosignature one letter becomes another that base64 knows.
+    // Substitute another valid base64 letter in the last cosignature.
     let letter = good.len() - 20;
     let other = if good[letter] == b'A' { b'B' } else { b'A' };
     for (at, byte) in [(signature, good[signature] ^ 1), (hash, good[hash] ^ 1), (letter, other)] {

@@ -1,5 +1,5 @@
-//! The public HTTP surface against other people's code: `tlog_tiles` reads the tiles, `signed_note` the checkpoint,
-//! `ct-merkle` the proofs. Both trees are also computed here from the entries.
+//! Checks the public HTTP interface with third-party code: `tlog_tiles` reads the tiles, `signed_note` the checkpoint,
+//! and `ct-merkle` the proofs. Both trees are also recomputed from the entries.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -15,7 +15,7 @@ use tamga_tests::load::Load;
 use tamga_tests::{Plan, Rehearsal, http};
 use tlog_tiles::{TileHashReader, TileReader};
 
-/// BLAKE3 in the shape `ct-merkle` expects: its prefix of leaves and nodes turned into the choice of key.
+/// Adapts keyed BLAKE3 to `ct-merkle`, by using its leaf or node prefix to select the key.
 #[derive(Default, Clone)]
 struct Prefixed(Vec<u8>);
 
@@ -42,7 +42,7 @@ impl FixedOutput for Prefixed {
     }
 }
 
-/// Tiles fetched before, for a reader that is not asynchronous; what is missing is noted.
+/// Prefetched tiles for a synchronous reader. It records which requested tiles are missing.
 #[derive(Default)]
 struct Tiles {
     there: BTreeMap<String, Vec<u8>>,

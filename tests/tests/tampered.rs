@@ -1,5 +1,5 @@
-//! A node whose files were tampered with while it stood still does not come back to cosign: it says what is wrong and
-//! ends. The other four of five publish without it; with its own bytes back it rejoins.
+//! A node whose files were tampered with while it was stopped must not cosign again: it reports the problem and exits.
+//! The other four nodes publish without it, and it rejoins once its files are restored.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -10,7 +10,7 @@ use tamga_tests::{Plan, Rehearsal, Voter};
 
 const VICTIM: u32 = 5;
 
-/// One way to change a node's files, and what the node has to say about it.
+/// One way to change a node's files, and the error that the node must report.
 struct Tampering {
     what: &'static str,
     file: &'static str,
@@ -101,7 +101,7 @@ fn forge_entry(segment: &mut [u8], change: impl Fn(&mut Vec<u8>)) {
     segment[sum_at..sum_at + 4].copy_from_slice(&sum.to_le_bytes());
 }
 
-/// The file meant, by its path or, for a bare word, the only file of the data folder whose name begins so.
+/// Resolves `file` as a path or, if it is a bare word, as the only file in the data folder with that prefix.
 fn find(data: &Path, file: &str) -> PathBuf {
     let path = data.join(file);
     if path.is_file() {
@@ -144,7 +144,7 @@ async fn a_tampered_node_halts_and_the_others_publish_without_it() {
         let before = rehearsal.log(VICTIM).len();
 
         rehearsal.node_mut(VICTIM).restart().unwrap();
-        // Meanwhile the others go on.
+        // The others continue in the meantime.
         let (_, judged) = rehearsal.admit(1, Voter { home: 1, number }).await;
         let status = rehearsal.node_mut(VICTIM).ended_within(GENEROUS).await;
         let log = rehearsal.log(VICTIM)[before..].to_owned();
@@ -160,7 +160,7 @@ async fn a_tampered_node_halts_and_the_others_publish_without_it() {
             let names: Vec<String> = published.organisations().iter().map(ToString::to_string).collect();
             assert_eq!(names, ["org-1", "org-2", "org-3", "org-4"], "{what}");
         }
-        // Nothing was repaired or cut in silence: the bytes are still the forged ones.
+        // Nothing was silently repaired or truncated: the file still has the forged bytes.
         assert!(std::fs::read(&path).unwrap() == forged, "{what}: the node wrote into the damaged file");
         std::fs::write(&path, good).unwrap();
     }

@@ -88,7 +88,7 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
     let written: serde_json::Value = serde_json::from_slice(&std::fs::read(&told).unwrap()).unwrap();
     assert_eq!(written, posted[0]);
 
-    // A webhook that cannot be told does not keep the command from it, nor the watcher from watching.
+    // An unreachable webhook stops neither the command from running nor the watcher from watching.
     let gone = format!("http://{}", closed[1].address());
     let arguments: Vec<&str> = arguments.iter().map(|word| if *word == url { gone.as_str() } else { word }).collect();
     std::fs::remove_file(&told).unwrap();
@@ -121,7 +121,7 @@ async fn people_see_who_shows_what_and_end_it_with_a_key() {
     let seen = || String::from_utf8_lossy(&std::fs::read(&screen).unwrap_or_default()).into_owned();
     until("the first look", async || {
         let seen = seen();
-        // Painted cell by cell: words, not lines.
+        // The screen is painted cell by cell, so look for words rather than lines.
         let all = ["nothing", "wrong", "confirmed", "organisations", "source"].iter().all(|word| seen.contains(word));
         if all && urls(&rehearsal).iter().all(|url| seen.contains(url)) { Ok(()) } else { Err(seen) }
     })
@@ -132,6 +132,6 @@ async fn people_see_who_shows_what_and_end_it_with_a_key() {
     program.stdin.as_mut().unwrap().write_all(b"q").await.unwrap();
     let status = tokio::time::timeout(tamga_tests::wait::GENEROUS, program.wait()).await.unwrap().unwrap();
     assert!(status.success(), "{status}");
-    // The terminal is put back.
+    // The terminal is restored.
     assert!(seen().contains("\u{1b}[?1049l"));
 }

@@ -1,7 +1,7 @@
-//! A small election day, from the genesis record to the results, in which one lie may be told.
+//! A small election day, from the genesis record to the results, which may contain one lie.
 //!
-//! A [`Lie`] is told by everybody who signs for the ledger: the entry is hashed and signed as all others are, and what comes
-//! after it fits. An auditor has nothing to go by but the rules.
+//! All signers of the ledger take part in a [`Lie`]: the false entry is hashed and signed like any other, and later
+//! entries are consistent with it. An auditor can detect it only by applying the rules.
 
 mod version_4;
 
@@ -23,7 +23,7 @@ use tamga_ledger::{codec, definition::part_digest, ids::Digest, ids::Maybe};
 use tamga_test_election::counted::{cells, hand_protocol, opening};
 use tamga_test_election::{self as kit, EMBARGO_MS, NOON_MS, World, record_key, unit, version_2::CLOSES_MS};
 
-/// What is false about one record.
+/// A way in which one record can be falsified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Lie {
     SecondAdmission,
@@ -45,25 +45,25 @@ pub(crate) enum Lie {
     OtherTally,
     /// A forgery in the day of rules version 4.
     Version4(Forgery),
-    /// The rules have nothing against these.
+    /// A vote is counted for the wrong candidate. The rules cannot detect this lie or the ones that follow it.
     SwappedVotes,
     BelowZero,
     NobodyThere,
     LeftOut,
 }
 
-/// Counts by ballot position, of both constituencies.
+/// The vote counts of both constituencies, by ballot position.
 type Papers = [[u64; 5]; 2];
 
 pub(crate) struct Day {
     pub(crate) world: World,
     pub(crate) trust: Trust,
-    /// Sizes at which the ledger was published.
+    /// The sizes at which the ledger was published.
     pub(crate) published: Vec<u64>,
-    /// Where the lie stands.
+    /// The leaf that contains the lie.
     pub(crate) place: Option<u64>,
     lie: Option<Lie>,
-    /// The station in which it is told.
+    /// The station at which the lie is planted.
     liar: u32,
     chance: Chance,
 }
@@ -71,7 +71,7 @@ pub(crate) struct Day {
 const CANDIDATES: [(&str, &str, u8); 3] =
     [("Айжигитов", "Айжигитов", 0), ("Бакирова", "Бакирова", 1), ("Чоробаев", "Чоробаев", 0)];
 
-/// The definition of the tests' election, with names that can be told apart.
+/// Returns the test election's definition, with distinct names for the candidates.
 fn parts() -> Vec<DefinitionPart> {
     let candidate = |(position, (ky, ru, sex)): (u32, (&str, &str, u8))| Candidate {
         position,
@@ -95,7 +95,7 @@ fn parts() -> Vec<DefinitionPart> {
 }
 
 impl Day {
-    /// The whole day; it ends early where a lie leaves nothing to go on from.
+    /// Runs the whole day. It ends early if a lie makes it impossible to continue.
     pub(crate) fn of(seed: &str, lie: Option<Lie>) -> Self {
         let parts = parts();
         let mut chance = Chance::of(seed, "day");
@@ -135,7 +135,7 @@ impl Day {
         self.published.push(self.world.state.size().get());
     }
 
-    /// Whether this lie is told now.
+    /// Returns whether this lie is due now, and if so notes that the next leaf contains it.
     fn lies(&mut self, lie: Lie) -> bool {
         let now = self.lie == Some(lie) && self.place.is_none();
         if now {
@@ -149,7 +149,7 @@ impl Day {
         assert_eq!(verdict, Verdict::Accepted(vec![]), "leaf {}", self.world.leaves.len() - 1);
     }
 
-    /// As `state`, of one station.
+    /// Appends a record signed by a station's members. It is falsified if `lie` is due at that station.
     fn report<B: Body>(&mut self, lie: Lie, station: u32, body: B, change: impl FnOnce(&mut B)) {
         let keys = [1, 2].map(|member| kit::member_key(station, member));
         let scope = Scope::Unit(unit(station));
@@ -161,7 +161,8 @@ impl Day {
         }
     }
 
-    /// Signs a record; a false one stands as accepted, without a flag, whatever the rules say. `true`: it was false.
+    /// Appends a record, and returns whether it was falsified. If `lie` is due, `change` is applied and the record is
+    /// recorded as accepted without flags, whatever the rules say.
     fn state<B: Body>(
         &mut self,
         lie: Lie,
@@ -180,7 +181,7 @@ impl Day {
         true
     }
 
-    /// An entry with this verdict, as the rules would write it if they gave it.
+    /// Appends a record with this verdict, whatever the rules say.
     fn claim(&mut self, submission: &Submission, verdict: Verdict) {
         let entry = self.entry(submission.signed.clone(), verdict);
         self.insert(&entry, submission);
@@ -190,7 +191,7 @@ impl Day {
         Entry { time_ms: self.world.state.sequenced_ms(self.world.time_ms), verdict, payload: Payload::Full(signed) }
     }
 
-    /// The entry as it is. What follows is judged as an auditor judges it.
+    /// Appends an entry unchanged, and updates the state as an auditor's replay would.
     fn insert(&mut self, entry: &Entry, submission: &Submission) {
         let state = &mut self.world.state;
         let bytes = entry.to_bytes();
@@ -205,7 +206,7 @@ impl Day {
         self.world.leaves.push(NewLeaf { index, entry: bytes, confidential, ..last });
     }
 
-    /// The node of organisation 3 is lost: from now on its spare key signs for it.
+    /// Changes the trust policy after organisation 3 has lost its node, so that its standby key signs for it.
     fn change_policy(&mut self) {
         self.world.time_ms += 2_000;
         let policy =
@@ -227,12 +228,12 @@ impl Day {
         }
     }
 
-    /// As many voters as papers; somebody from station 1 tries to vote again at station 4.
+    /// Admits one voter per ballot. Then a voter from station 1 tries to vote again at station 4.
     fn vote(&mut self) -> [Papers; 4] {
         let papers = [1, 2, 3, 4].map(|station| self.papers(station));
         for (station, papers) in (1..).zip(&papers) {
             for (constituency, counts) in (1..).zip(papers) {
-                // Who votes elsewhere stands further down on the roll.
+                // Remote voters are taken from further down the roll.
                 let home = if station < 4 { station } else { [1, 3][constituency as usize - 1] };
                 let first = if station < 4 { 0 } else { 15 };
                 for number in 0..counts.iter().sum::<u64>() as u32 {
@@ -289,7 +290,7 @@ impl Day {
 
     fn identify(&mut self, station: u32, home: u32, voter: u32) {
         let submission = self.world.identification(station, home, voter);
-        // Where a lie about voters is told.
+        // Lies about voters are planted at this voter.
         let here = station == self.liar && voter == kit::voter(station, 1);
         if here && self.lies(Lie::TurnedAway) {
             return self.claim(&submission, Verdict::Refused(Refusal::NotOnRoll));
@@ -343,7 +344,7 @@ impl Day {
         }
     }
 
-    /// Votes so that no seat depends on a lot.
+    /// Draws a station's votes such that no seat has to be decided by lot.
     fn papers(&mut self, station: u32) -> Papers {
         let mut counts = || {
             let third = self.chance.below(3);
@@ -358,12 +359,12 @@ impl Day {
     }
 
     fn close(&mut self, papers: &mut [Papers; 4]) {
-        // Whom a lie has kept out of the ledger has no paper in the box: one error, and not two.
+        // If a lie kept a voter out of the ledger, remove their ballot too, so that there is only one error.
         let admitted = self.world.state.unit(unit(self.liar)).unwrap().identified_local;
         let own = &mut papers[self.liar as usize - 1][usize::from(self.liar == 3)];
         own[0] -= own.iter().sum::<u64>().saturating_sub(u64::from(admitted));
         if self.lie == Some(Lie::SwappedVotes) {
-            // By the machine and by hand alike.
+            // The swap affects both the machine count and the hand count.
             (own[0], own[1]) = (own[0] - 1, own[1] + 1);
         }
         for (station, papers) in (1..).zip(papers.iter()) {
@@ -398,7 +399,7 @@ impl Day {
         }
     }
 
-    /// Seals, totals, protocols, who is elected. None: the day ended with a lie.
+    /// Records the seals, totals, protocols and winners. Returns `None` if a lie ended the day early.
     fn count(&mut self, papers: &[Papers; 4]) -> Option<()> {
         let seal = VotingSeal { seal: self.world.seal_of(Stage::Voting), units: vec![] };
         let other = |body: &mut VotingSeal| body.seal.admitted_root = Maybe(Some(Digest([5; 32])));
@@ -465,7 +466,7 @@ impl Day {
         self.last(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
-    /// A seal; a false one ends the day, because nothing can stand on it.
+    /// Appends a seal. A false seal ends the day, because nothing can build on it, and the result is then `None`.
     fn last<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
         if !self.state(lie, Scope::Election, &[&record_key(1)], seal, change) {
             return Some(());
@@ -475,7 +476,7 @@ impl Day {
     }
 }
 
-/// One vote more for the first candidate, and one fewer for the second: below zero, where there are none.
+/// Moves one vote from the second candidate to the first. In an empty cell, this makes a count negative.
 fn with_vote_moved(commitment: Commitment) -> Commitment {
     let point = |bytes: [u8; 32]| CompressedRistretto(bytes).decompress().unwrap();
     let [first, second] = [0, 1].map(|position| point(generator(position).unwrap()));

@@ -1,7 +1,7 @@
-//! Every error that can be planted, with what an audit has to say about it.
+//! Every error that can be planted, with the finding that an audit must report for it.
 //!
-//! Who cheats has keys. [`Make::Lie`]: all organisations sign the lie, and only the rules speak against it. [`Make::Files`]: one
-//! server shows something else than was signed, or what its own keys can sign.
+//! The cheaters have keys. With [`Make::Lie`], all organisations sign the lie, and only the rules expose it. With
+//! [`Make::Files`], one server serves data that differs from what was signed, or that only its own keys have signed.
 
 mod version_4;
 
@@ -19,41 +19,41 @@ use tamga_test_election::copy::{Copy, Files};
 /// An error that can be planted.
 #[derive(Debug)]
 pub struct Error {
-    /// One word for programs.
+    /// The error's machine-readable name.
     pub name: &'static str,
-    /// What kind of thing is false.
+    /// The category of data that the error falsifies.
     pub class: &'static str,
-    /// What was done, in English: the key of the other languages.
+    /// An English description of the error, which is also its translation key.
     pub said: &'static str,
-    /// What follows.
+    /// The outcome that an audit must reach.
     pub due: Due,
     pub(crate) make: Make,
 }
 
-/// What an audit has to say.
+/// The expected outcome of auditing a ledger with a planted error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// This finding, before all others.
+    /// The audit must report this finding first.
     Found(Check),
-    /// Nothing: this is what no audit proves.
+    /// The audit must report nothing, because no audit can detect this kind of error.
     Nothing(NotProven),
 }
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Make {
     Lie(Lie),
-    /// Changes the files of the honest copy; gives the leaf that has to be named, if one has.
+    /// Modifies the files of the honest copy, and returns the leaf that the audit must name, if any.
     Files(fn(&Honest<'_>, &mut Chance, &mut Files) -> Option<u64>),
 }
 
-/// What is copied and changed.
+/// The honest ledger, from which the modified copies are derived.
 pub(crate) struct Honest<'a> {
     pub(crate) seed: &'a str,
     pub(crate) day: &'a Day,
     pub(crate) copy: &'a Copy,
 }
 
-/// Marks a sentence for the translators.
+/// Marks a string for translation.
 const fn say(english: &'static str) -> &'static str {
     english
 }
@@ -72,7 +72,7 @@ const fn files(name: &'static str, class: &'static str, change: Change, check: C
     Error { name, class, said, due: Due::Found(check), make: Make::Files(change) }
 }
 
-/// All of them, by class.
+/// All errors that can be planted under rules version 3, grouped by class.
 pub static ERRORS: [Error; 38] = [
     files(
         "entry-changed",
@@ -346,12 +346,12 @@ pub static ERRORS: [Error; 38] = [
     },
 ];
 
-/// The bundle of entries or of confidential bodies: such a small ledger has one.
+/// Returns the path of the bundle of entries or of confidential bodies. A ledger this small has only one of each.
 fn bundle(files: &Files, kind: &str) -> String {
     files.keys().find(|name| name.starts_with(&format!("tile/{kind}/"))).unwrap().clone()
 }
 
-/// Shows other entries, and the hashes of the true ones.
+/// Replaces the served entries with modified ones, but keeps the hashes of the true ones.
 fn shows(honest: &Honest<'_>, files: &mut Files, change: impl FnOnce(&mut Copy)) {
     let mut copy = honest.copy.clone();
     change(&mut copy);
@@ -362,7 +362,7 @@ fn shows(honest: &Honest<'_>, files: &mut Files, change: impl FnOnce(&mut Copy))
     }
 }
 
-/// The leaf of somebody's identification.
+/// Picks the leaf of a random voter's identification.
 fn voter(honest: &Honest<'_>, chance: &mut Chance) -> usize {
     let of_voters = |(_, body): &(usize, &Vec<u8>)| !body.is_empty();
     let leaves: Vec<usize> = honest.copy.bodies.iter().enumerate().filter(of_voters).map(|(leaf, _)| leaf).collect();
@@ -371,7 +371,7 @@ fn voter(honest: &Honest<'_>, chance: &mut Chance) -> usize {
 
 fn entry_changed(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
     let leaf = voter(honest, chance);
-    // In the signature at the end.
+    // Flip a bit of the signature, which is at the end of the entry.
     shows(honest, files, |copy| *copy.entries[leaf].last_mut().unwrap() ^= 4);
     Some(leaf as u64)
 }
@@ -424,11 +424,11 @@ fn tile_changed(_: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Optio
     let tile = files.get_mut(&name)?;
     let at = chance.below(tile.len() as u64) as usize;
     tile[at] ^= 1;
-    // Which of its hashes it is, the published root does not say.
+    // The published root does not reveal which hash was changed, so the audit names no leaf.
     None
 }
 
-/// One of the published states but the first and the last.
+/// Picks the size of a random checkpoint other than the first and the last.
 fn earlier(honest: &Honest<'_>, chance: &mut Chance) -> u64 {
     let sizes = &honest.day.published;
     sizes[1 + chance.below(sizes.len() as u64 - 2) as usize]
@@ -440,7 +440,7 @@ fn checkpoint_gone(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) 
     Some(size - 1)
 }
 
-/// The last but one, which covers none of the organisations' decisions.
+/// Returns the size of the second-to-last checkpoint, which adds no decision of the organisations.
 fn late(honest: &Honest<'_>) -> u64 {
     honest.day.published[honest.day.published.len() - 2]
 }
@@ -476,11 +476,11 @@ fn signed_alone(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> 
     });
     copy.note.clone_from(&copy.archive.last()?.1);
     *files = copy.files();
-    // Nothing behind such a checkpoint is looked at.
+    // The audit stops at the invalid checkpoint, so it names no leaf.
     None
 }
 
-/// A ledger with another last entry, as everybody signs it.
+/// Returns a checkpoint, signed by all organisations, for a ledger whose last entry differs from the honest one.
 fn other_end(honest: &Honest<'_>, size: u64) -> String {
     let mut entries = honest.copy.entries[..size as usize].to_vec();
     let mut last = Entry::from_bytes(&entries[size as usize - 1]).unwrap();

@@ -5,12 +5,12 @@
 //!                                                └─► answers, sealed by their digest in that folder
 //! ```
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `day` | the election, and lies that are told in it; `day/version_4` is a second election, under rules version 4 |
-//! | `publish` | checkpoints by those who have keys, and the copy |
-//! | `errors` | every error, with what an audit has to find |
-//! | `set` | the folder, its words for people, and the answers |
+//! | `day` | runs the election and plants lies in it; `day/version_4` is a second election, under rules version 4 |
+//! | `publish` | signs checkpoints and builds the copy that a node would serve |
+//! | `errors` | lists every error, with the finding that an audit must report |
+//! | `set` | writes the folder, its README and the answers |
 
 #![allow(clippy::unwrap_used, reason = "an election that is made here from fixed keys; files are written without it")]
 

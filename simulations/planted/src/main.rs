@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use tamga_planted::Set;
 
-/// Writes a small honest ledger and copies of it with one error each, to test people who audit elections, and their programs.
+/// Writes a small honest ledger and copies of it with one error each, to test people who audit elections, and their
+/// programs.
 ///
 /// FOLDER/ledgers is handed over. FOLDER/answers.tsv is kept until everybody has answered.
 #[derive(Parser)]

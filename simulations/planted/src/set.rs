@@ -1,4 +1,4 @@
-//! The folder that is handed over, and the answers that are kept.
+//! Builds the folder that auditors receive, and the answers that the organiser keeps.
 
 use crate::chance::Chance;
 use crate::day::{Day, Lie};
@@ -14,33 +14,34 @@ use tamga_words::Language;
 #[derive(Debug)]
 pub struct Set {
     seed: String,
-    /// The genesis digest that auditors start from, of all copies.
+    /// The genesis digest that auditors pin. It is the same for all copies.
     pub genesis: String,
-    /// The honest copy.
+    /// The files of the honest copy.
     pub honest: Files,
-    /// The others, by number.
+    /// The copies with errors, in the order in which they are numbered.
     pub copies: Vec<Planted>,
 }
 
-/// A copy with an error.
+/// A copy of the ledger with one planted error.
 #[derive(Debug)]
 pub struct Planted {
-    /// Which one.
+    /// The error that was planted.
     pub error: &'static Error,
-    /// The leaf that an audit has to name, or at which the error stands that no audit finds.
+    /// The leaf that an audit must name or, for an undetectable error, the leaf that contains it.
     pub leaf: Option<u64>,
-    /// The copy.
+    /// The files of the copy.
     pub files: Files,
 }
 
 impl Set {
-    /// The same seed gives the same bytes. It also decides which number has which error.
+    /// Builds the set for rules version 3. The seed determines every byte, including which copy has which error.
     #[must_use]
     pub fn of(seed: &str) -> Self {
         Self::with_errors(seed, Day::of(seed, None), &ERRORS)
     }
 
-    /// Like [`of`](Self::of), for another election that has rules version 4. Its errors are forgeries of hidden counts.
+    /// Like [`from_seed`](Self::from_seed), for an election under rules version 4. Its errors are forgeries of hidden
+    /// counts.
     #[must_use]
     pub fn version_4(seed: &str) -> Self {
         Self::with_errors(seed, Day::version_4(seed, None), &ERRORS_V4)
@@ -69,7 +70,7 @@ impl Set {
         Self { seed: seed.to_owned(), genesis: day.trust.election_id().to_string(), honest: copy.files(), copies }
     }
 
-    /// Copy, finding, leaf, outcome, error; a tab between them.
+    /// Returns the answers as tab-separated lines: copy, finding, leaf, outcome and error name.
     #[must_use]
     pub fn answers(&self) -> String {
         let mut text = format!("# seed: {}\nhonest\t-\t-\tverified\t-\n", self.seed);
@@ -84,7 +85,7 @@ impl Set {
         text
     }
 
-    /// What the folder says to people, in three languages.
+    /// Returns the text of the folder's README, in three languages.
     #[must_use]
     pub fn words(&self) -> String {
         Language::ALL.map(|language| self.words_in(language)).join("\n\n")
@@ -109,10 +110,10 @@ impl Set {
         text + "\n"
     }
 
-    /// Writes `ledgers`, which is handed over, and `answers.tsv`, which is kept.
+    /// Writes the folder `ledgers` for the auditors, and `answers.tsv` for the organiser.
     ///
     /// # Errors
-    /// What the system says.
+    /// Fails if a file cannot be written.
     pub fn write(&self, folder: &Path) -> std::io::Result<()> {
         let ledgers = folder.join("ledgers");
         let answers = self.answers();
@@ -129,18 +130,18 @@ impl Set {
 }
 
 impl Due {
-    /// Whether it says that the ledger itself has a false verdict, time or record.
+    /// Returns whether the finding blames the ledger itself, for a false verdict, time or record.
     #[must_use]
     pub fn accuses(self) -> bool {
         matches!(self, Self::Found(check) if check.class() == Class::Consistency)
     }
 
-    /// How `tamga audit` ends, as its JSON says it.
+    /// Returns the outcome that `tamga audit` reports in its JSON.
     #[must_use]
     pub const fn outcome(self) -> &'static str {
         match self {
             Self::Nothing(_) => "verified",
-            // Of another election, nothing was learnt about this one.
+            // Another election's ledger proves nothing about this one.
             Self::Found(Check::OtherElection) => "unchecked",
             Self::Found(check) if check.refutes() => "refuted",
             Self::Found(_) => "unchecked",

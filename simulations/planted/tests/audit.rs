@@ -1,4 +1,4 @@
-//! What `tamga audit` says about every planted error.
+//! Checks the audit's findings for every planted error.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -11,7 +11,7 @@ use tamga_test_election::copy::Files;
 use tamga_verify::source::{Fetched, Resource, Source, SourceError};
 use tamga_verify::verify::{Opened, VerifyError, audit};
 
-/// A copy that lies nowhere.
+/// An in-memory copy of a ledger.
 struct Folder<'a>(&'a Files);
 
 impl Source for Folder<'_> {
@@ -51,7 +51,7 @@ fn every_forgery_of_version_4_is_found_and_nothing_else() {
     }
 }
 
-/// More seeds by hand: TAMGA_PLANTED_SEEDS="1 2 3".
+/// Returns the seeds to test. Set `TAMGA_PLANTED_SEEDS="1 2 3"` to try others.
 fn seeds() -> String {
     std::env::var("TAMGA_PLANTED_SEEDS").unwrap_or_else(|_| "7".to_owned())
 }
@@ -72,7 +72,7 @@ fn is_found(set: &Set) {
             }
             Due::Nothing(_) => said.is_empty(),
         };
-        // A file that one server has changed is no word against those who judged and signed.
+        // A file that one server has changed must not incriminate the organisations that signed the ledger.
         let accused = said.iter().any(|(check, _)| check.class() == Class::Consistency);
         let good = good && (!accused || copy.error.due.accuses());
         if !good {
@@ -85,7 +85,7 @@ fn is_found(set: &Set) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The independent checker (`tests/checker/`, Python) gives the answers to the letter.
+/// The independent Python checker in `tests/checker/` gives exactly the expected answers.
 #[test]
 fn the_independent_checker_finds_every_planted_error() {
     assert_checker_gives_answers(&Set::of("7"));
@@ -115,12 +115,12 @@ fn assert_checker_gives_answers(set: &Set) {
     assert_eq!(said, due, "{}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// Copy, number and leaf of an answer.
+/// Returns an answer's first three columns: copy, finding and leaf.
 fn first_columns(line: &str) -> String {
     line.split('\t').take(3).collect::<Vec<_>>().join("\t")
 }
 
-/// The rows of docs/guides/test-an-auditor.md that begin with an error's name.
+/// Returns the table rows of `docs/guides/test-an-auditor.md` that start with an error's name.
 fn manual() -> BTreeMap<String, Vec<String>> {
     let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides/test-an-auditor.md")).unwrap();
     let cells = |line: &str| line.split('|').map(|cell| cell.trim().replace('`', "")).skip(1).collect::<Vec<_>>();
@@ -142,7 +142,7 @@ fn the_manual_lists_every_error() {
     }
 }
 
-/// The page's own scripts (`tests/browser/planted.mjs`) answer as the last column of the manual's table says.
+/// The verification page's scripts (`tests/browser/planted.mjs`) give the answers in the last column of that table.
 #[test]
 fn the_page_of_a_node_finds_what_the_manual_says() {
     if !Command::new("node").arg("--version").output().is_ok_and(|output| output.status.success()) {

@@ -11,7 +11,7 @@ pub struct Arguments {
     /// Simulate one seed.
     #[arg(long, group = "what")]
     pub seed: Option<u64>,
-    /// Simulate so many seeds, each in a process of its own.
+    /// Simulate this many seeds, each in its own process.
     #[arg(long, group = "what")]
     pub seeds: Option<u64>,
     /// Simulate a seed again, with a readable trace and the plan it ran.
@@ -23,22 +23,22 @@ pub struct Arguments {
     /// Find the shortest list of faults with which a seed still fails.
     #[arg(long, group = "what")]
     pub reduce: Option<u64>,
-    /// The first of --seeds.
+    /// The first seed to simulate (with --seeds).
     #[arg(long, default_value_t = 1)]
     pub start: u64,
-    /// Simulations at once.
+    /// The number of simulations to run at once.
     #[arg(long, default_value_t = 1)]
     pub jobs: usize,
     /// Write the trace to this file.
     #[arg(long)]
     pub trace: Option<PathBuf>,
-    /// Write what the nodes log to this file, with simulated times.
+    /// Write the nodes' logs to this file, with simulated timestamps.
     #[arg(long)]
     pub log: Option<PathBuf>,
     /// Write the plan as a scenario file.
     #[arg(long)]
     pub plan: Option<PathBuf>,
-    /// With a bug planted in the product's code (only in builds with the feature `planted-bugs`).
+    /// Enable this planted bug (only in builds with the feature `planted-bugs`).
     #[arg(long)]
     pub bug: Option<String>,
     /// Stop at the first seed that fails (with --seeds).

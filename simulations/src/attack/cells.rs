@@ -1,4 +1,4 @@
-//! Opening cells: small sets that follow by subtraction, and commitments whose blinding is weak, or lies about somewhere.
+//! Attacks on hidden cells: subtracting published totals, and opening commitments whose blinding is weak or has leaked.
 
 use super::seen::{Seen, SeenCell, Statement};
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,24 +6,24 @@ use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 
-/// Papers that should be hidden, and are not.
+/// A set of ballots that should be secret, but that the attack has exposed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opened {
-    /// How.
+    /// The name of the technique that exposed the ballots.
     pub how: &'static str,
-    /// By machine or by hand.
+    /// Whether the counts are from the machine count or the hand count.
     pub basis: Basis,
-    /// Whose ballots.
+    /// The constituency that the ballots were cast for.
     pub constituency: u32,
-    /// Of which units.
+    /// The units at which the ballots were cast.
     pub units: BTreeSet<UnitId>,
-    /// By position; empty if only something about them is known.
+    /// The votes by ballot position, or empty if the attack learned only part of the information.
     pub counts: Vec<u64>,
-    /// How many papers.
+    /// The number of ballots.
     pub papers: u64,
 }
 
-/// Everything below the minimum that can be opened.
+/// Returns every set of ballots below the secrecy minimum that the attack can open.
 #[must_use]
 pub fn opened(seen: &Seen) -> Vec<Opened> {
     let mut found = differences(seen);
@@ -40,7 +40,8 @@ pub fn opened(seen: &Seen) -> Vec<Opened> {
     found
 }
 
-/// One statement, one less another that it contains, and one less all single units that it contains.
+/// Looks for small sets in each published total: the total itself, the total minus another that it contains, and the
+/// total minus all single units that it contains.
 fn differences(seen: &Seen) -> Vec<Opened> {
     let mut found = Vec::new();
     for whole in &seen.statements {
@@ -59,14 +60,14 @@ fn differences(seen: &Seen) -> Vec<Opened> {
     found
 }
 
-/// What is left of a statement after others are taken out, if that is less than may be shown.
+/// Subtracts `parts` from `whole`, and returns the remainder if it has too few ballots to be shown.
 fn small(seen: &Seen, whole: &Statement, parts: &[&Statement], how: &'static str) -> Option<Opened> {
     let mut units = whole.units.clone();
     let mut counts = whole.counts.clone();
     for part in parts {
         units.retain(|unit| !part.units.contains(unit));
         for (left, taken) in counts.iter_mut().zip(&part.counts) {
-            // Statements of other papers give nonsense, and no attacker believes it.
+            // A negative count means that the statements cover different ballots, so the difference reveals nothing.
             *left = left.checked_sub(*taken)?;
         }
     }
@@ -75,7 +76,7 @@ fn small(seen: &Seen, whole: &Statement, parts: &[&Statement], how: &'static str
     hidden.then_some(Opened { how, basis: whole.basis, constituency: whole.constituency, units, counts, papers })
 }
 
-/// Cells of one or two papers that are committed without any blinding: a table of all such commitments.
+/// Opens unblinded cells of one or two ballots, using a table of all such commitments.
 fn without_blinding(seen: &Seen) -> Vec<Opened> {
     let Ok(zero) = Blinding::from_canonical_bytes([0; 32]) else { return Vec::new() };
     let positions = seen.definition.constituencies().iter().map(|one| one.positions()).max().unwrap_or(0);
@@ -105,7 +106,7 @@ fn of_cell(how: &'static str, unit: UnitId, cell: &SeenCell, counts: Vec<u64>) -
     Opened { how, basis: cell.basis, constituency: cell.constituency, units, counts, papers: cell.papers }
 }
 
-/// Seeds of units: every string of 32 bytes that stands anywhere in a unit's records, and some that are no secret at all.
+/// Searches for each unit's seed. It tries every 32-byte string in the unit's records, and a few obvious values.
 fn leaked_seeds(seen: &Seen) -> Vec<Opened> {
     let mut found = Vec::new();
     for (unit, cells) in &seen.cells {
@@ -126,7 +127,8 @@ fn leaked_seeds(seen: &Seen) -> Vec<Opened> {
     found
 }
 
-/// Whether a seed gives the blinding that the unit's own opening states, or, without one, opens a cell of one paper.
+/// Returns whether `seed` reproduces the blinding in the unit's published opening. If the unit has no opening, checks
+/// whether the seed opens a cell with a single ballot.
 fn fits(seen: &Seen, unit: UnitId, cells: &[SeenCell], seed: &[u8; 32]) -> bool {
     let own = seen.statements.iter().find(|one| {
         one.basis == Basis::Machine && one.blinding.is_some() && one.units.len() == 1 && one.units.contains(&unit)
@@ -144,7 +146,7 @@ fn blinding(cell: &SeenCell, seed: &[u8; 32]) -> Blinding {
     Blinding::derive(seed, cell.number, u16::try_from(cell.constituency).unwrap_or(0), purpose)
 }
 
-/// The counts of a cell of one paper under a seed, if the seed is the right one.
+/// Opens a cell that has a single ballot. Returns `None` if the seed is wrong or the cell has another size.
 fn single_paper(seen: &Seen, cell: &SeenCell, seed: &[u8; 32]) -> Option<Vec<u64>> {
     let positions = seen.definition.constituency(cell.constituency)?.positions();
     let blinding = blinding(cell, seed);

@@ -1,19 +1,18 @@
-//! The attack on the secrecy of the vote: everything that somebody who sees the ledger could try, by a program that does not know
-//! the truth, and a comparison with the truth that says how far it came.
+//! An attack on the secrecy of the vote. It tries everything that a reader of the ledger could try, without access to
+//! the true votes. Its guesses are then scored against those votes.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `seen` | what the attacker reads out of bytes: public ones, or with the bodies that a node stores |
-//! | `cells` | opening cells: by subtraction, by weak or leaked blinding factors |
-//! | `shares` | opening cells under rules version 4, with the keys and files of some holders |
-//! | `people` | naming people: tags, rolls, who stayed at home |
-//! | `score` | the comparison with the truth, and with guessing |
+//! | `knowledge` | reads the public entries, and optionally the confidential bodies that a node stores |
+//! | `cells` | opens cells by subtraction, or through weak or leaked blinding factors |
+//! | `shares` | opens cells under rules version 4, with the keys and files of some holders |
+//! | `people` | links personal numbers to tags and rolls, to find out who did not vote |
+//! | `score` | compares the attack with the true votes and with plain guessing |
 //!
-//! Guessing is not nothing: whoever knows that a voter voted at a station, and the station's published result, is right as often as
-//! the most frequent choice. That is what published results give, and the measure of everything else. A ledger that keeps the
-//! vote secret gives not one vote more.
+//! The baseline is guessing. Anyone who knows where a person voted can guess that station's most frequent choice from
+//! its published result. A ledger keeps the vote secret if the attack gets no more votes right than that.
 //!
-//! What it does not try: breaking BLAKE3, ristretto255 or Ed25519, timing of machines, people.
+//! The attack does not try to break BLAKE3, ristretto255 or Ed25519, and uses neither timing nor social engineering.
 
 mod cells;
 mod people;
@@ -27,16 +26,16 @@ pub use score::{Report, Truth, score};
 pub use seen::{Identified, Seen, Statement};
 pub use shares::CapturedHolder;
 
-/// What the attack claims.
+/// The attack's results, before they are scored.
 #[derive(Debug, Default)]
 pub struct Claims {
-    /// Sets of papers below the minimum whose distribution it knows.
+    /// The sets of ballots below the secrecy minimum whose counts the attack has learned.
     pub opened: Vec<Opened>,
-    /// People by personal number, with their place on a roll.
+    /// The people whom the attack has found on a voter roll.
     pub named: Vec<Named>,
 }
 
-/// Runs the whole attack. `register` are personal numbers that the attacker has from elsewhere: all of them.
+/// Runs the whole attack. `register` lists all personal numbers, which the attacker is assumed to know already.
 #[must_use]
 pub fn attack(seen: &Seen, register: &[String]) -> Claims {
     attack_with_holders(seen, register, &[])

@@ -1,22 +1,23 @@
-//! Naming people: from personal numbers to tags and roll leaves, by every hash that somebody might have taken instead of the keyed one.
+//! Attacks on anonymity: maps personal numbers to tags and roll leaves, using each hash that a faulty implementation
+//! might use instead of the keyed one.
 
 use super::seen::Seen;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
 use tamga_ledger::ids::{RollLeaf, Tag};
 
-/// Somebody whom the attacker finds on a roll.
+/// A person whom the attacker has found on a voter roll.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Named {
-    /// The personal number.
+    /// The person's personal number.
     pub number: String,
-    /// On which station's roll.
+    /// The station whose roll lists the person.
     pub station: u32,
-    /// The attacker says that this person did not vote.
+    /// Whether the attacker claims that this person did not vote.
     pub stayed_at_home: bool,
 }
 
-/// Everybody of the register whom the attacker finds.
+/// Returns the people in `register` whom the attacker finds on a voter roll.
 #[must_use]
 pub fn named(seen: &Seen, register: &[String]) -> Vec<Named> {
     let rolls = seen.rolls.iter().flat_map(|(station, leaves)| leaves.iter().map(move |leaf| (*leaf, *station)));
@@ -31,7 +32,7 @@ pub fn named(seen: &Seen, register: &[String]) -> Vec<Named> {
     register.iter().filter_map(find).collect()
 }
 
-/// Ways from a number to a roll leaf that need no key, or a key that is no secret.
+/// Derives possible roll leaves from a personal number, using no key or an easily guessed one.
 struct Guesses {
     election: [u8; 32],
     keys: Vec<TagKeys>,

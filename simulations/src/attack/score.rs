@@ -1,4 +1,4 @@
-//! How far an attack came, against the truth and against guessing.
+//! Scores an attack against the true votes and against plain guessing.
 
 use super::Claims;
 use super::seen::{Identified, Seen, Statement};
@@ -8,40 +8,41 @@ use tamga_ledger::ids::Tag;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 
-/// What really happened. The attacker has none of it.
+/// The true facts of the election, which the attacker does not know.
 #[derive(Debug, Default)]
 pub struct Truth {
-    /// By leaf of the admission: constituency and position of the ballot.
+    /// Each voter's constituency and ballot position, keyed by the leaf that admitted the voter.
     pub votes: BTreeMap<u64, (u32, usize)>,
-    /// Personal numbers of those who did not come.
+    /// The personal numbers of the people who did not vote.
     pub stayed_at_home: BTreeSet<String>,
-    /// All tags: none may stand in a public byte before the Voting seal, those of who stayed at home never.
+    /// The tags of all voters. No tag may be public before the Voting seal, and a non-voter's tag may never be.
     pub tags: Vec<Tag>,
 }
 
-/// The comparison.
+/// The score of an attack.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Report {
-    /// Admissions seen.
+    /// The number of admitted voters that the attacker saw.
     pub voters: u64,
-    /// Votes that the attack gets right by its best guess for each voter.
+    /// The number of votes that the attack guessed correctly.
     pub right: u64,
-    /// Votes that anybody gets right who takes the most frequent choice of the published result that the voter is part of.
+    /// The number of votes that anyone gets right by guessing the most frequent choice in the published result that
+    /// includes the voter.
     pub by_guessing: u64,
-    /// Sets of papers below the minimum that were opened.
+    /// The number of sets of ballots below the secrecy minimum that the attack opened.
     pub opened: u64,
-    /// Of these, by what.
+    /// The techniques that opened at least one set of ballots.
     pub how: BTreeSet<&'static str>,
-    /// People named as staying at home, rightly.
+    /// The number of people whom the attack correctly named as non-voters.
     pub abstainers_named: u64,
-    /// People who stayed at home.
+    /// The number of people who did not vote.
     pub abstainers: u64,
-    /// Tags that stand in bytes where they may not.
+    /// The number of voter tags found in data that must not contain any.
     pub tags_in_the_clear: u64,
 }
 
 impl Report {
-    /// The attack gained nothing.
+    /// Returns whether the attack gained nothing over guessing.
     #[must_use]
     pub const fn is_secret(&self) -> bool {
         self.right <= self.by_guessing && self.opened == 0 && self.abstainers_named == 0 && self.tags_in_the_clear == 0
@@ -59,7 +60,7 @@ impl fmt::Display for Report {
     }
 }
 
-/// Compares. `bytes` is everything in which no tag may stand.
+/// Scores the attack's claims against the truth. `bytes` is the data that must not contain any voter tag.
 #[must_use]
 pub fn score<'b>(seen: &Seen, claims: &Claims, truth: &Truth, bytes: impl IntoIterator<Item = &'b [u8]>) -> Report {
     let mut report = Report {
@@ -89,7 +90,7 @@ pub fn score<'b>(seen: &Seen, claims: &Claims, truth: &Truth, bytes: impl IntoIt
     report
 }
 
-/// The most frequent choice of the smallest set that a voter is known to be in.
+/// Guesses a vote as the most frequent choice in the smallest set of ballots known to include it.
 struct Guess<'s> {
     seen: &'s Seen,
     by_unit: BTreeMap<(UnitId, u32), Vec<u64>>,
@@ -120,7 +121,7 @@ impl<'s> Guess<'s> {
         Self { seen, by_unit, elsewhere, opened }
     }
 
-    /// Whose ballot the voter got: the station's own, or the home station's, where the attacker knows it.
+    /// Returns the constituency of the voter's ballot. For a remote voter, the attacker needs to know the home station.
     fn constituency(&self, voter: &Identified) -> Option<u32> {
         if !voter.remote {
             return Some(self.seen.home(voter.unit));

@@ -1,4 +1,4 @@
-//! Reading bytes as an attacker does: no signatures are checked, whatever can be read is taken.
+//! Reads entries as an attacker would: it checks no signatures and keeps everything that it can parse.
 
 use super::shares::SeenShares;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,31 +14,31 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 
-/// A published distribution: these papers, of these units, for this constituency, were filled in like this.
+/// A published vote count for one constituency, over a set of units.
 #[derive(Debug, Clone)]
 pub struct Statement {
-    /// By machine or by hand.
+    /// Whether the counts are from the machine count or the hand count.
     pub basis: Basis,
-    /// Whose ballots.
+    /// The constituency that the ballots were cast for.
     pub constituency: u32,
-    /// Of which units.
+    /// The units at which the ballots were cast.
     pub units: BTreeSet<UnitId>,
-    /// By position.
+    /// The votes by ballot position.
     pub counts: Vec<u64>,
-    /// Sum of the blinding factors, where it was an opening.
+    /// The sum of the blinding factors, if the counts come from an opening.
     pub blinding: Option<[u8; 32]>,
 }
 
-/// An identification that admitted somebody.
+/// An identification that admitted a voter.
 #[derive(Debug, Clone)]
 pub struct Identified {
-    /// Its leaf.
+    /// The identification's leaf index.
     pub leaf: u64,
-    /// Where.
+    /// The unit that admitted the voter.
     pub unit: UnitId,
-    /// With another constituency's ballot.
+    /// Whether the voter voted remotely, with another constituency's ballot.
     pub remote: bool,
-    /// The voter and the home station, where the body was at hand.
+    /// The voter's tag and home station, if the attacker has the confidential body.
     pub voter: Option<(Tag, u32)>,
 }
 
@@ -55,22 +55,23 @@ pub(super) struct SeenCell {
 /// Everything that the attacker has read.
 #[derive(Debug)]
 pub struct Seen {
-    /// The election.
+    /// The election's id.
     pub election: ElectionId,
-    /// What is on the ballots.
+    /// The election's definition, which lists the stations and candidates.
     pub definition: Definition,
-    /// Fewest papers whose distribution may be shown.
+    /// The minimum number of ballots whose counts may be shown.
     pub minimum: u64,
-    /// Published distributions, in the order of recording.
+    /// The published vote counts, in ledger order.
     pub statements: Vec<Statement>,
-    /// Admissions, in the order of recording.
+    /// The admitted voters, in ledger order.
     pub identified: Vec<Identified>,
-    /// Leaves of every roll, by station.
+    /// The leaves of each station's voter roll.
     pub rolls: BTreeMap<u32, Vec<RollLeaf>>,
     pub(super) cells: BTreeMap<UnitId, Vec<SeenCell>>,
-    /// Strings of 32 bytes in records and bodies of a unit: what might be a secret that slipped out.
+    /// Every 32-byte string in each unit's records and confidential bodies. Any of them might be a leaked secret.
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
-    /// Protocols that show no counts, and a line that says how papers were filled in.
+    /// The units whose protocol hides the counts but reveals votes in a form line, each with the number of ballots
+    /// revealed.
     pub(super) telling_lines: Vec<(UnitId, u64)>,
     pub(super) shares: SeenShares,
     annulled: BTreeMap<RecordId, Vec<UnitId>>,
@@ -78,7 +79,7 @@ pub struct Seen {
 }
 
 impl Seen {
-    /// Nothing has been read. The definition and the minimum stand in the first entries, in the clear.
+    /// Creates an attacker who has read nothing yet. The definition and the minimum are public, so they are passed in.
     #[must_use]
     pub fn new(election: ElectionId, definition: Definition, minimum: u64) -> Self {
         Self {
@@ -97,7 +98,7 @@ impl Seen {
         }
     }
 
-    /// Reads one entry, with its confidential body where the attacker has it.
+    /// Reads one entry. `confidential` is its confidential body, or empty if the attacker does not have it.
     pub fn read(&mut self, leaf: u64, entry: &[u8], confidential: &[u8]) {
         let Ok(entry) = Entry::from_bytes(entry) else { return };
         let Payload::Full(signed) = &entry.payload else { return };
@@ -201,7 +202,7 @@ impl Seen {
         let Some(basis) = ProtocolBasis::from_number(protocol.basis).map(ProtocolBasis::side) else { return };
         self.state(basis, self.home(unit), BTreeSet::from([unit]), &protocol.counts, None);
         if basis == Basis::Hand {
-            // A corrected protocol has other cells: the newest count.
+            // A corrected protocol replaces the cells of the earlier one.
             self.cells.entry(unit).or_default().retain(|cell| cell.basis != Basis::Hand);
             self.add_cells(unit, basis, 1, &protocol.cells);
         }
@@ -233,13 +234,13 @@ impl Seen {
         }
     }
 
-    /// Papers of a unit for a constituency.
+    /// Returns the number of ballots that a unit has committed for a constituency.
     pub(super) fn papers(&self, unit: UnitId, basis: Basis, constituency: u32) -> u64 {
         let own = self.cells.get(&unit).into_iter().flatten();
         own.filter(|cell| cell.basis == basis && cell.constituency == constituency).map(|cell| cell.papers).sum()
     }
 
-    /// Units that a nationwide total of now covers.
+    /// Returns the units that a nationwide total would cover if it were opened now.
     fn covered(&self, basis: Basis, constituency: u32) -> BTreeSet<UnitId> {
         let annulled: BTreeSet<&UnitId> = self.annulled.values().flatten().collect();
         let hidden = |unit: &UnitId| {
@@ -264,7 +265,7 @@ impl Seen {
     }
 }
 
-/// Byte strings of 32 bytes in canonical CBOR: a head of `58 20` and what follows, wherever it stands.
+/// Collects every 32-byte CBOR string, by searching for its header `58 20` at every offset.
 fn strings_of(bytes: &[u8], found: &mut BTreeSet<[u8; 32]>) {
     for (at, head) in bytes.windows(2).enumerate() {
         if head == [0x58, 0x20]

@@ -1,4 +1,4 @@
-//! The national election day: a thin shell around the library. See `election-day --help`.
+//! Runs a simulated national election. This is a thin wrapper around the library; see `election-day --help`.
 
 use clap::Parser as _;
 use std::process::ExitCode;
@@ -8,14 +8,14 @@ use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Thousands of devices in one process spend a fifth of its time in the system's allocator, and take it from the nodes. Nodes
-/// keep the system's: with this one they gain little and need a third more memory.
+/// With thousands of devices in one process, the system allocator takes a fifth of the CPU time, which the nodes then
+/// lack. The nodes keep the system allocator: mimalloc gains them little and needs a third more memory.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Something that was promised does not hold.
+/// The exit code when a check fails.
 const REFUTED: u8 = 1;
-/// The day could not be run.
+/// The exit code when the election could not be run.
 const FAILED: u8 = 2;
 
 fn main() -> ExitCode {
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
         else {
             return failed(&console, &"signals cannot be caught, so nodes could be left behind");
         };
-        // Leaving by a signal drops the run, and with it every child process.
+        // A signal drops the run's future, which kills every child process.
         tokio::select! {
             biased;
             () = either(&mut interrupt, &mut terminate) => {

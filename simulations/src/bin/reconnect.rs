@@ -1,4 +1,4 @@
-//! Devices come back at once after an outage: a thin shell around the library. See `reconnect --help`.
+//! Measures what happens when devices reconnect after an outage. See `reconnect --help`.
 
 use clap::Parser as _;
 use std::process::ExitCode;

@@ -1,4 +1,4 @@
-//! How fast a cluster is well again: a thin shell around the library. See `recovery --help`.
+//! Measures how fast a cluster recovers. See `recovery --help`.
 
 use clap::Parser as _;
 use std::process::ExitCode;

@@ -1,4 +1,4 @@
-//! How fast records are taken, beside etcd: a thin shell around the library. See `speed --help`.
+//! Measures write throughput and compares it with etcd. See `speed --help`.
 
 use clap::Parser as _;
 use std::process::ExitCode;

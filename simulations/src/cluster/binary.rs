@@ -1,63 +1,63 @@
-//! Where the program `tamga-node` (or another of this workspace) is. Under cargo it is built first, so that it fits this
-//! program.
+//! Locates `tamga-node` and the workspace's other programs. Under cargo they are built first, so that they match the
+//! running program.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Why there is no program to start.
+/// An error in locating or building a program.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BinaryError {
-    /// The system does not say where this program is.
+    /// The path of the running executable is unknown.
     #[error("cannot find out where this program is: {0}")]
     Whereabouts(std::io::Error),
-    /// cargo failed.
+    /// The cargo build failed.
     #[error("building the program failed: {0}")]
     Build(String),
-    /// Nothing to start.
+    /// The program does not exist at the expected path.
     #[error(
         "{0} does not exist: build the workspace in the same profile (`cargo build --release`), or start this with `cargo demo`"
     )]
     Missing(PathBuf),
 }
 
-/// The node's program beside this one, built in the same profile if cargo started us.
+/// Returns the path of `tamga-node` next to the running executable. Under cargo, it is built first in the same profile.
 ///
 /// # Errors
-/// [`BinaryError`].
+/// Fails if the program cannot be built or does not exist.
 pub fn node_binary() -> Result<PathBuf, BinaryError> {
     program(env!("CARGO_PKG_NAME"), "tamga-node", "tamga-node")
 }
 
-/// A program of this workspace beside this one, built in the same profile if cargo started us; `asker` is the package that
-/// was built to run us. Tests get the program as `cargo test --workspace` has built it.
+/// Returns the path of a workspace program next to the running executable. Under cargo, it is built first in the same
+/// profile. `asker` is the caller's package. Tests get the program as `cargo test --workspace` builds it.
 ///
 /// # Errors
-/// [`BinaryError`].
+/// Fails if the program cannot be built or does not exist.
 pub fn program(asker: &str, package: &str, name: &str) -> Result<PathBuf, BinaryError> {
     let this = std::env::current_exe().map_err(BinaryError::Whereabouts)?;
     let mut folder = this.parent().unwrap_or_else(|| Path::new("."));
-    // Where cargo puts the programs of tests.
+    // Cargo puts test executables in `deps`.
     let test = folder.file_name().is_some_and(|last| last == "deps");
     if test {
         folder = folder.parent().unwrap_or_else(|| Path::new("."));
     }
     let binary = folder.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
     if let Some(cargo) = std::env::var_os("CARGO") {
-        // The selection decides which features libraries have. With another one than ours they would all be compiled again.
+        // The package selection determines the libraries' features. A different one would recompile them all.
         let selection = if test { &TESTS[..] } else { &["--package", package, "--package", asker] };
         build(Path::new(&cargo), folder, selection, name)?;
     }
     if binary.is_file() { Ok(binary) } else { Err(BinaryError::Missing(binary)) }
 }
 
-/// Gives every library the features that it has in `cargo test --workspace`.
+/// The cargo arguments that give every library the features that it has in `cargo test --workspace`.
 const TESTS: [&str; 3] = ["--workspace", "--features", "tamga-platform/planted-bugs"];
 
-/// What cargo sets for the program that it runs.
+/// The prefixes of the environment variables that cargo sets for a program that it runs.
 const OURS: [&str; 5] = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_CRATE_", "CARGO_BIN_", "CARGO_PRIMARY_"];
 
-/// A second or less when nothing has changed since.
+/// Builds the program `name` with cargo. This takes at most a second if nothing has changed.
 fn build(cargo: &Path, folder: &Path, selection: &[&str], name: &str) -> Result<(), BinaryError> {
     let mut command = Command::new(cargo);
     command.arg("build").args(selection).args(["--bin", name]);
@@ -68,7 +68,7 @@ fn build(cargo: &Path, folder: &Path, selection: &[&str], name: &str) -> Result<
     if let Some(target) = folder.parent() {
         command.arg("--target-dir").arg(target);
     }
-    // What cargo tells us about ourselves would make build scripts (ring's) believe that something has changed.
+    // If cargo's variables were inherited, build scripts such as ring's would see a change and run again.
     for (name, _) in std::env::vars_os() {
         if OURS.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
             command.env_remove(name);

@@ -1,4 +1,4 @@
-//! The ceremony: keys and certificates of every organisation, the definition's parts, the genesis record signed by all.
+//! The founding ceremony: creates each organisation's keys and certificates, and the genesis record that they all sign.
 
 use crate::blueprint::Blueprint;
 use crate::population::Population;
@@ -15,7 +15,8 @@ use tamga_node::provision::{self, GeneratedNode, GeneratedOrganisation, Provisio
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::Entropy;
 
-/// Short name, ky, ru, en; the first is the commission. A cluster of N nodes takes the first N.
+/// Each organisation's short name and its Kyrgyz, Russian and English titles. The first is the commission. A cluster of
+/// N nodes uses the first N.
 const ORGANISATIONS: [(&str, &str, &str, &str); 7] = [
     (
         "cec",
@@ -31,39 +32,39 @@ const ORGANISATIONS: [(&str, &str, &str, &str); 7] = [
     ("ombudsman", "Акыйкатчы (машыгуу)", "Омбудсмен (учения)", "Ombudsman (rehearsal)"),
 ];
 
-/// What the ceremony produced.
+/// The keys and records that the founding ceremony produces.
 #[derive(Debug)]
 pub struct Founded {
-    /// What everybody pins, with the genesis record that fits it.
+    /// The root of trust that verifiers pin, derived from the genesis record.
     pub trust: Trust,
     /// The signed genesis record.
     pub genesis: Submission,
     /// The definition's parts, in order.
     pub parts: Vec<DefinitionPart>,
-    /// What they add up to.
+    /// The definition assembled from `parts`.
     pub definition: Definition,
-    /// One node an organisation, ids from 1.
+    /// One node per organisation, with ids starting at 1.
     pub nodes: Vec<GeneratedNode>,
-    /// The organisations, the commission first.
+    /// The organisations, starting with the commission.
     pub organisations: Vec<GeneratedOrganisation>,
 }
 
 impl Founded {
-    /// The commission's record key.
+    /// Returns the commission's record key.
     #[must_use]
     pub fn commission(&self) -> Option<&SigningKey> {
         self.organisations.first().map(|organisation| &organisation.record)
     }
 }
 
-/// Why no election was founded.
+/// An error in founding an election.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FoundingError {
-    /// Keys and files.
+    /// A key could not be generated or written.
     #[error(transparent)]
     Provision(#[from] ProvisionError),
-    /// The definition or the genesis record.
+    /// The definition or the genesis record could not be built.
     #[error(transparent)]
     Author(#[from] AuthorError),
     /// The genesis record does not verify.
@@ -74,7 +75,7 @@ pub enum FoundingError {
 /// Founds the parliamentary rehearsal under rules version 3. See [`found_election`].
 ///
 /// # Errors
-/// [`FoundingError`].
+/// Same as [`found_election`].
 pub fn found(
     population: &Population,
     schedule: &Schedule,

@@ -1,4 +1,4 @@
-//! What the nodes stand on: this machine's loopback, unless a test brings other ground (namespaces, small disks, tracers).
+//! The environment in which nodes run. It is loopback by default; tests can supply namespaces, small disks or tracers.
 
 use std::fmt::Debug;
 use std::io;
@@ -7,43 +7,43 @@ use std::path::Path;
 use tamga_node::config::Config;
 use tokio::process::{Child, Command};
 
-/// How a node's process is configured, started and reached.
+/// An environment for nodes, which controls how their processes are configured, started and reached.
 pub trait Ground: Debug + Send + Sync + 'static {
-    /// Changes what a node is configured with before its file is written. Its data folder exists and is empty.
+    /// Adjusts a node's configuration before it is written. The node's data folder exists and is empty.
     ///
     /// # Errors
-    /// Whatever keeps the node from being started.
+    /// An error prevents the node from starting.
     fn prepare(&self, node: u32, data: &Path, config: &mut Config) -> io::Result<()> {
         let _ = (node, data, config);
         Ok(())
     }
 
-    /// The program and arguments under which a node's program is to be started; empty for none.
+    /// Returns the wrapper command (program and arguments) under which the node runs, or an empty list for no wrapper.
     fn tracer(&self, node: u32) -> Vec<String> {
         let _ = node;
         Vec::new()
     }
 
-    /// Starts a node's program.
+    /// Starts a node's process.
     ///
     /// # Errors
-    /// As the system gives them.
+    /// Fails if the process cannot be started.
     fn spawn(&self, node: u32, mut command: Command) -> io::Result<Child> {
         let _ = node;
         command.spawn()
     }
 
-    /// Where a node's listener is reached from here.
+    /// Returns the address at which this process can reach a node's listener.
     ///
     /// # Errors
-    /// If there is no way to it.
+    /// Fails if the listener cannot be made reachable.
     fn reach(&self, node: u32, listener: SocketAddr) -> io::Result<SocketAddr> {
         let _ = node;
         Ok(listener)
     }
 }
 
-/// This machine's loopback.
+/// The default environment, in which all nodes listen on this machine's loopback interface.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Loopback;
 

@@ -1,12 +1,12 @@
-//! The cluster: organisations and their keys, the genesis record, and one `tamga-node` process each on loopback.
+//! The cluster: the organisations and their keys, the genesis record, and one `tamga-node` process per organisation.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `founding` | keys, certificates, definition parts, the genesis record signed by all |
-//! | `binary` | where the node's program is, built if need be |
-//! | `ground` | what the nodes stand on: loopback, or what a test brings |
-//! | `process` | one child process: started, watched, ended by its own id |
-//! | `probe` | whether a node is ready |
+//! | `founding` | creates the keys, the certificates and the signed genesis record |
+//! | `binary` | locates the node's program, and builds it if necessary |
+//! | `ground` | the nodes' environment: loopback, or one that a test supplies |
+//! | `process` | starts, monitors and stops one child process |
+//! | `probe` | checks whether a node is ready |
 
 mod binary;
 mod founding;
@@ -29,52 +29,52 @@ use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::port::ReservedPort;
 use tokio::time::{Instant, sleep};
 
-/// How long the nodes may take to find a leader.
+/// The time limit for the nodes to elect a leader and become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
-/// Why the cluster does not run.
+/// An error in starting or running the cluster.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClusterError {
-    /// Files of a node.
+    /// A node's files could not be written.
     #[error(transparent)]
     Provision(#[from] ProvisionError),
-    /// A node's configuration.
+    /// A node's configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// The node's program.
+    /// The node's program could not be found or built.
     #[error(transparent)]
     Binary(#[from] BinaryError),
-    /// The system.
+    /// An operating system call failed.
     #[error("{what}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: String,
-        /// What the system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// A node ended by itself.
+    /// A node exited unexpectedly.
     #[error("node {node} ended by itself ({status}); the end of its log {log}:\n{tail}")]
     Ended {
-        /// Which.
+        /// The node's id.
         node: u32,
-        /// How.
+        /// The process's exit status.
         status: String,
-        /// Where its log is.
+        /// The path of the node's log.
         log: PathBuf,
-        /// Its last lines.
+        /// The last lines of the node's log.
         tail: String,
     },
-    /// Nodes that do not become ready.
+    /// A node did not become ready in time.
     #[error("node {node} is not ready after {waited_s} s: {what}; its log is {log}")]
     NotReady {
-        /// Which.
+        /// The node's id.
         node: u32,
-        /// How long it was waited for.
+        /// The time spent waiting, in seconds.
         waited_s: u64,
-        /// What it says.
+        /// The reason that the node gives for not being ready.
         what: String,
-        /// Where its log is.
+        /// The path of the node's log.
         log: PathBuf,
     },
 }
@@ -84,26 +84,26 @@ pub(crate) fn io_error(what: impl Into<String>) -> impl FnOnce(std::io::Error) -
     |source| ClusterError::Io { what, source }
 }
 
-/// Running nodes. Dropping it ends them.
+/// A set of running nodes. Dropping it kills them.
 #[derive(Debug)]
 pub struct Cluster {
-    /// The nodes, ascending by id.
+    /// The nodes, in order of id.
     pub nodes: Vec<NodeProcess>,
 }
 
 impl Cluster {
-    /// Writes each node's files and starts all of them; returns once every node is ready.
+    /// Writes each node's files, starts all nodes, and waits until they are ready.
     ///
     /// # Errors
-    /// [`ClusterError`]; no process is left then.
+    /// Fails if a node cannot be started or does not become ready. No process is left running in that case.
     pub async fn start(founded: &Founded, folder: &Path, binary: &Path) -> Result<Self, ClusterError> {
         Self::start_on(Arc::new(Loopback), founded, folder, binary).await
     }
 
-    /// As [`start`](Self::start), on other ground than loopback.
+    /// Like [`start`](Self::start), but runs the nodes in the given environment instead of on loopback.
     ///
     /// # Errors
-    /// [`ClusterError`]; no process is left then.
+    /// Same as [`start`](Self::start).
     pub async fn start_on(
         ground: Arc<dyn Ground>,
         founded: &Founded,
@@ -126,9 +126,9 @@ impl Cluster {
             let _ = std::fs::remove_dir_all(&data);
             OsDisk.create_dir_all(&data).map_err(io_error(format!("create {}", data.display())))?;
             let mut config = provision::loopback_config(id, &genesis, port.address(), peers.clone());
-            // The whole country comes through a handful of connections here.
+            // The whole country's records arrive through a handful of connections here.
             config.limits.stream_submissions_max = 1_024;
-            // And everybody who reads has the same address.
+            // All readers share one address, so the per-address rate limit is switched off.
             config.limits.cost_per_second = 0;
             ground.prepare(id, &data, &mut config).map_err(io_error(format!("prepare the ground of node {id}")))?;
             let file = folder.join("node.toml");
@@ -139,11 +139,11 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Writes the files of a node that joins later and starts it. It knows where `peers` are; the others know nothing of it
-    /// but what the organisations decide, and where it says that it is. Its place among the nodes is the last.
+    /// Starts a node that joins an existing cluster, and appends it to `nodes`. It is given the addresses of `peers`.
+    /// The other nodes learn of it only from the organisations' decision and from the address that it announces.
     ///
     /// # Errors
-    /// [`ClusterError`].
+    /// Fails if the node's files cannot be written or its process cannot be started.
     pub fn join(
         &mut self,
         node: &GeneratedNode,
@@ -185,7 +185,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Where clients reach the nodes.
+    /// Returns the endpoints at which clients reach the nodes.
     #[must_use]
     pub fn endpoints(&self) -> Vec<NodeEndpoint> {
         let endpoint = |node: &NodeProcess| NodeEndpoint {
@@ -196,21 +196,21 @@ impl Cluster {
         self.nodes.iter().map(endpoint).collect()
     }
 
-    /// Says which node has ended by itself, if one has.
+    /// Checks that every node is still running.
     ///
     /// # Errors
-    /// [`ClusterError::Ended`].
+    /// Returns [`ClusterError::Ended`] for the first node that has exited.
     pub fn check_alive(&mut self) -> Result<(), ClusterError> {
         self.nodes.iter_mut().try_for_each(NodeProcess::check_alive)
     }
 
-    /// The largest resident memory that any node has had, MiB.
+    /// Returns the highest peak resident memory of any node, in MiB.
     #[must_use]
     pub fn rss_mib_max(&self) -> u64 {
         self.nodes.iter().filter_map(NodeProcess::rss_mib_max).max().unwrap_or(0)
     }
 
-    /// Asks all nodes to end and waits for them; whoever does not is killed.
+    /// Shuts down all nodes and waits for them. A node that does not exit in time is killed.
     pub async fn stop(mut self) {
         for node in &self.nodes {
             node.ask_to_end();

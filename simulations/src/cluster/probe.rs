@@ -1,4 +1,4 @@
-//! Asking a node's admin listener whether it is ready: one HTTP/1.1 request by hand.
+//! Checks a node's readiness with a single HTTP/1.1 request to its admin listener.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -7,10 +7,10 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 const WITHIN: Duration = Duration::from_secs(2);
-/// The answer is a few lines; more is not read.
+/// The maximum number of response bytes to read. A real response has only a few lines.
 const ANSWER_BYTES_MAX: u64 = 64 * 1024;
 
-/// Whether `path` answers with 200; else what it said.
+/// Checks that `path` responds with status 200. The error is the start of the response, or the reason for the failure.
 pub(super) async fn answers_ok(address: SocketAddr, path: &str) -> Result<(), String> {
     match timeout(WITHIN, get(address, path)).await {
         Err(_) => Err("no answer in time".to_owned()),

@@ -1,7 +1,7 @@
 //! One node as a child process.
 //!
-//! However this program ends (in order, by an error, by an interrupt, by a panic that unwinds), the child does not stay:
-//! it is killed when its handle is dropped, and only ever by its own process id.
+//! The child is killed when its handle is dropped, so it does not outlive an error, an interrupt or an unwinding panic.
+//! It is only ever signalled by its own process id.
 
 use super::{ClusterError, Ground, io_error, probe};
 use serde::Deserialize;
@@ -17,13 +17,13 @@ use tamga_platform::port::ReservedPort;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
-/// How long a node may take to end in order.
+/// The time limit for a node's clean shutdown.
 const END_WITHIN: Duration = Duration::from_secs(30);
-/// How much of a log an error shows.
+/// The number of bytes from the end of a node's log that an error message shows.
 const TAIL_BYTES: usize = 2_000;
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// What a node writes about its listeners once it has bound them.
+/// The listener addresses that a node writes to `addresses.json` once it has bound them.
 #[derive(Debug, Clone, Copy, Deserialize)]
 struct Addresses {
     public: SocketAddr,
@@ -33,20 +33,20 @@ struct Addresses {
 /// A node's process.
 #[derive(Debug)]
 pub struct NodeProcess {
-    /// Its id in the genesis record.
+    /// The node's id in the genesis record.
     pub id: u32,
-    /// Where it logs.
+    /// The path of the node's log file.
     pub log: PathBuf,
-    /// Its data.
+    /// The node's data folder.
     pub data: PathBuf,
     ground: Arc<dyn Ground>,
     binary: PathBuf,
     config: PathBuf,
     child: Child,
     addresses: Option<Addresses>,
-    /// Where the other nodes look for it, kept while it is down too.
+    /// The port that peers dial. It stays reserved while the node is down.
     _peer_port: ReservedPort,
-    /// Where its clients look for it, once it has been down with a fixed public port.
+    /// The port that clients dial. It is reserved once a node with a fixed public port has stopped.
     public_port: Option<ReservedPort>,
 }
 
@@ -79,54 +79,54 @@ impl NodeProcess {
         })
     }
 
-    /// Kills the process, as a power cut would, and waits until it is gone.
+    /// Kills the process with SIGKILL and waits until it has exited.
     pub async fn kill(&mut self) {
-        // It may have ended by itself already.
+        // The process may already have exited.
         let _ = self.child.kill().await;
         self.keep_public_port();
     }
 
-    /// Keeps other programs off a public port that the configuration names, or the next start could fail.
+    /// Reserves the configured public port, if it is fixed. Otherwise another program could take it before the restart.
     fn keep_public_port(&mut self) {
         let fixed = self.config().ok().map(|config| config.listen.public).filter(|address| address.port() != 0);
         if fixed != self.public_port.as_ref().map(ReservedPort::address) {
-            // If it is taken already, the next start says so.
+            // If the port is already taken, the next start reports that.
             self.public_port = fixed.and_then(|address| ReservedPort::at(address).ok());
         }
     }
 
-    /// Starts the process again on the same files once it has ended. Its log goes on; its public and admin ports are new.
+    /// Restarts a stopped node on the same files. The log is appended to, and the public and admin ports are new.
     ///
     /// # Errors
-    /// [`ClusterError::Io`].
+    /// Returns [`ClusterError::Io`] if the log cannot be opened or the process cannot be started.
     pub fn restart(&mut self) -> Result<(), ClusterError> {
         let log = &self.log;
         let out = std::fs::File::options().append(true).open(log);
         let out = out.map_err(io_error(format!("open {}", log.display())))?;
-        // Left behind by a process that was killed: it names ports that nobody listens on.
+        // A killed process leaves this file behind with stale ports.
         let _ = std::fs::remove_file(self.data.join("addresses.json"));
         self.addresses = None;
         self.child = spawn(self.id, &*self.ground, &self.binary, &self.config, out)?;
         Ok(())
     }
 
-    /// The process's id while it runs.
+    /// Returns the process id, or `None` if the process has exited.
     #[must_use]
     pub fn pid(&self) -> Option<u32> {
         self.child.id()
     }
 
-    /// Waits until the process has ended by itself; none if it has not by then.
+    /// Waits up to `limit` for the process to exit, and returns its status, or `None` if it is still running.
     pub async fn ended_within(&mut self, limit: Duration) -> Option<std::process::ExitStatus> {
         let status = timeout(limit, self.child.wait()).await.ok()?.ok();
         self.keep_public_port();
         status
     }
 
-    /// Whether it serves; else what stands in the way.
+    /// Checks whether the node is ready to serve requests.
     ///
     /// # Errors
-    /// The hindrance in the node's words.
+    /// Returns the reason why it is not ready.
     pub async fn ready(&mut self) -> Result<(), String> {
         if self.addresses.is_none() {
             let file = self.data.join("addresses.json");
@@ -140,22 +140,22 @@ impl NodeProcess {
         probe::answers_ok(admin, "/readyz").await
     }
 
-    /// Where the public reaches it. Port 0 before it was ready.
+    /// Returns the address of the public listener. The port is 0 until [`ready`](Self::ready) has read the address.
     #[must_use]
     pub fn public_address(&self) -> SocketAddr {
         self.addresses.map_or_else(|| SocketAddr::from(([127, 0, 0, 1], 0)), |addresses| addresses.public)
     }
 
-    /// Where its operator reaches it. Port 0 before it was ready.
+    /// Returns the address of the admin listener. The port is 0 until [`ready`](Self::ready) has read the address.
     #[must_use]
     pub fn admin_address(&self) -> SocketAddr {
         self.addresses.map_or_else(|| SocketAddr::from(([127, 0, 0, 1], 0)), |addresses| addresses.admin)
     }
 
-    /// Says how it ended, if it has.
+    /// Checks that the process is still running.
     ///
     /// # Errors
-    /// [`ClusterError::Ended`].
+    /// Returns [`ClusterError::Ended`] with the exit status and the end of the log.
     pub fn check_alive(&mut self) -> Result<(), ClusterError> {
         match self.child.try_wait() {
             Ok(None) => Ok(()),
@@ -170,7 +170,7 @@ impl NodeProcess {
         ClusterError::Ended { node: self.id, status, log: self.log.clone(), tail: tail.into_owned() }
     }
 
-    /// The largest resident memory it has had, as Linux counts it, MiB.
+    /// Returns the process's peak resident memory as Linux reports it, in MiB.
     #[must_use]
     pub fn rss_mib_max(&self) -> Option<u64> {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id()?)).ok()?;
@@ -178,53 +178,53 @@ impl NodeProcess {
         line.split_whitespace().next()?.parse::<u64>().ok().map(|kib| kib.div_ceil(1024))
     }
 
-    /// What it is configured to.
+    /// Reads the node's configuration file.
     ///
     /// # Errors
-    /// [`ClusterError::Config`].
+    /// Returns [`ClusterError::Config`] if the file cannot be read or is invalid.
     pub fn config(&self) -> Result<Config, ClusterError> {
         Ok(Config::load(&OsDisk, &self.config)?)
     }
 
-    /// Changes what is configured from the next start on.
+    /// Edits the node's configuration file. The change takes effect at the next start.
     ///
     /// # Errors
-    /// [`ClusterError::Provision`], [`ClusterError::Config`].
+    /// Fails if the file cannot be read or written.
     pub fn configure(&self, change: impl FnOnce(&mut Config)) -> Result<(), ClusterError> {
         let mut config = self.config()?;
         change(&mut config);
         Ok(provision::write_config(&OsDisk, &self.config, &config)?)
     }
 
-    /// From the next start on it is another build of the program.
+    /// Sets the binary that the node runs from its next start.
     pub fn upgrade(&mut self, binary: &Path) {
         self.binary = binary.to_owned();
     }
 
-    /// Asks the process to end in order and waits until it has; its exit status, none if it does not end.
+    /// Shuts the node down cleanly and returns its exit status, or `None` if it does not exit in time.
     pub async fn end_in_order(&mut self) -> Option<std::process::ExitStatus> {
         self.ask_to_end();
         self.ended_within(END_WITHIN).await
     }
 
-    /// Asks the process to end in order.
+    /// Sends SIGTERM, which asks the node to shut down cleanly.
     pub fn ask_to_end(&self) {
         self.signal(rustix::process::Signal::TERM);
     }
 
-    /// Stops the process where it is. Its connections stay open; [`kill`](Self::kill) still ends it.
+    /// Suspends the process with SIGSTOP. Its connections stay open, and [`kill`](Self::kill) still works.
     pub fn pause(&self) {
         self.signal(rustix::process::Signal::STOP);
     }
 
     fn signal(&self, signal: rustix::process::Signal) {
         if let Some(pid) = self.child.id().and_then(|id| rustix::process::Pid::from_raw(i32::try_from(id).ok()?)) {
-            // It may have ended already; then nothing is left to be done.
+            // The process may already have exited, which is fine.
             let _ = rustix::process::kill_process(pid, signal);
         }
     }
 
-    /// Waits until it has ended; kills it if that takes too long.
+    /// Waits for the process to exit, and kills it if that takes too long.
     pub async fn end(&mut self) {
         if timeout(END_WITHIN, self.child.wait()).await.is_err() {
             let _ = self.child.kill().await;
@@ -250,13 +250,13 @@ fn spawn(
         [] => Command::new(binary),
     };
     command.arg("run").arg("--config").arg(config);
-    // As the package's service has it.
+    // Use the same allocator settings as the packaged service.
     command
         .env("MALLOC_ARENA_MAX", "2")
         .env("MALLOC_MMAP_THRESHOLD_", "2097152")
         .env("MALLOC_TRIM_THRESHOLD_", "4194304");
     command.stdin(Stdio::null()).stdout(out).stderr(err).kill_on_drop(true);
-    // Its own process group: an interrupt typed at the terminal reaches us first, and we end the nodes in order.
+    // In its own process group, the node does not receive Ctrl+C. This program does, and then stops the nodes.
     #[cfg(unix)]
     command.process_group(0);
     ground.spawn(id, command).map_err(io_error(format!("start {}", binary.display())))

@@ -1,4 +1,4 @@
-//! After the last voter: final reports, protocols, openings, seals.
+//! The phases after the last voter: final reports, protocols, openings and seals.
 
 use super::crew::for_each;
 use super::{Day, DayError, STATIONS_AT_ONCE};
@@ -14,7 +14,7 @@ use tamga_ledger::tree::LeafIndex;
 const AT_ONCE: usize = 32;
 
 impl Day {
-    /// The final report of one station, with the salted digest of its machine protocol.
+    /// Submits a station's final report, which carries the salted digest of its machine protocol.
     pub(super) async fn close(&self, place: usize) -> Result<(), DayError> {
         let desk = self.desk_at(place)?;
         let salt = Nonce(self.world.random());
@@ -30,14 +30,14 @@ impl Day {
         let until_ms = self.world.schedule.embargo_ms();
         if self.world.now_ms() < until_ms {
             let phase = console.phase("embargo", 1);
-            // Sequenced time must have passed it too; it follows the leader's clock.
+            // The ledger's time follows the leader's clock, and must also be past the embargo.
             self.sleep_until(until_ms + 1).await;
             phase.advance(1);
             phase.finish("");
         }
     }
 
-    /// Machine protocol, own opening and hand protocol of every station.
+    /// Submits every station's machine protocol, the opening of its own count, and its hand protocol.
     pub(super) async fn count(&self, console: &Console) -> Result<Arc<Sums>, DayError> {
         let phase = console.phase("protocols", self.world.desks.len() as u64);
         let sums = Arc::new(Sums::new(self.world.definition.constituencies().len() as u32));
@@ -75,7 +75,7 @@ impl Day {
         Ok(())
     }
 
-    /// The nationwide totals of papers cast elsewhere, on both bases.
+    /// Opens the nationwide totals of remote ballots, for both the machine count and the hand count.
     pub(super) async fn open_remote_totals(&self, sums: &Arc<Sums>, console: &Console) -> Result<(), DayError> {
         let constituencies = self.world.definition.constituencies().len() as u32;
         let all: Vec<(Basis, u32)> =
@@ -85,7 +85,7 @@ impl Day {
             let day = self.clone();
             let sums = Arc::clone(sums);
             async move {
-                // Too few papers to be shown stay closed; the ledger would refuse.
+                // A total with too few ballots stays closed, because the ledger would reject its opening.
                 let Some(opening) = day.world.remote_opening(&sums, basis, constituency)? else { return Ok(1) };
                 day.send("a nationwide opening", &opening).await?;
                 day.measures.remote_openings.count();
@@ -110,7 +110,8 @@ impl Day {
         Ok(())
     }
 
-    /// The seal carries the digest of the tally that the simulated votes give: the ledger refuses it if its own differs.
+    /// Submits the Results seal with the digest of the simulated votes' tally. The ledger rejects the seal if its own
+    /// tally differs.
     pub(super) async fn seal_results(&self, console: &Console) -> Result<LeafIndex, DayError> {
         let phase = console.phase("Results seal", 1);
         let head = self.head().await?;

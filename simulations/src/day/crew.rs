@@ -1,11 +1,11 @@
-//! Many tasks at once, but not too many.
+//! Runs tasks with bounded concurrency.
 
 use super::DayError;
 use crate::console::Phase;
 use tokio::task::JoinSet;
 
-/// Runs `work` on every item, at most `at_once` at a time; each says how many steps of the phase it was. The first failure
-/// ends it; what is under way is dropped.
+/// Runs `work` on every item, at most `at_once` at a time. Each task returns the number of steps by which it advances
+/// `phase`. The first failure cancels the remaining tasks.
 pub(super) async fn for_each<T, F, W>(
     phase: Option<&Phase<'_>>,
     items: impl IntoIterator<Item = T>,

@@ -1,4 +1,4 @@
-//! One voter before one device; or the same voter before two devices at once.
+//! Identifies a voter at one device, or at two devices at the same time.
 
 use super::{Day, DayError};
 use crate::population::{Event, Visit};
@@ -11,7 +11,8 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tokio::time::Instant;
 
 impl Day {
-    /// Plays one event. `intended` is when the voter came, if voters come whether or not the cluster keeps up.
+    /// Plays one event. With a fixed arrival rate, `intended` is the voter's scheduled arrival, from which latency is
+    /// measured.
     pub(super) async fn play(
         &self,
         interval: usize,
@@ -50,7 +51,8 @@ impl Day {
         self.ask(desk, &mut device, visit, intended).await
     }
 
-    /// The device is held from before the record is numbered until the answer is in, so that its numbers arrive in order.
+    /// Submits a voter's identification and waits for the verdict. The device stays locked throughout, so that its
+    /// sequence numbers arrive in order.
     async fn ask(
         &self,
         desk: &Desk,
@@ -70,8 +72,8 @@ impl Day {
         Ok(self.nodes.devices.judged("an identification", device, submission).await?)
     }
 
-    /// The station's device loses its power, and goes on with what is on its disk: the same numbers, and the receipts that
-    /// are due.
+    /// Cuts the power of a station's device and restarts it. It must recover its counter from its disk, and fetch the
+    /// outstanding receipts.
     pub(super) async fn restart(&self, place: usize, last: bool) -> Result<(), DayError> {
         let desk = self.desk_at(place)?;
         let number = self.nodes.device_of(desk.unit.station);
@@ -130,7 +132,7 @@ impl Day {
         }
     }
 
-    /// Two stations, two nodes, one voter, at once. Exactly one admits.
+    /// Identifies one voter at two stations at once, through two nodes. Exactly one station must admit the voter.
     async fn race(
         &self,
         interval: usize,
@@ -141,7 +143,7 @@ impl Day {
         let (first, second) = if one.station < other.station { (one, other) } else { (other, one) };
         let here = self.desk_of(first)?;
         let there = self.desk_of(second)?;
-        // In the order of station numbers, so that two races never wait for each other.
+        // Lock the devices in order of station number, so that two races cannot deadlock.
         let mut here_device = here.device.lock().await;
         let mut there_device = there.device.lock().await;
         let here_record = self.world.identification(here, &mut here_device, first)?;
@@ -166,7 +168,7 @@ impl Day {
         Ok(())
     }
 
-    /// Asks for the receipt beside everything else and verifies it.
+    /// Fetches and verifies a receipt in the background, and records the latency.
     fn time_receipt(&self, station: u32, record: RecordId, judged: Judged, began: Instant) {
         let day = self.clone();
         self.aside.spawn(async move {

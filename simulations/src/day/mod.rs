@@ -1,14 +1,15 @@
-//! The day itself: what everybody in the country sends, phase after phase, through the client library.
+//! Plays election day: submits the records of every station and commission, phase by phase, through the client
+//! libraries.
 //!
 //! | file | phases |
 //! |---|---|
 //! | `setup` | definition, keys, roll, Roll seal |
-//! | `voting` | zero reports, identifications along the curve, batches at the official hours |
-//! | `identify` | one voter before one device, or before two at once |
+//! | `voting` | zero reports, identifications that follow the turnout curve, batches at the official hours |
+//! | `identify` | one voter at one device, or at two devices at once |
 //! | `counting` | final reports, protocols, openings, the last two seals |
 //! | `version_4` | the order of phases under rules version 4, with the holders and the territorial tables |
 //! | `proving` | hand protocols with the proofs of their hidden cells |
-//! | `crew` | many tasks at once, but not too many |
+//! | `tasks` | runs tasks with bounded concurrency |
 
 mod counting;
 mod crew;
@@ -37,24 +38,24 @@ use tokio::sync::Semaphore;
 use tokio::time::sleep;
 use tokio_util::task::TaskTracker;
 
-/// Stations whose members hand in records at one time.
+/// The maximum number of stations whose members submit records at the same time.
 const STATIONS_AT_ONCE: usize = 256;
 
-/// Devices that come back at one time after their power was cut, and ask for the receipts of two hours. If all did, they would
-/// leave no time for voters.
+/// The maximum number of devices that restart at the same time after a power cut. Each then fetches two hours' worth of
+/// receipts, so without a limit the nodes would have no time for voters.
 const RESTARTS_AT_ONCE: usize = 16;
 
-/// Why a day could not go on.
+/// An error that stops the simulated day.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DayError {
-    /// The cluster did not answer, or not as it must.
+    /// The cluster did not answer, or gave an unexpected answer.
     #[error(transparent)]
     Nodes(#[from] NodesError),
-    /// The simulation itself.
+    /// The simulation could not build a record.
     #[error(transparent)]
     World(#[from] WorldError),
-    /// A task of this program.
+    /// A task panicked or was cancelled.
     #[error("a task of the simulation failed: {0}")]
     Task(#[from] tokio::task::JoinError),
     /// A holder could not do its work.
@@ -71,28 +72,28 @@ impl From<HolderError> for DayError {
     }
 }
 
-/// One day and everybody in it. Cheap to clone.
+/// A simulated election day and all its participants. It is cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Day {
-    /// The people, stations and keys.
+    /// The simulated voters, stations and keys.
     pub world: Arc<World>,
-    /// The cluster.
+    /// The clients through which records reach the cluster.
     pub nodes: Arc<Nodes>,
-    /// What is counted.
+    /// The counters and latencies collected during the day.
     pub measures: Arc<Measures>,
-    /// Identifications a second that are offered, whatever the cluster does; none for as many as it takes.
+    /// A fixed number of identifications per second, or `None` to submit them as fast as the cluster accepts them.
     pub rate: Option<f64>,
     next_office: Arc<AtomicUsize>,
-    /// The highest leaf of what stations and commission have sent, identifications aside.
+    /// The highest leaf of any record other than an identification.
     last_leaf: Arc<AtomicU64>,
-    /// Receipts being fetched.
+    /// The background tasks that fetch receipts.
     aside: TaskTracker,
-    /// For devices that lose their power and come back.
+    /// Limits how many devices restart at the same time after a power cut.
     restarts: Arc<Semaphore>,
 }
 
 impl Day {
-    /// A day that has not begun.
+    /// Creates a day that has not started yet.
     #[must_use]
     pub fn new(world: World, nodes: Nodes, rate: Option<f64>) -> Self {
         Self {
@@ -110,8 +111,7 @@ impl Day {
     /// Runs all phases of an election under rules version 3, and returns the leaf of the last record.
     ///
     /// # Errors
-    /// [`DayError`] for whatever keeps the day from going on. What merely must not happen becomes a problem in
-    /// [`Measures`].
+    /// Returns an error if the day cannot continue. Other unexpected outcomes are recorded as problems in [`Measures`].
     pub async fn run(&self, parts: &[DefinitionPart], console: &Console) -> Result<LeafIndex, DayError> {
         self.prepare(parts, console).await?;
         self.vote(console).await?;
@@ -124,7 +124,7 @@ impl Day {
         Ok(last)
     }
 
-    /// What the commission and the stations' members have handed in has its receipts too.
+    /// Fetches all outstanding receipts, including those for the records of the commission and the stations' members.
     async fn collect_receipts(&self) -> Result<(), DayError> {
         for_each(None, 0..self.nodes.devices.count(), STATIONS_AT_ONCE, |device| {
             let day = self.clone();
@@ -139,10 +139,10 @@ impl Day {
         .await
     }
 
-    /// The phases before the first voter.
+    /// Runs the phases that precede the first voter.
     ///
     /// # Errors
-    /// As [`run`](Self::run).
+    /// Same as [`run`](Self::run).
     pub async fn prepare(&self, parts: &[DefinitionPart], console: &Console) -> Result<(), DayError> {
         self.define(parts, console).await?;
         self.enrol_and_open(console).await
@@ -158,14 +158,14 @@ impl Day {
         self.open_stations(console).await
     }
 
-    /// Submits a record of the commission that has to be accepted, through one device of its office after the other; returns
-    /// where it is.
+    /// Submits a commission record that must be accepted, and returns its leaf. The commission's devices take turns.
     async fn send(&self, what: &'static str, submission: &Submission) -> Result<LeafIndex, DayError> {
         let device = self.next_office.fetch_add(1, Ordering::Relaxed) % self.nodes.offices().max(1);
         self.send_through(device, what, submission).await
     }
 
-    /// The same for a record of a station's members, through the station's device.
+    /// Submits a record of a station's members through that station's device, and returns its leaf. It must be
+    /// accepted.
     async fn send_from(&self, desk: &Desk, what: &'static str, submission: &Submission) -> Result<LeafIndex, DayError> {
         self.send_through(self.nodes.device_of(desk.unit.station), what, submission).await
     }
@@ -178,7 +178,7 @@ impl Day {
     ) -> Result<LeafIndex, DayError> {
         let judged = self.nodes.accepted(what, device, submission).await?;
         let leaf = judged.leaf;
-        // A slow machine falls behind the compressed hours. Nothing else on an honest day deserves a flag.
+        // A slow machine falls behind the compressed hours. No other flag is expected on an honest day.
         if judged.verdict.flags().iter().any(|flag| flag.code != FlagCode::OutsideHours.number()) {
             self.measures.problem(format!("{what} at leaf {leaf} was flagged: {}", judged.verdict));
         }
@@ -186,7 +186,7 @@ impl Day {
         Ok(leaf)
     }
 
-    /// The head of a published checkpoint that covers everything sent so far: what a seal speaks about.
+    /// Waits for a published checkpoint that covers everything sent so far, and returns its head for use in a seal.
     async fn head(&self) -> Result<TreeHead, DayError> {
         Ok(self.nodes.checkpoint_over(self.last_leaf()).await?.checkpoint().head())
     }
@@ -195,7 +195,7 @@ impl Day {
         self.last_leaf.load(Ordering::Relaxed)
     }
 
-    /// A station by its place in the list.
+    /// Returns the station at index `place` of the station list.
     fn desk_at(&self, place: usize) -> Result<&Desk, WorldError> {
         self.world.desks.get(place).ok_or(WorldError::Order("a station that does not exist"))
     }
@@ -206,7 +206,7 @@ impl Day {
             if now_ms >= at_ms {
                 return;
             }
-            // In short steps: the wall clock may be put right meanwhile.
+            // Sleep in short steps, because the wall clock may be adjusted in the meantime.
             sleep(Duration::from_millis((at_ms - now_ms).min(1_000))).await;
         }
     }

@@ -1,4 +1,4 @@
-//! Before the day: the definition, the keys, the roll.
+//! The phases before election day: the definition, the keys and the voter roll.
 
 use super::crew::for_each;
 use super::{Day, DayError};
@@ -8,13 +8,13 @@ use crate::world::{Desk, WorldError};
 use tamga_client::author::roll_seal;
 use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 
-/// Records of one author in flight: the ledger remembers the last 256 numbers of each.
+/// The maximum number of one author's records in flight. The ledger remembers each author's last 256 sequence numbers.
 const AT_ONCE: usize = 32;
 /// The number of stations whose members, device and scanner fit into one Key record.
 const STATIONS_PER_REGISTRATION: usize = GRANTS_MAX / (MEMBERS as usize + 2);
 
 impl Day {
-    /// The parts must follow in their order, so one after the other.
+    /// Submits the definition's parts one at a time, because they must arrive in order.
     pub(super) async fn define(&self, parts: &[DefinitionPart], console: &Console) -> Result<(), DayError> {
         let phase = console.phase("definition", parts.len() as u64);
         let world = &self.world;
@@ -57,7 +57,7 @@ impl Day {
         Ok(())
     }
 
-    /// Station after station; the chunks of one station in their order.
+    /// Submits the voter roll. Stations run concurrently, but each station's chunks are sent in order.
     pub(super) async fn load_roll(&self, console: &Console) -> Result<(), DayError> {
         let size = *self.world.population.size();
         let phase = console.phase("roll", size.roll);

@@ -1,23 +1,23 @@
-//! What all ballots together must give, computed from the voters alone: no station, no batch, no ledger is asked.
+//! Computes the expected totals from the voters alone, without using any station, batch or ledger.
 
 use super::{Population, Voter, hand_count};
 use std::collections::BTreeMap;
 
-/// Totals of the whole day.
+/// The expected vote totals for the whole election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Expected {
-    /// Machine counts by constituency (index 0 is constituency 1) and position.
+    /// The machine counts by constituency (index 0 is constituency 1) and ballot position.
     pub machine: Vec<Vec<u64>>,
-    /// Hand counts, where every station's own count is shown.
+    /// The hand counts by constituency and ballot position, with all ballots included.
     pub hand: Vec<Vec<u64>>,
-    /// Machine counts of each station that shows a constituency (index 0 is station 1).
+    /// Each station's machine counts for its own constituency (index 0 is station 1).
     pub own: Vec<Vec<u64>>,
-    /// Ballots cast elsewhere by constituency and position.
+    /// The remote ballots by constituency and ballot position.
     pub remote: Vec<Vec<u64>>,
 }
 
 impl Expected {
-    /// Sum of a constituency's votes over all positions.
+    /// Returns the total number of ballots in all constituencies.
     #[must_use]
     pub fn ballots(&self) -> u64 {
         self.machine.iter().flatten().sum()
@@ -25,7 +25,8 @@ impl Expected {
 }
 
 impl Population {
-    /// Adds up every voter's ballot; own counts of at least `cell_papers_min` papers are counted by hand too.
+    /// Adds up every voter's ballot. A station's hand count may differ from its machine count only if it has at least
+    /// `cell_papers_min` ballots.
     #[must_use]
     pub fn expected(&self, cell_papers_min: u64) -> Expected {
         self.expected_after_races(cell_papers_min, &BTreeMap::new())
@@ -62,7 +63,7 @@ impl Population {
         Expected { machine, hand, own, remote }
     }
 
-    /// All who came, for the root over admitted voters.
+    /// Returns every voter who turns out, for computing the root of the admitted voters.
     pub fn admitted(&self) -> impl Iterator<Item = Voter> + '_ {
         (0..self.size.voting).map(|place| self.in_line(place))
     }
@@ -106,7 +107,7 @@ mod tests {
         assert_eq!(apart, population.size().voting);
         assert_ne!(expected.hand, expected.machine);
         assert_eq!(expected, Population::new(11, Size::at(0.005).unwrap()).expected(10));
-        // Against all and invalid get a few in a hundred.
+        // A few percent of the ballots are invalid.
         let invalid: u64 = expected.machine.iter().filter_map(|row| row.last()).sum();
         assert!(invalid * 100 / population.size().voting < 6 && invalid > 0);
     }

@@ -1,12 +1,13 @@
-//! How a hand count differs from the machine's: in about a quarter of the stations by a few votes (from a
-//! country that publishes both): |δ| p50 2, p90 8, p99 27, at most 85; 28 % of them swaps between candidates.
+//! Models how a hand count differs from the machine count, using figures from a country that publishes both. About a
+//! quarter of the stations differ, by 2 votes at the median, 8 at p90, 27 at p99 and 85 at most. Of these differences,
+//! 28 % move votes between candidates.
 
 use crate::chance::{Chance, below};
 
 const DIFFERS_PER_MILLION: u64 = 250_000;
 const SWAP_PER_MILLION: u64 = 280_000;
 
-/// The hand count of one station's own papers, from the machine's count of them. Papers are neither lost nor found.
+/// Derives a station's hand count from its machine count. The total number of ballots stays the same.
 #[must_use]
 pub fn hand_count(chance: &Chance, station: u32, machine: &[u64]) -> Vec<u64> {
     let index = u64::from(station);
@@ -19,7 +20,7 @@ pub fn hand_count(chance: &Chance, station: u32, machine: &[u64]) -> Vec<u64> {
     let pick = |purpose: &str| position_of(machine, below(chance.fact(purpose, index), total));
     let from = pick("hand takes from");
     let to = if chance.happens("hand swaps", index, SWAP_PER_MILLION) {
-        // Between two candidates, or for and against all.
+        // Move votes between two candidates, or between a candidate and "against all".
         if from == invalid { return counts } else { (from + 1) % invalid.max(1) }
     } else if from == invalid {
         pick("hand gives to").min(invalid.saturating_sub(1))
@@ -32,7 +33,7 @@ pub fn hand_count(chance: &Chance, station: u32, machine: &[u64]) -> Vec<u64> {
     counts
 }
 
-/// The position of the paper at `at` when papers lie sorted.
+/// Returns the ballot position of the ballot at index `at`, if the ballots are sorted by position.
 fn position_of(counts: &[u64], mut at: u64) -> usize {
     for (position, count) in counts.iter().enumerate() {
         if at < *count {

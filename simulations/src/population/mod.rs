@@ -1,14 +1,14 @@
-//! The voters of one day: who they are, when and where they come, how they vote.
+//! The simulated voters: who they are, when and where they vote, and what they choose.
 //!
-//! Nothing is stored per voter. The k-th to come is the k-th of a seeded permutation of all voters, and everything about a
-//! voter is a hash of seed and voter number, so 4.3 million voters cost a table of stations.
+//! Nothing is stored per voter. The order of arrival is a seeded permutation, and each voter's attributes are hashes of
+//! the seed and the voter's number. So 4.3 million voters need only a table of stations.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `popularity` | how likely each position of a ballot is |
-//! | `events` | what happens at the stations, in order |
-//! | `expected` | what all ballots together must give, without any ledger |
-//! | `hand` | how a hand count differs from the machine's |
+//! | `popularity` | the probability of each ballot position |
+//! | `events` | the events at the stations, in order |
+//! | `expected` | the expected totals, computed without a ledger |
+//! | `hand` | the differences between hand counts and machine counts |
 
 mod events;
 mod expected;
@@ -28,14 +28,14 @@ use popularity::Popularity;
 use tamga_ledger::definition::{Definition, VisitorCounts};
 use tamga_ledger::kinds::Constituency;
 
-/// Spoiled and reprinted ballots, of a million printed.
+/// The number of ballots per million that are spoiled and reprinted.
 const SPOILED_PER_MILLION: u64 = 3_000;
 
-/// A voter, by number: voters of a station follow one another.
+/// A voter's number. The voters on one station's roll have consecutive numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Voter(pub u64);
 
-/// All voters of a day.
+/// All voters of a simulated election.
 #[derive(Debug, Clone)]
 pub struct Population {
     chance: Chance,
@@ -43,7 +43,7 @@ pub struct Population {
     constituencies: Vec<Constituency>,
     /// Whether everybody gets the same ballot. Every station then serves every voter and shows all its counts.
     has_single_ballot: bool,
-    /// First voter of each ordinary station, and one past the last.
+    /// The first voter of each ordinary station, followed by the total number of voters.
     first_voter: Vec<u64>,
     order: Permutation,
     cumulative: [u64; INTERVALS],
@@ -51,7 +51,7 @@ pub struct Population {
 }
 
 impl Population {
-    /// The voters that belong to a seed and a size.
+    /// Generates the voters for a seed and a size.
     #[must_use]
     pub fn new(seed: u64, size: Size) -> Self {
         Self::with_constituencies(seed, size, definition::constituencies().to_vec())
@@ -84,25 +84,25 @@ impl Population {
         }
     }
 
-    /// The seed.
+    /// Returns the seeded source of randomness.
     #[must_use]
     pub const fn chance(&self) -> &Chance {
         &self.chance
     }
 
-    /// The sizes.
+    /// Returns the numbers of stations and voters.
     #[must_use]
     pub const fn size(&self) -> &Size {
         &self.size
     }
 
-    /// The constituencies.
+    /// Returns the election's constituencies.
     #[must_use]
     pub fn constituencies(&self) -> &[Constituency] {
         &self.constituencies
     }
 
-    /// Length of the count vector of a constituency.
+    /// Returns the number of ballot positions in a constituency, or 0 if it does not exist.
     #[must_use]
     pub fn positions(&self, constituency: u32) -> usize {
         (constituency as usize)
@@ -111,7 +111,7 @@ impl Population {
             .map_or(0, |one| one.positions())
     }
 
-    /// The voters on a station's roll.
+    /// Returns the numbers of the voters on a station's roll.
     #[must_use]
     pub fn roll(&self, station: u32) -> std::ops::Range<u64> {
         let at = (station as usize).wrapping_sub(1);
@@ -121,13 +121,13 @@ impl Population {
         }
     }
 
-    /// On which station's roll a voter is.
+    /// Returns the station whose roll lists the voter.
     #[must_use]
     pub fn home_station(&self, voter: Voter) -> u32 {
         self.first_voter.partition_point(|first| *first <= voter.0) as u32
     }
 
-    /// A voter's constituency.
+    /// Returns a voter's home constituency.
     #[must_use]
     pub fn home(&self, voter: Voter) -> u32 {
         self.shown_constituency(self.home_station(voter))
@@ -138,20 +138,20 @@ impl Population {
         if self.has_single_ballot { 1 } else { definition::constituency_of(&self.size, station) }
     }
 
-    /// Position of the count vector that this voter's ballot adds to.
+    /// Returns the index of the ballot position that the voter chooses.
     #[must_use]
     pub fn choice(&self, voter: Voter) -> usize {
         let popularity = self.popularity.get(self.home(voter) as usize - 1);
         popularity.map_or(0, |popularity| popularity.pick(self.chance.fact("choice", voter.0)))
     }
 
-    /// Whether this voter spoils a first ballot and gets another.
+    /// Returns whether this voter spoils their first ballot and gets another.
     #[must_use]
     pub fn spoils(&self, voter: Voter) -> bool {
         self.chance.happens("spoils", voter.0, SPOILED_PER_MILLION)
     }
 
-    /// How the voter is recognised, as identifications name it.
+    /// Returns the code of the method by which the voter is identified.
     #[must_use]
     pub fn method(&self, voter: Voter) -> u8 {
         match below(self.chance.fact("method", voter.0), 100) {
@@ -162,20 +162,20 @@ impl Population {
         }
     }
 
-    /// The places in line of those who come in interval `interval`.
+    /// Returns the range of arrival positions of the voters who arrive in `interval`.
     #[must_use]
     pub fn places(&self, interval: usize) -> std::ops::Range<u64> {
         let start = interval.checked_sub(1).map_or(0, |before| self.cumulative[before]);
         start..self.cumulative[interval]
     }
 
-    /// Who stands at a place in line. Places from `size.voting` on are voters who stay at home.
+    /// Returns the voter at position `place` in the order of arrival. Those from `size.voting` onwards do not vote.
     #[must_use]
     pub fn in_line(&self, place: u64) -> Voter {
         Voter(self.order.at(place))
     }
 
-    /// Where the voter at this place in line votes.
+    /// Returns the visit of the voter at position `place` in the order of arrival.
     #[must_use]
     pub fn visit(&self, place: u64) -> Visit {
         let voter = self.in_line(place);
@@ -191,14 +191,14 @@ impl Population {
         Visit { voter, station: self.remote_place(voter, self.chance.fact("place", voter.0)), remote: true }
     }
 
-    /// A station at which this voter votes remotely.
+    /// Picks a station at which this voter votes remotely.
     fn remote_place(&self, voter: Voter, bits: u64) -> u32 {
         let home = self.home(voter);
         let pick = self.chance.fact("which place", bits);
         match below(bits, 100) {
             0..60 => {
                 let station = self.nth(StationKind::Ordinary, pick);
-                // Neighbours in number lie in different constituencies.
+                // Stations with consecutive numbers are in different constituencies.
                 let same = match self.has_single_ballot {
                     true => station == self.home_station(voter),
                     false => self.shown_constituency(station) == home,
@@ -219,20 +219,20 @@ impl Population {
         before + below(bits, u64::from(count)) as u32 + 1
     }
 
-    /// Whether a station is still open in an interval.
+    /// Returns whether a station is still open in an interval.
     #[must_use]
     pub fn open_in(&self, station: u32, interval: usize) -> bool {
         interval < HOURS || kind_of(&self.size, station) == StationKind::Abroad
     }
 }
 
-/// Remote voters before 20:00, of a million; later all are remote.
+/// Returns the number of remote voters per million who vote before 20:00. All later voters are remote.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)
 }
 
-/// First voters of the ordinary stations: rolls from a third of the mean to one and two thirds of it.
+/// Returns the first voter of each ordinary station. Roll sizes range from a third to five thirds of the mean.
 fn station_rolls(chance: &Chance, size: &Size) -> Vec<u64> {
     let mut draws = chance.stream("station sizes");
     let weights: Vec<u64> = (0..size.ordinary).map(|_| 333 + draws.below(1_334)).collect();

@@ -1,20 +1,20 @@
-//! How likely each position of a ballot is: a few candidates get most, a few in a hundred vote against all, a few in a
-//! hundred papers are invalid.
+//! Models the probability of each ballot position. A few candidates get most of the votes, a few percent vote against
+//! all, and a few percent of the ballots are invalid.
 
 use crate::chance::{Chance, below};
 use tamga_ledger::kinds::Constituency;
 
-/// Per thousand votes for candidates.
+/// The number of votes against all, per thousand votes for candidates.
 const AGAINST_ALL_PER_MILLE: u64 = 32;
-/// Per thousand votes for candidates.
+/// The number of invalid ballots, per thousand votes for candidates.
 const INVALID_PER_MILLE: u64 = 26;
 
-/// Cumulative weights by position.
+/// The cumulative weights of a constituency's ballot positions.
 #[derive(Debug, Clone)]
 pub(super) struct Popularity(Vec<u64>);
 
 impl Popularity {
-    /// Draws one constituency's: weights fall with rank, ranks are dealt at random.
+    /// Draws a constituency's weights. Candidates are ranked at random, and the weight falls with the rank.
     pub(super) fn draw(chance: &Chance, constituency: &Constituency) -> Self {
         let mut draws = chance.stream(&format!("popularity {}", constituency.number));
         let mut ranks: Vec<u64> = (0..constituency.candidates.len() as u64).collect();
@@ -31,7 +31,7 @@ impl Popularity {
         Self(cumulative.collect())
     }
 
-    /// The position that 64 random bits choose.
+    /// Uses 64 random bits to pick a ballot position according to the weights.
     pub(super) fn pick(&self, bits: u64) -> usize {
         let total = self.0.last().copied().unwrap_or(0);
         let at = below(bits, total);

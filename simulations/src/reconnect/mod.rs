@@ -1,18 +1,19 @@
-//! After an outage: hundreds of polling devices come back at once, each with the records that it has kept.
+//! Measures what happens after an outage, when hundreds of polling devices reconnect at once with spooled records.
 //!
 //! ```text
-//! without a line: members declare it, each device keeps its voters ─► line back: all deliver at once ─► everything level
-//!                                                                     meanwhile voters ask at two stations at one moment
+//! offline: each device spools its voters ─► reconnect: all deliver at once ─► fully caught up
+//!                                           meanwhile, voters try two online stations at once
 //! ```
-//! The nodes are real `tamga-node` processes, the devices are those of the library, each with its own connections and a disk in
-//! memory. *Level*
-//! means: every record has a receipt that verified, no spool has anything left, and all nodes publish the same ledger.
 //!
-//! | file | what |
+//! The nodes are real `tamga-node` processes. The devices use the product's library, each with its own connections and
+//! an in-memory disk. The system has caught up when every record has a verified receipt, every spool is empty, and all
+//! nodes publish the same ledger.
+//!
+//! | file | purpose |
 //! |---|---|
-//! | `spools` | what devices have kept while there was no line |
-//! | `storm` | all of them deliver, and voters come to stations with a line |
-//! | `report` | the table, the JSON, and whether all is well |
+//! | `spools` | fills the devices' spools, as during an outage |
+//! | `storm` | has all devices deliver while voters visit online stations |
+//! | `report` | formats the table and the JSON, and decides whether the checks passed |
 
 mod report;
 mod spools;
@@ -31,23 +32,24 @@ use std::time::Instant;
 use tamga_client::device::DeliveryError;
 use tamga_ledger::state::UnitState;
 
-/// The smallest roll of a station is a third of the mean one.
+/// The ratio of the mean roll to the records per device. It leaves room, as the smallest roll is a third of the mean.
 const ROLL_TO_SMALLEST: u64 = 4;
 
-/// What an outage costs: devices come back at once with what they have kept. Builds and starts real nodes on loopback.
+/// Measures what happens when devices reconnect at once after an outage. Builds and starts real nodes on loopback.
 ///
-/// Exit codes: 0 nothing was lost, nobody admitted twice, everything level; 1 something of it is not so; 2 could not be measured.
+/// Exit codes: 0 if nothing was lost, nobody was admitted twice and all nodes agree; 1 if a check failed; 2 if the
+/// measurement could not be run.
 #[derive(Debug, Clone, Parser)]
 #[command(version, long_about = None,
     after_help = "Exit codes: 0 all is well, 1 something was lost, admitted twice or is not level, 2 could not be measured.")]
 pub struct Arguments {
-    /// Devices that come back, one a station.
+    /// The number of devices that reconnect, one per station.
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=2_000))]
     pub devices: u32,
-    /// Voters whom each of them has identified without a line.
+    /// The number of voters that each device has identified offline.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub records: u32,
-    /// Voters, devices and who comes twice follow from it.
+    /// The seed that determines the voters, the devices and the repeated attempts.
     #[arg(long, value_name = "N", default_value_t = 2025)]
     pub seed: u64,
     /// Print the report as JSON.
@@ -58,7 +60,7 @@ pub struct Arguments {
     pub dir: Option<PathBuf>,
 }
 
-/// Why it could not be measured.
+/// An error that prevents the measurement from running.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "each variant is the part that failed")]
 #[non_exhaustive]
@@ -75,10 +77,10 @@ pub enum ReconnectError {
     Task(#[from] tokio::task::JoinError),
 }
 
-/// Measures it.
+/// Runs the reconnection measurement.
 ///
 /// # Errors
-/// [`ReconnectError`]; no process is left. What must not happen stands in the report.
+/// Fails if the measurement cannot be run. No process is left behind. Failed checks appear in the report instead.
 pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
     let folder = Folder::new(arguments.dir.as_deref(), "reconnect")?;
     let ordinary = arguments.devices.max(ORDINARY_MIN);
@@ -109,7 +111,7 @@ pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
         problems.extend(agreed.words);
     }
     problems.extend(examined.report.findings.into_iter().map(|finding| finding.text));
-    // Whoever came twice counts once, wherever that was.
+    // A voter who came twice counts only once, at whichever station.
     let identified = u64::from(arguments.devices) * u64::from(arguments.records);
     if admitted != identified {
         problems.push(format!("{identified} voters came, and the ledger counts {admitted}"));

@@ -1,57 +1,58 @@
-//! What was measured: a table for people, JSON for programs.
+//! The report of `reconnect`, as a table or as JSON.
 
 use serde::Serialize;
 use std::fmt;
 
-/// Devices that came back at once.
+/// The results of reconnecting many devices at once.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Report {
-    /// Cores of this machine, which nodes and devices share.
+    /// The number of CPU cores, which the nodes and devices share.
     pub cores: usize,
-    /// Whether this program, and so the nodes, were built with optimisation.
+    /// Whether this program and the nodes are release builds.
     pub release: bool,
-    /// How many devices came back.
+    /// The number of devices that reconnected.
     pub devices: u32,
-    /// Voters whom they had identified without a line.
+    /// The number of voters that the devices identified offline.
     pub identified: u64,
-    /// Records in their spools: those of the voters, and two reports of each unit.
+    /// The number of spooled records: the identifications, plus two reports per unit.
     pub kept: u64,
-    /// Signing and keeping them, seconds.
+    /// The time to sign and spool the records, in seconds.
     pub kept_s: f64,
-    /// From the line's return until every record had its verdict, seconds.
+    /// The time from reconnection until every record had a verdict, in seconds.
     pub judged_s: f64,
-    /// Until every record had a receipt that verified, and the spools were empty, seconds.
+    /// The time from reconnection until every record had a verified receipt and the spools were empty, in seconds.
     pub delivered_s: f64,
-    /// Until all nodes published the same ledger too, seconds.
+    /// The time from reconnection until all nodes also published the same ledger, in seconds.
     pub level_s: f64,
-    /// Records with a receipt that verified.
+    /// The number of records with a verified receipt.
     pub acknowledged: u64,
-    /// Records that still wait in a spool.
+    /// The number of records that are still in a spool.
     pub waiting: u64,
-    /// Identifications that are neither in the ledger nor in a spool.
+    /// The number of identifications that are neither in the ledger nor in a spool.
     pub lost: u64,
-    /// Voters who asked at two stations with a line at one moment.
+    /// The number of voters who tried to vote at two online stations at the same time.
     pub asked_online: u64,
-    /// How often one of them was admitted there.
+    /// The number of times that an online station admitted one of the voters who tried two at once.
     pub admitted_online: u64,
-    /// Voters whom both stations admitted.
+    /// The number of voters whom both online stations admitted.
     pub admitted_twice: u64,
-    /// Kept identifications of voters who had been admitted with a line before: the ledger says so of each.
+    /// The number of spooled identifications that the ledger flagged because the voter had already been admitted
+    /// online.
     pub second_votes: u64,
-    /// Times that a device had to begin again after a pause.
+    /// The number of times that a device had to retry its delivery after a pause.
     pub attempts_failed: u64,
-    /// The largest resident memory of each node, MiB.
+    /// The peak resident memory of each node, in MiB.
     pub rss_mib: Vec<u64>,
-    /// What must not happen, in words.
+    /// Descriptions of everything that should not have happened.
     pub problems: Vec<String>,
 }
 
 impl Report {
-    /// Nothing lost, nobody admitted twice with a line, nothing left to do.
+    /// Returns whether every record was delivered, nobody was admitted twice online, and there were no problems.
     #[must_use]
     pub const fn is_good(&self) -> bool {
         let complete = self.lost == 0 && self.waiting == 0 && self.acknowledged == self.kept;
-        // Each voter who was admitted with a line is a second vote later, and nobody else is.
+        // Exactly the voters who were admitted online must later be flagged as second votes.
         complete && self.admitted_twice == 0 && self.second_votes == self.admitted_online && self.problems.is_empty()
     }
 }

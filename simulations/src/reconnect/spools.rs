@@ -1,5 +1,5 @@
-//! What devices have kept while there was no line: the members' word that it is gone, voters of their own list, and the word
-//! that it is back.
+//! Fills the devices' spools as during an outage: the members' report that the station is offline, the identifications
+//! of its own voters, and the report that it is online again.
 
 use super::{Arguments, ReconnectError};
 use crate::population::Voter;
@@ -16,24 +16,24 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, MemDisk};
 use tamga_platform::entropy::{Entropy, OsEntropy};
 
-/// A device whose line was cut.
+/// An offline device with spooled records.
 pub(super) struct Spool {
     pub(super) device: Device,
-    /// The voter whom it has identified last.
+    /// The last voter that the device identified.
     pub(super) last: Voter,
 }
 
-/// Opens the devices of the first stations, one each, and lets them keep everything. Writes on all cores.
+/// Opens one device for each of the first stations and fills its spool, using all cores.
 pub(super) fn fill(stage: &Stage, arguments: &Arguments) -> Result<Vec<Spool>, ReconnectError> {
     let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
     let trust = Arc::new(stage.day.world.trust.clone());
     let endpoints = stage.cluster.endpoints();
     let open = |station: u32| {
-        // Each with connections of its own, as in as many stations.
+        // Each device has its own connections, as it would at a real station.
         let client =
             DeviceClient::new(Arc::clone(&trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
         let client = client.map_err(RecoveryError::from)?.beginning_at(station as usize);
-        // In stations each has a disk of its own. Here their syncs would wait for those of the nodes, and the nodes for theirs.
+        // Real devices have their own disks. On this machine's disk, their syncs would compete with the nodes'.
         let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
         Ok::<_, ReconnectError>((station, Device::open(disk, Path::new("/device"), client)?.0))
     };
@@ -65,7 +65,7 @@ fn report(world: &World, desk: &Desk, which: Phase) -> Result<Submission, Reconn
     Ok(signed.map_err(WorldError::from).map_err(RecoveryError::from)?)
 }
 
-/// Without a line there is no attestation, and the numbers go on without a gap.
+/// Builds an offline identification. It has no attestation, and the device's counter continues without a gap.
 fn identification(world: &World, desk: &Desk, voter: Voter) -> Result<Submission, ReconnectError> {
     let mut device = desk.device.blocking_lock();
     device.counter += 1;

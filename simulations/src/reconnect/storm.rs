@@ -1,5 +1,5 @@
-//! The line is back everywhere at one moment. Each device does what the station's program does: it delivers what it has kept, and
-//! tries again after a pause when nodes refuse or are silent.
+//! Reconnects all devices at the same moment. Like the station's program, each delivers its spooled records, and
+//! retries after a pause if the nodes reject it or do not answer.
 
 use super::ReconnectError;
 use super::spools::Spool;
@@ -17,14 +17,14 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-/// After this the rest counts as waiting.
+/// The time after which a device gives up. Its remaining records then count as waiting.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(240);
-/// Between two voters who ask at two stations at one moment.
+/// The interval between voters who try to vote at two stations at once.
 const VOTER_EVERY: Duration = Duration::from_millis(50);
-/// Problems that are told in words.
+/// The maximum number of problems to describe in the report.
 const PROBLEMS_MAX: usize = 10;
 
-/// What came of it.
+/// The combined results of all devices' deliveries.
 pub(super) struct Storm {
     pub(super) began: Instant,
     pub(super) kept: u64,
@@ -37,15 +37,15 @@ pub(super) struct Storm {
     pub(super) asked_online: u64,
     pub(super) admitted_online: u64,
     pub(super) admitted_twice: u64,
-    /// The highest leaf of all this.
+    /// The highest leaf of any record that was delivered.
     pub(super) last: LeafIndex,
     pub(super) problems: Vec<String>,
 }
 
-/// One device's part.
+/// The results of one device's delivery.
 #[derive(Default)]
 struct Delivery {
-    /// When the first receipt came: all verdicts were there by then.
+    /// The time until the first receipt arrived. All the device's records had verdicts by then.
     judged: Option<Duration>,
     delivered: Duration,
     acknowledged: u64,
@@ -56,7 +56,7 @@ struct Delivery {
     problems: Vec<String>,
 }
 
-/// Lets all devices deliver at once; ends when their spools are empty.
+/// Has all devices deliver at once, and returns when their spools are empty.
 pub(super) async fn let_loose(stage: &Stage, spools: Vec<Spool>) -> Result<Storm, ReconnectError> {
     let voters: Vec<Voter> = spools.iter().map(|spool| spool.last).collect();
     let kept = spools.iter().map(|spool| spool.device.waiting().len() as u64).sum();
@@ -130,7 +130,8 @@ async fn deliver(device: &Device, began: Instant) -> Delivery {
     }
 }
 
-/// Whether the voter had been admitted with a line before. No other remark is due.
+/// Returns whether the record was flagged because its voter had already been admitted online. Any other flag or a
+/// rejection is an error.
 fn second_vote(judged: &Judged) -> Result<bool, String> {
     match &judged.verdict {
         Verdict::Accepted(flags) => match flags.as_slice() {
@@ -151,7 +152,7 @@ struct Online {
     problems: Vec<String>,
 }
 
-/// Voters whose identification still waits in a spool, or not any more, ask at two other stations at one moment.
+/// Has voters who were identified offline try two online stations at once, while the spools are being delivered.
 async fn twice_at_once(day: &crate::day::Day, voters: &[Voter], over: &AtomicBool) -> Result<Online, ReconnectError> {
     let mut found = Online::default();
     let mut stations = day.world.desks.iter().rev().map(|desk| desk.unit.station);

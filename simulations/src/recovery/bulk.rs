@@ -1,10 +1,10 @@
-//! Makes a ledger of millions of entries, quickly and truly.
+//! Builds a valid ledger of millions of entries quickly.
 //!
-//! An election is founded and its polls opened on real nodes. Then the nodes stop, and three replicas of consensus alone, in
-//! this process, on the nodes' own logs and addresses, take turns as such replicas do: they elect a leader, and the leader's
-//! batches, signed with its node's key and full of identifications that are attested and signed one by one, are replicated
-//! and committed. What is skipped is only the way of each record through admission, outbox and forwarding. When the nodes
-//! start again they find a committed log, verify and judge every record of it, and build their ledgers.
+//! An election is founded and its polls are opened on real nodes, which then stop. Three bare consensus replicas in
+//! this process take over their logs and addresses, and elect a leader. The leader's batches are signed with its node's
+//! key and filled with individually attested and signed identifications. They are replicated and committed as usual;
+//! only admission, the outbox and forwarding are skipped. When the nodes restart, they find a committed log, verify and
+//! judge every record in it, and build their ledgers.
 
 use super::report::Bulk;
 use super::stage::{Stage, bytes_below};
@@ -35,26 +35,26 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 
-/// Room beside the entries that are asked for: voters on the roll who do not come.
+/// The ratio of the roll's size to the requested entries, which leaves some voters unused.
 const SPARE: f64 = 1.01;
-/// Stations whose voters are written together, in parallel.
+/// The number of stations whose identifications are built in parallel.
 const STATIONS_TOGETHER: u32 = 64;
-/// Batches that wait to be proposed.
+/// The maximum number of batches waiting to be proposed.
 const BATCHES_WAITING: usize = 64;
-/// Entries that the nodes' logs keep from then on.
+/// The number of entries that the nodes' Raft logs keep after the bulk load.
 const LOG_ENTRIES: u64 = 8;
-/// An election and its first commit.
+/// The time limit for electing a leader and committing its first entry.
 const WITHIN: Duration = Duration::from_secs(60);
-/// For nodes that judge everything: a slow machine's minute per million, many times over.
+/// The time limit for the nodes to judge all records. A slow machine needs about a minute per million.
 pub(super) const JUDGED_WITHIN: Duration = Duration::from_secs(3_600);
 
-/// A cluster whose nodes run and have judged all entries, and how that went.
+/// A running cluster that has judged a bulk-loaded ledger, and the timings of that load.
 pub(super) struct Made {
     pub(super) stage: Stage,
     pub(super) made: Bulk,
 }
 
-/// Makes a ledger of at least so many entries; its nodes run.
+/// Builds a ledger of at least `entries` entries, and leaves its nodes running.
 pub(super) async fn make(folder: &Path, entries: u64) -> Result<Made, RecoveryError> {
     let voters = entries.saturating_add(super::in_use::VOTERS);
     let scale = (voters as f64 * SPARE / ROLL_2025 as f64).clamp(0.001, 1.0);
@@ -86,8 +86,8 @@ pub(super) async fn make(folder: &Path, entries: u64) -> Result<Made, RecoveryEr
     Ok(Made { stage, made: Bulk { entries: written, log_s, judged_s, ledger_bytes } })
 }
 
-/// From now on the node compacts its Raft log as soon as that is worth it: batches made in bulk are so few that by default
-/// all of them would be kept, and a new node would get the log and not the ledger.
+/// Configures a node to compact its Raft log early. There are so few bulk batches that by default all would be kept,
+/// and a new node would then catch up from the log instead of from the ledger.
 fn shorten_log(file: &Path) -> Result<(), RecoveryError> {
     let wrong = |error: &dyn std::fmt::Display| RecoveryError::Wrong(error.to_string());
     let mut config = Config::load(&OsDisk, file).map_err(|error| wrong(&error))?;
@@ -96,7 +96,7 @@ fn shorten_log(file: &Path) -> Result<(), RecoveryError> {
     tamga_node::provision::write_config(&OsDisk, file, &config).map_err(|error| wrong(&error))
 }
 
-/// Waits until these nodes serve.
+/// Waits until the nodes in `ids` are ready.
 pub(crate) async fn ready(stage: &mut Stage, ids: &[u32]) -> Result<(), RecoveryError> {
     let began = Instant::now();
     for node in stage.cluster.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
@@ -111,7 +111,7 @@ pub(crate) async fn ready(stage: &mut Stage, ids: &[u32]) -> Result<(), Recovery
     Ok(())
 }
 
-/// Commits batches of identifications; returns how many entries the ledger then has at least.
+/// Commits batches of identifications, and returns the number of identifications written.
 async fn replicate(stage: &Stage, listens: &BTreeMap<u32, SocketAddr>, entries: u64) -> Result<u64, RecoveryError> {
     let mut replicas = Vec::new();
     for (node, address) in listens {
@@ -130,7 +130,7 @@ async fn replicate(stage: &Stage, listens: &BTreeMap<u32, SocketAddr>, entries: 
     let day = stage.day.clone();
     let writing = tokio::task::spawn_blocking(move || write(&day, &place, entries, &batches));
     while let Some(batch) = written.recv().await {
-        // One after the other: the number of a batch follows its place in the log.
+        // Propose one at a time, because a batch's number must match its position in the log.
         let accepted = leader.propose(batch).await;
         accepted.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
     }
@@ -142,7 +142,7 @@ async fn replicate(stage: &Stage, listens: &BTreeMap<u32, SocketAddr>, entries: 
     Ok(written)
 }
 
-/// Takes part in consensus in a node's stead, with its log.
+/// Starts a bare consensus replica in place of a node, on that node's log.
 async fn replica(stage: &Stage, node: u32, address: SocketAddr) -> Result<Consensus, RecoveryError> {
     let folder = stage.folder.join(format!("node-{node}")).join("data/raft");
     let cluster = ClusterId(stage.founded.trust.election_id().0);
@@ -166,7 +166,7 @@ async fn replica(stage: &Stage, node: u32, address: SocketAddr) -> Result<Consen
     let stopped = consensus.clone();
     tokio::spawn(async move {
         let ended = async { drop(stopped.watch_status().wait_for(|status| status.role == Role::Stopped).await) };
-        // It ends with the replica; what it could say then is of no use.
+        // The server stops with the replica, and its result is of no interest then.
         let _ = serving.serve_with_incoming_shutdown(incoming, ended).await;
     });
     Ok(consensus)
@@ -178,7 +178,7 @@ async fn leader_of(replicas: &[Consensus]) -> Result<(Consensus, u64), RecoveryE
         loop {
             for replica in replicas {
                 let status = replica.status();
-                // A leader takes proposals once a quorum has answered it.
+                // A leader accepts proposals once a quorum has answered it.
                 if status.role == Role::Leader && replica.read_barrier().await.is_ok() {
                     return (replica.clone(), status.term);
                 }
@@ -201,7 +201,7 @@ async fn followers_have(replicas: &[Consensus], leader: &Consensus) -> Result<()
     Ok(())
 }
 
-/// An application that keeps nothing: the nodes judge what is in the log.
+/// A consensus application that discards all entries. The nodes judge them later, from the log.
 #[derive(Debug, Default)]
 struct Nothing {
     applied: Option<LogPosition>,
@@ -219,7 +219,7 @@ impl Application for Nothing {
     }
 }
 
-/// Where the batches belong, and who signs them.
+/// The identity, term and signing key of the leader that proposes the batches.
 struct Proposer {
     proposer: u32,
     term: u64,
@@ -227,7 +227,7 @@ struct Proposer {
     key: SigningKey,
 }
 
-/// Writes batches of whole stations' voters, in order of stations; blocks, on all cores.
+/// Builds batches of identifications, station by station. This blocks and uses all cores.
 fn write(
     day: &crate::day::Day,
     place: &Proposer,
@@ -240,7 +240,7 @@ fn write(
     let size = *day.world.population.size();
     let mut send = |batch: Filling| {
         number += 1;
-        // Nobody takes batches any more: the other side says why.
+        // If the receiver is gone, it reports the reason itself.
         let _ = batches.blocking_send(batch.sign(place, number, day));
     };
     for first in (1..=size.ordinary).step_by(STATIONS_TOGETHER as usize) {
@@ -265,7 +265,7 @@ fn write(
     Ok(written)
 }
 
-/// Identifications of all voters of a station, at home.
+/// Builds an identification for every voter on a station's roll, at that station.
 fn voters_of(day: &crate::day::Day, station: u32) -> Result<Vec<Item>, RecoveryError> {
     let world = &day.world;
     let Some(desk) = world.desk(station) else { return Ok(Vec::new()) };

@@ -1,8 +1,8 @@
-//! From an empty folder to the others' size.
+//! Measures how long a new node with an empty folder takes to catch up.
 //!
-//! A node whose disk is gone never comes back under its old id: it has forgotten what it voted and signed. So the organisations
-//! decide on a *new* node, as they would then, and what is timed is its way from the start of its process, with an empty
-//! folder, until it has everything and serves.
+//! A node that has lost its disk never returns under its old id, because it has forgotten its votes and signatures. So
+//! the organisations add a *new* node, as they would in practice. The time runs from the start of its process until it
+//! has the whole ledger and is ready.
 
 use super::RecoveryError;
 use super::bulk::ready;
@@ -19,10 +19,10 @@ use tamga_node::provision::generate_node;
 use tamga_platform::entropy::OsEntropy;
 use tokio::time::Instant;
 
-/// The node that comes.
+/// The id of the node that joins.
 const NEW: u32 = 4;
 
-/// Adds a node and times it.
+/// Adds a node and measures the time that it takes to catch up.
 pub(super) async fn measure(mut stage: Stage) -> Result<CatchUp, RecoveryError> {
     let organisation = stage.founded.organisations.first().ok_or(WorldError::Order("no organisations"))?;
     let name = organisation.name.clone();
@@ -46,13 +46,13 @@ pub(super) async fn measure(mut stage: Stage) -> Result<CatchUp, RecoveryError> 
     stage.all(&[NEW], "everything in the new node", super::bulk::JUDGED_WITHIN, has_all).await?;
     let seconds = began.elapsed().as_secs_f64();
     let rss_mib_max = stage.cluster.nodes.last().and_then(crate::cluster::NodeProcess::rss_mib_max).unwrap_or(0);
-    // That it is one of them now, and not only a copy: it may vote.
+    // Promote the node, to check that it can be a voting member and not only a copy.
     decide(&stage, &node_set_role(NEW, NodeRole::Voter)).await?;
     stage.cluster.stop().await;
     Ok(CatchUp { entries, seconds, entries_per_s: entries as f64 / seconds, rss_mib_max })
 }
 
-/// A decision of all organisations.
+/// Submits a decision signed by all organisations, and requires it to be accepted.
 async fn decide(stage: &Stage, change: &tamga_ledger::kinds::Governance) -> Result<(), RecoveryError> {
     let organisations = &stage.founded.organisations;
     let keys: Vec<_> = organisations.iter().map(|organisation| sign::public_key(&organisation.record)).collect();
@@ -60,7 +60,7 @@ async fn decide(stage: &Stage, change: &tamga_ledger::kinds::Governance) -> Resu
     let shares = organisations.iter().map(|organisation| draft.share(&organisation.record));
     let shares = shares.collect::<Result<Vec<_>, _>>().map_err(WorldError::from)?;
     let record = draft.merge(&shares).map_err(WorldError::from)?;
-    // The nodes have been started again since the day began, and their public ports are others.
+    // The nodes have restarted since the day began, so their public ports have changed.
     let clients = super::failover::clients(stage, &[1, 2, 3])?;
     let client = clients.first().ok_or_else(|| RecoveryError::Wrong("no node is left".to_owned()))?;
     let answered = client.submit_for_verdict(&record).await?;

@@ -1,8 +1,8 @@
-//! From the end of the leader (SIGKILL, or SIGSTOP for one that falls silent) to the first verdict on a record that was
-//! submitted afterwards, through the nodes that are left.
+//! Measures failover: the time from killing the leader (SIGKILL) or silencing it (SIGSTOP) until the remaining nodes
+//! give the first verdict on a record submitted afterwards.
 //!
-//! A record is submitted every few ms, so that the figure is the cluster's and not the pause of a client. Each goes to one
-//! node, in turn. The killed node is started again, and has to have applied everything, before the next kill.
+//! A record is submitted every few ms, to each node in turn, so that no client back-off enters the figure. The killed
+//! node is restarted and must catch up before the next kill.
 
 use super::RecoveryError;
 use super::report::Failover;
@@ -19,14 +19,14 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, interval, timeout};
 
-/// A small country: what is measured does not depend on it.
+/// The scale of the election. It is small, because failover time does not depend on it.
 const SCALE: f64 = 0.002;
-/// Between two records.
+/// The interval between two submissions.
 const EVERY: Duration = Duration::from_millis(5);
-/// Far beyond any election.
+/// A time limit far longer than any leader election.
 const WITHIN: Duration = Duration::from_secs(60);
 
-/// Kills the leader so often, or only stops its process.
+/// Measures failover `kills` times. If `silent` is set, the leader is suspended instead of killed.
 pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> Result<Failover, RecoveryError> {
     let mut stage = Stage::open(folder, Size::at(SCALE)?).await?;
     let mut times_ms = Vec::new();
@@ -51,10 +51,10 @@ async fn once(stage: &mut Stage, next: &mut u64, silent: bool) -> Result<Duratio
     let leader = leader.ok_or_else(|| RecoveryError::Wrong("nobody says that it leads".to_owned()))?;
     let others: Vec<u32> = ids.iter().copied().filter(|id| *id != leader).collect();
     let clients = clients(stage, &others)?;
-    // Written beforehand, so that no signature is timed.
+    // Sign the records in advance, so that signing is not timed.
     let records = records(stage, next, WITHIN.as_millis() as u64 / EVERY.as_millis() as u64 / 10).await?;
     let node = node_of(stage, leader)?;
-    // From before the signal: the figure includes the kernel's own work.
+    // Start timing before the signal, so that the figure includes the kernel's work.
     let killed = Instant::now();
     if silent {
         node.pause();
@@ -93,7 +93,8 @@ pub(crate) fn clients(stage: &Stage, nodes: &[u32]) -> Result<Vec<DeviceClient>,
     stage.cluster.nodes.iter().filter(at).map(client).collect()
 }
 
-/// Voters before their own stations; after the last voter the first comes again and is refused, which is a verdict too.
+/// Builds identifications of voters at their home stations. After the last voter it starts over; those records are
+/// rejected, which is a verdict too.
 async fn records(stage: &Stage, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
     let mut records = Vec::new();
     let world = &stage.day.world;
@@ -114,7 +115,7 @@ async fn first_verdict(
     let (tell, mut told) = mpsc::unbounded_channel();
     let mut asking = JoinSet::new();
     let mut due = interval(EVERY);
-    // Whatever is lost on the way is asked for again: a record has one verdict, however often it comes.
+    // Cycling resubmits lost records. A record has one verdict, however often it is submitted.
     let turns = clients.into_iter().cycle().zip(records.into_iter().cycle());
     let sending = async {
         for (client, record) in turns {
@@ -125,7 +126,7 @@ async fn first_verdict(
                 if let Ok(Outcome::Promised { promise, .. }) = answer.map(|answered| answered.outcome)
                     && promise.judged.is_some()
                 {
-                    // Nobody listens any more once the first is known.
+                    // The receiver is dropped after the first verdict.
                     let _ = tell.send(Instant::now());
                 }
             });

@@ -1,4 +1,4 @@
-//! What the size of a ledger costs those who use it: authors who wait for a verdict, readers who ask for a proof, auditors.
+//! Measures how a large ledger affects its users: verdict latency, write throughput, proof latency and audit speed.
 
 use super::RecoveryError;
 use super::report::InUse;
@@ -9,15 +9,15 @@ use crate::console::Console;
 use crate::speed::{Load, Nodes};
 use tokio::time::Instant;
 
-/// Records of one client alone.
+/// The number of records that a single client submits in the latency measurement.
 const ALONE: u64 = 300;
-/// Clients together, and their records.
+/// The number of concurrent clients in the throughput measurement, and their total number of records.
 const TOGETHER: (u32, u64) = (64, 3_000);
-/// Voters who are left for this when the ledger is made.
+/// The number of voters that the bulk load must leave unused for these measurements.
 pub(super) const VOTERS: u64 = ALONE + TOGETHER.1;
 const PROOFS: u64 = 1_000;
 
-/// Uses a ledger into which the first `entries` voters have been written.
+/// Runs the measurements on a ledger that already contains the first `entries` voters.
 pub(super) async fn measure(stage: Stage, entries: u64) -> Result<(Stage, InUse), RecoveryError> {
     let population = &stage.day.world.population;
     let voters = (1..=population.size().ordinary).flat_map(|station| population.roll(station));
@@ -44,12 +44,12 @@ pub(super) async fn measure(stage: Stage, entries: u64) -> Result<(Stage, InUse)
     Ok((stage, in_use))
 }
 
-/// The median wait for an inclusion proof of one of the entries, in ms.
+/// Returns the median latency of an inclusion proof, in ms.
 async fn proofs(stage: &Stage, entries: u64) -> Result<f64, RecoveryError> {
     let node = stage.cluster.nodes.first().ok_or_else(|| RecoveryError::Wrong("no nodes".to_owned()))?;
     let mut times = Vec::new();
     for number in 0..PROOFS {
-        // All over the ledger: a step that shares no factor with most sizes.
+        // Spread the requests over the ledger, with a step that is coprime to most sizes.
         let path = format!("/api/v1/proofs/inclusion?leaf={}", number * 7_919_999 % entries);
         let began = Instant::now();
         let answer = get(node.public_address(), &path).await.map_err(super::io_error("ask for a proof"))?;
@@ -61,7 +61,7 @@ async fn proofs(stage: &Stage, entries: u64) -> Result<f64, RecoveryError> {
     Ok(median(&mut times))
 }
 
-/// Entries of a copy that are audited each second.
+/// Audits a downloaded copy and returns the number of entries audited per second.
 fn audit(stage: &Stage) -> Result<f64, RecoveryError> {
     let url = stage.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
     let copy = stage.folder.join("copy");

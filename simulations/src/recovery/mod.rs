@@ -1,13 +1,13 @@
-//! How fast a cluster is well again, measured on real `tamga-node` processes: the library behind the program `recovery`.
+//! Measures how fast a cluster of real `tamga-node` processes recovers. This is the library behind `recovery`.
 //!
-//! | file | measures |
+//! | file | purpose |
 //! |---|---|
-//! | `failover` | from a SIGKILL of the leader to the first acknowledged write, again and again |
-//! | `bulk` | makes a ledger of millions of entries, quickly and truly |
-//! | `restart` | from the start of a node's process to its service, at that size |
-//! | `in_use` | what that size costs those who write, ask for proofs and audit |
-//! | `catch_up` | a new node with an empty folder has everything |
-//! | `report` | the table and the JSON |
+//! | `failover` | repeatedly times the gap from a SIGKILL of the leader to the first acknowledged write |
+//! | `bulk` | builds a valid ledger of millions of entries quickly |
+//! | `restart` | times a node's start with that ledger |
+//! | `in_use` | times writes, proofs and an audit with that ledger |
+//! | `catch_up` | times a new node that starts with an empty folder |
+//! | `report` | formats the table and the JSON |
 
 mod bulk;
 mod catch_up;
@@ -32,23 +32,23 @@ use clap::Parser;
 use std::path::{Path, PathBuf};
 use tamga_client::device::DeviceError;
 
-/// How fast a cluster is well again, and what the size of its ledger costs: failover, restart, catch-up, use, audit. Builds and starts real nodes on loopback.
+/// Measures failover, restart, catch-up, use and audit with a large ledger. Builds and starts real nodes on loopback.
 ///
 /// Exit codes: 0 measured, 2 could not be measured.
 #[derive(Debug, Clone, Parser)]
 #[command(version, long_about = None, after_help = "Exit codes: 0 measured, 2 could not be measured.")]
 pub struct Arguments {
-    /// Kill the leader so often; 0 leaves the failover out.
+    /// Kill the leader this many times; 0 skips the failover measurement.
     #[arg(long, value_name = "N", default_value_t = 50)]
     pub kills: u32,
-    /// Stop the leader in place of killing it: its connections stay open, and nothing comes from it any more, as from a
-    /// machine without power.
+    /// Suspend the leader instead of killing it. Its connections stay open but silent, as if its machine had lost
+    /// power.
     #[arg(long)]
     pub silent: bool,
-    /// Entries of the ledger that is restarted, used, audited and caught up with; 0 leaves all of that out.
+    /// The size of the ledger for the restart, use, audit and catch-up measurements; 0 skips them.
     #[arg(long, value_name = "N", default_value_t = 2_000_000)]
     pub entries: u64,
-    /// Restart so often; the median counts.
+    /// Restart a node this many times, and report the median.
     #[arg(long, value_name = "N", default_value_t = 5)]
     pub restarts: u32,
     /// Print the report as JSON.
@@ -59,7 +59,7 @@ pub struct Arguments {
     pub dir: Option<PathBuf>,
 }
 
-/// Why something could not be measured.
+/// An error that prevents a measurement from running.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "each variant is the part that failed")]
 #[non_exhaustive]
@@ -95,10 +95,10 @@ pub(crate) fn io_error(what: impl Into<String>) -> impl FnOnce(std::io::Error) -
     |source| RecoveryError::Io { what, source }
 }
 
-/// Measures what the arguments ask for.
+/// Runs the measurements that the arguments select.
 ///
 /// # Errors
-/// [`RecoveryError`]; no process is left.
+/// Fails if a measurement cannot be run. No process is left behind.
 pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
     let folder = Folder::new(arguments.dir.as_deref(), "recovery")?;
     let mut report = Report::of_this_machine();
@@ -112,7 +112,7 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
     Ok(report)
 }
 
-/// Measures everything that needs a ledger of a certain size.
+/// Builds a ledger of `entries` entries, and runs the restart, use and catch-up measurements on it.
 pub(crate) async fn measure_ledger(
     folder: &Path,
     entries: u64,

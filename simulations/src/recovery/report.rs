@@ -1,29 +1,29 @@
-//! What was measured: a table for people, JSON for programs.
+//! The report of `recovery`, as a table or as JSON.
 
 use super::stage::median;
 use serde::Serialize;
 use std::fmt;
 
-/// Everything that was asked for.
+/// The results of all requested recovery measurements.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Report {
-    /// Cores of this machine.
+    /// The number of CPU cores on this machine.
     pub cores: usize,
-    /// Whether this program, and so the nodes, were built with optimisation.
+    /// Whether this program and the nodes are release builds.
     pub release: bool,
-    /// From a SIGKILL of the leader to the first acknowledged write.
+    /// The time from a SIGKILL of the leader to the first acknowledged write.
     pub failover: Option<Failover>,
-    /// How the large ledger was made.
+    /// The time that it took to build the large ledger.
     pub bulk: Option<Bulk>,
-    /// From the start of a process to its service.
+    /// The time from starting a node's process until it is ready.
     pub restart: Option<Restart>,
-    /// What the size costs those who use the ledger.
+    /// The latency and throughput that users get with the large ledger.
     pub in_use: Option<InUse>,
-    /// From an empty folder to the others' size.
+    /// The time that a new, empty node takes to catch up.
     pub catch_up: Option<CatchUp>,
 }
 
-/// From a SIGKILL of the leader to the first acknowledged write.
+/// Statistics of the time from a SIGKILL of the leader to the first acknowledged write.
 #[derive(Debug, Clone, Serialize)]
 #[expect(missing_docs, reason = "each field is what its name says")]
 pub struct Failover {
@@ -34,7 +34,7 @@ pub struct Failover {
 }
 
 impl Failover {
-    /// Of these times, ms.
+    /// Summarises failover times, which are given in ms.
     pub(crate) fn of(mut times_ms: Vec<f64>) -> Self {
         let p50_ms = median(&mut times_ms);
         let min_ms = times_ms.first().copied().unwrap_or(0.0);
@@ -43,66 +43,66 @@ impl Failover {
     }
 }
 
-/// How the large ledger was made.
+/// The timings and size of the bulk-loaded ledger.
 #[derive(Debug, Clone, Serialize)]
 pub struct Bulk {
-    /// Entries.
+    /// The number of entries written.
     pub entries: u64,
-    /// Writing, signing and replicating the log, seconds.
+    /// The time to build, sign and replicate the log, in seconds.
     pub log_s: f64,
-    /// Three nodes judging it and publishing, seconds.
+    /// The time for three nodes to judge and publish the log, in seconds.
     pub judged_s: f64,
-    /// One node's ledger folder.
+    /// The size of one node's ledger folder, in bytes.
     pub ledger_bytes: u64,
 }
 
-/// From the start of a process to its service.
+/// Statistics of the time from starting a node's process until it is ready.
 #[derive(Debug, Clone, Serialize)]
 pub struct Restart {
-    /// Entries of the ledger.
+    /// The number of entries in the ledger.
     pub entries: u64,
-    /// How often, each way.
+    /// The number of restarts of each kind: after a clean shutdown, and after SIGKILL.
     pub restarts: u32,
-    /// The median after an orderly end, ms.
+    /// The median restart time after a clean shutdown, in ms.
     pub after_end_p50_ms: f64,
-    /// The median after a SIGKILL, ms.
+    /// The median restart time after a SIGKILL, in ms.
     pub after_kill_p50_ms: f64,
-    /// The longest, ms.
+    /// The longest restart time, in ms.
     pub max_ms: f64,
 }
 
-/// What the size of a ledger costs those who write, ask and audit.
+/// The latency and throughput of writes, proofs and audits on a large ledger.
 #[derive(Debug, Clone, Serialize)]
 pub struct InUse {
-    /// Entries of the ledger.
+    /// The number of entries in the ledger.
     pub entries: u64,
-    /// One client's wait for a verdict, the median, ms.
+    /// The median verdict latency with a single client, in ms.
     pub verdict_p50_ms: f64,
-    /// Records a second with 64 clients.
+    /// The number of records per second with 64 clients.
     pub records_per_s: f64,
-    /// An inclusion proof over a new connection, the median, ms.
+    /// The median latency of an inclusion proof over a new connection, in ms.
     pub proof_p50_ms: f64,
-    /// The largest resident memory of a node, MiB.
+    /// The highest peak resident memory of any node, in MiB.
     pub rss_mib_max: u64,
-    /// Entries of a copy that an auditor checks each second.
+    /// The number of entries per second that an audit of a downloaded copy checks.
     pub audited_per_s: f64,
 }
 
-/// From an empty folder to the others' size.
+/// The time and memory that a new, empty node needs to catch up.
 #[derive(Debug, Clone, Serialize)]
 pub struct CatchUp {
-    /// Entries that were fetched and judged.
+    /// The number of entries that the node fetched and judged.
     pub entries: u64,
-    /// How long it took, s.
+    /// The time that the catch-up took, in seconds.
     pub seconds: f64,
-    /// Entries a second.
+    /// The catch-up rate, in entries per second.
     pub entries_per_s: f64,
-    /// The largest resident memory of the node, MiB.
+    /// The new node's peak resident memory, in MiB.
     pub rss_mib_max: u64,
 }
 
 impl Report {
-    /// An empty report of this machine and build.
+    /// Creates an empty report that describes this machine and build.
     #[must_use]
     pub fn of_this_machine() -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);

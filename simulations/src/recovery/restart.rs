@@ -1,5 +1,5 @@
-//! From the start of a node's process to its service (`/readyz` says 200), with a ledger of the full size and the other nodes
-//! running: after an orderly end, and after a SIGKILL.
+//! Measures the time from starting a node's process until `/readyz` returns 200, both after a clean shutdown and after
+//! a SIGKILL. The ledger has its full size, and the other nodes keep running.
 
 use super::RecoveryError;
 use super::bulk::{Made, ready};
@@ -7,10 +7,10 @@ use super::report::Restart;
 use super::stage::{Stage, median};
 use std::time::Instant;
 
-/// The node that is restarted.
+/// The id of the node that is restarted.
 const NODE: u32 = 2;
 
-/// Restarts one node so often each way.
+/// Restarts one node `restarts` times after a clean shutdown, and as many times after a SIGKILL.
 pub(super) async fn measure(made: Made, restarts: u32) -> Result<(Stage, Restart), RecoveryError> {
     let Made { mut stage, made } = made;
     let mut orderly = Vec::new();

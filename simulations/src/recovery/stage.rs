@@ -1,4 +1,4 @@
-//! A cluster of three real nodes with an election that has opened its polls.
+//! A test bed for measurements: a cluster of real nodes with an election whose polls are open.
 
 use super::{RecoveryError, io_error};
 use crate::cluster::{Cluster, Founded, Ground, Loopback, found, node_binary};
@@ -21,26 +21,26 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
-/// Organisations, one node each.
+/// The default number of organisations. Each runs one node.
 pub(super) const NODES: u32 = 3;
 const SEED: u64 = 2025;
-/// Between two looks at a condition.
+/// The interval between checks of a condition.
 pub(super) const LOOK: Duration = Duration::from_millis(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
-/// The hours of the day play no part here; they only have to be some.
+/// The rate used to lay out the day's hours. It is arbitrary, because the measurements ignore those hours.
 const RATE: f64 = 1_000.0;
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Where and how a stage stands.
+/// The settings of a test bed.
 #[derive(Debug)]
 pub(crate) struct Setting {
     pub(crate) ground: Arc<dyn Ground>,
-    /// Organisations, one node each.
+    /// The number of organisations. Each runs one node.
     pub(crate) nodes: u32,
-    /// Decides who the voters are.
+    /// The seed from which the voters are generated.
     pub(crate) seed: u64,
-    /// The polls stay open for eight of these at least.
+    /// The minimum length of each of the day's eight intervals, during which the polls stay open.
     pub(crate) interval: Duration,
 }
 
@@ -50,7 +50,7 @@ impl Default for Setting {
     }
 }
 
-/// A cluster whose polls are open.
+/// A running cluster with an election whose polls are open.
 #[derive(Debug)]
 pub(crate) struct Stage {
     pub(crate) folder: PathBuf,
@@ -60,16 +60,17 @@ pub(crate) struct Stage {
 }
 
 impl Stage {
-    /// Founds an election of this size, starts its nodes, opens its polls.
+    /// Founds an election of this size, starts its nodes and opens its polls.
     pub(super) async fn open(folder: &Path, size: Size) -> Result<Self, RecoveryError> {
         Self::open_with(folder, size, Setting::default()).await
     }
 
-    /// As [`open`](Self::open), in another setting.
+    /// Like [`open`](Self::open), but with the given settings.
     pub(crate) async fn open_with(folder: &Path, size: Size, setting: Setting) -> Result<Self, RecoveryError> {
         let Setting { ground, nodes, seed, interval } = setting;
         let binary = tokio::task::block_in_place(node_binary)?;
-        let (entropy, clock): (Arc<dyn Entropy>, Arc<dyn Clock>) = (Arc::new(OsEntropy), Arc::new(SystemClock));
+        let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
+        let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let population = Population::new(seed, size);
         let interval_ms = u64::try_from(interval.as_millis()).unwrap_or(u64::MAX);
         let schedule = Schedule::new(&size, clock.now_ms(), RATE, interval_ms);
@@ -92,7 +93,7 @@ impl Stage {
         Ok(Self { folder: folder.to_owned(), founded, cluster, day })
     }
 
-    /// What a node says about itself.
+    /// Fetches a node's status from its admin listener.
     pub(crate) async fn status(&self, node: u32) -> Result<Status, String> {
         let process = self.cluster.nodes.get(node as usize - 1).ok_or("no such node")?;
         let asked = timeout(ANSWER_WITHIN, get(process.admin_address(), "/status")).await;
@@ -101,7 +102,7 @@ impl Stage {
         serde_json::from_str(body).map_err(|error| format!("{error}: {body}"))
     }
 
-    /// Waits until the status of each of these nodes satisfies a condition.
+    /// Waits until the status of each of `nodes` satisfies `good`.
     pub(crate) async fn all(
         &self,
         nodes: &[u32],
@@ -126,14 +127,14 @@ impl Stage {
         Ok(())
     }
 
-    /// A voter at home.
+    /// Returns a voter's visit to their home station.
     pub(crate) fn visit(&self, voter: u64) -> Visit {
         let voter = Voter(voter);
         Visit { voter, station: self.day.world.population.home_station(voter), remote: false }
     }
 }
 
-/// What is needed of a node's view of itself.
+/// The fields of a node's status that the measurements use.
 #[derive(Debug, Clone, Deserialize)]
 pub(crate) struct Status {
     pub(crate) role: String,
@@ -153,13 +154,13 @@ pub(super) async fn get(address: SocketAddr, path: &str) -> std::io::Result<Stri
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
-/// The middle of some times, in ms.
+/// Sorts `times` and returns the median, or 0 if it is empty.
 pub(super) fn median(times: &mut [f64]) -> f64 {
     times.sort_by(f64::total_cmp);
     times.get(times.len() / 2).copied().unwrap_or(0.0)
 }
 
-/// A folder's bytes on disk, subfolders included.
+/// Returns the total size of all files in a folder and its subfolders.
 pub(super) fn bytes_below(folder: &Path) -> Result<u64, RecoveryError> {
     let mut sum = 0;
     for entry in std::fs::read_dir(folder).map_err(io_error(format!("read {}", folder.display())))? {

@@ -1,4 +1,4 @@
-//! Three members of etcd on loopback, as its own manual starts them, without TLS. Written to through its gRPC interface.
+//! Runs three etcd members on loopback without TLS, as etcd's manual describes, and writes to them over gRPC.
 
 use super::load::Writes;
 use crate::recovery::{RecoveryError, io_error};
@@ -15,16 +15,16 @@ use tonic::transport::{Channel, Endpoint};
 use tonic_prost::ProstCodec;
 
 const MEMBERS: usize = 3;
-/// As long as an entry of an identification in the ledger.
+/// The size of each value written, which matches an identification's entry in the ledger.
 const VALUE_BYTES: usize = 300;
 const READY_WITHIN: Duration = Duration::from_secs(30);
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 const STATUS: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Maintenance/Status");
-/// Between two writes while there is no leader.
+/// The interval between writes while there is no leader.
 const EVERY: Duration = Duration::from_millis(5);
 const PUT: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Put");
 
-/// `etcdserverpb.PutRequest`, the fields that are used.
+/// The fields of `etcdserverpb.PutRequest` that the benchmark uses.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct PutRequest {
     #[prost(bytes = "vec", tag = "1")]
@@ -33,15 +33,15 @@ struct PutRequest {
     value: Vec<u8>,
 }
 
-/// `etcdserverpb.PutResponse`; an answer at all says that the put is committed.
+/// An `etcdserverpb.PutResponse`. Its fields are ignored, because any response means that the put is committed.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct PutResponse {}
 
-/// `etcdserverpb.StatusRequest`.
+/// An `etcdserverpb.StatusRequest`, which has no fields.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct StatusRequest {}
 
-/// `etcdserverpb.StatusResponse`, the fields that are used.
+/// The fields of `etcdserverpb.StatusResponse` that the benchmark uses.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct StatusResponse {
     #[prost(message, tag = "1")]
@@ -50,14 +50,14 @@ struct StatusResponse {
     leader: u64,
 }
 
-/// `etcdserverpb.ResponseHeader`, the field that is used.
+/// The one field of `etcdserverpb.ResponseHeader` that the benchmark uses.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct ResponseHeader {
     #[prost(uint64, tag = "2")]
     member_id: u64,
 }
 
-/// The first line of `etcd --version`; else why there is none.
+/// Returns the first line of `etcd --version`, or the reason why it is unavailable.
 pub(super) async fn version(program: &Path) -> Result<String, String> {
     let output = Command::new(program).arg("--version").stdin(Stdio::null()).output().await;
     let output = output.map_err(|error| format!("{}: {error}; name it with --etcd", program.display()))?;
@@ -66,7 +66,7 @@ pub(super) async fn version(program: &Path) -> Result<String, String> {
     line.map(str::to_owned).ok_or_else(|| format!("{} does not say its version", program.display()))
 }
 
-/// Running members. Dropping it kills them.
+/// A running etcd cluster. Dropping it kills the members.
 #[derive(Debug)]
 pub(super) struct Members {
     folder: PathBuf,
@@ -76,7 +76,7 @@ pub(super) struct Members {
 }
 
 impl Members {
-    /// Starts a new cluster in a folder; returns once it takes writes.
+    /// Starts a new cluster in `folder`, and waits until it accepts writes.
     pub(super) async fn start(program: &Path, folder: &Path) -> Result<Self, RecoveryError> {
         std::fs::create_dir(folder).map_err(io_error(format!("create {}", folder.display())))?;
         let ports = ReservedPort::several(MEMBERS * 2).map_err(io_error("look for free ports"))?;
@@ -120,7 +120,7 @@ impl Members {
         Ok(())
     }
 
-    /// Which of the members leads.
+    /// Returns the index of the member that is the leader.
     async fn leader(&self) -> Result<usize, RecoveryError> {
         for (place, channel) in self.channels.iter().enumerate() {
             let codec = ProstCodec::<StatusRequest, StatusResponse>::default();
@@ -132,7 +132,7 @@ impl Members {
         Err(RecoveryError::Wrong("no member of etcd says that it leads".to_owned()))
     }
 
-    /// Kills the leader. Returns how long it takes until one of the others has acknowledged a write.
+    /// Kills the leader, and returns the time until another member acknowledges a write.
     pub(super) async fn failover(&mut self) -> Result<Duration, RecoveryError> {
         let leader = self.leader().await?;
         let others = (0..MEMBERS).filter(|place| *place != leader);
@@ -157,10 +157,10 @@ impl Members {
         Ok(killed.elapsed())
     }
 
-    /// Ends the members.
+    /// Kills all members.
     pub(super) async fn stop(mut self) {
         for member in &mut self.members {
-            // It may have ended by itself already.
+            // The member may already have exited.
             let _ = member.kill().await;
         }
     }

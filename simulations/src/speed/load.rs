@@ -1,4 +1,4 @@
-//! Loads: closed loops, where each client waits for its answer, and open ones, where records come at their time.
+//! Generates load. In a closed loop each client waits for its answer; in an open loop records arrive at a fixed rate.
 
 use crate::measure::{Latencies, Percentiles};
 use crate::recovery::RecoveryError;
@@ -11,30 +11,30 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
-/// Something that takes writes.
+/// A system whose write performance can be measured.
 pub(crate) trait Writes {
-    /// One client's way in. Clients share connections as it likes.
+    /// The handle through which one client writes. Clients may share connections.
     type Client: Clone + Send + Sync + 'static;
 
-    /// The way in for the client of this number.
+    /// Returns the handle for client `number`.
     fn client(&self, number: usize) -> Self::Client;
 
-    /// Writes the record of this number. Returns once it can no longer be lost.
+    /// Writes the record with this number, and returns once it is durable.
     fn write(client: &Self::Client, record: u64) -> impl Future<Output = Result<(), RecoveryError>> + Send;
 
-    /// The processes that serve, by id.
+    /// Returns the ids of the server processes.
     fn processes(&self) -> Vec<u32>;
 
-    /// Where they store.
+    /// Returns the folder in which the servers store their data.
     fn folder(&self) -> &Path;
 }
 
-/// How records come.
+/// The pattern in which records are submitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Load {
-    /// So many clients, each with one record on its way.
+    /// A closed loop with this many clients, each with one record in flight.
     InFlight(u32),
-    /// So many records a second, however long the answers take.
+    /// An open loop with this many records per second, however long the answers take.
     Offered(u32),
 }
 
@@ -47,21 +47,21 @@ impl fmt::Display for Load {
     }
 }
 
-/// What one load gave.
+/// The results of running one load.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Measured {
     pub(super) load: Load,
-    /// Records a second.
+    /// The throughput, in records per second.
     pub(crate) rate: f64,
     pub(crate) waited: Percentiles,
-    /// Of one process for one record.
+    /// The CPU time per server process and record, in µs.
     pub(super) cpu_us: f64,
-    /// What the disk wrote for one record on one process; none where the disk does not say.
+    /// The bytes written to disk per server process and record, or `None` if the disk has no statistics.
     pub(super) disk_bytes: Option<f64>,
 }
 
 impl Load {
-    /// Writes so many records, the first `writes` that were prepared.
+    /// Writes the first `writes` prepared records with this load pattern, and measures the result.
     pub(crate) async fn put_on<W: Writes>(self, to: &W, writes: u64) -> Result<Measured, RecoveryError> {
         let disk = written_to_disk(to.folder());
         let latencies = Arc::new(Latencies::default());
@@ -85,7 +85,7 @@ impl Load {
     }
 }
 
-/// The share of one core, in percent, that the busiest of these processes uses while nobody asks anything.
+/// Returns the CPU usage of the busiest of these idle processes, as a percentage of one core.
 pub(super) async fn idle_percent(processes: &[u32], over: Duration) -> Result<f64, RecoveryError> {
     let used = || processes.iter().map(|id| cpu_of(&[*id])).collect::<Result<Vec<_>, _>>();
     let before = used()?;
@@ -95,7 +95,7 @@ pub(super) async fn idle_percent(processes: &[u32], over: Duration) -> Result<f6
     Ok(spent.as_secs_f64() / began.elapsed().as_secs_f64() * 100.0)
 }
 
-/// Waits until a start is over: logs write out their first segments in the background.
+/// Waits until the disk is quiet. After a start, logs write their first segments in the background.
 pub(super) async fn settled(folder: &Path) {
     for _ in 0..LOOKS_MAX {
         let before = written_to_disk(folder);
@@ -128,7 +128,7 @@ async fn closed<W: Writes>(to: &W, clients: u32, writes: u64, seen: &Arc<Latenci
     all(running).await
 }
 
-/// A record that has to wait for those before it has waited since its own time, not since it was sent.
+/// Submits records at a fixed rate. Latency is measured from each record's scheduled time, so it includes queueing.
 async fn open<W: Writes>(to: &W, rate: u32, writes: u64, seen: &Arc<Latencies>) -> Result<(), RecoveryError> {
     let mut running = JoinSet::new();
     let began = Instant::now();
@@ -153,34 +153,34 @@ async fn all(mut running: JoinSet<Result<(), RecoveryError>>) -> Result<(), Reco
     Ok(())
 }
 
-/// Between two looks at whether processes are still busy with their start, and how many there are.
+/// The interval between checks of whether the disk has become quiet after a start.
 const LOOK: Duration = Duration::from_millis(500);
 const LOOKS_MAX: usize = 40;
-/// What a quiet cluster may write in between.
+/// The number of bytes that a quiet cluster may write between two checks.
 const QUIET_BYTES: u64 = 1 << 20;
 
-/// Linux counts disks' sectors in this unit, whatever the disk's own is.
+/// The sector size in Linux's disk statistics, regardless of the disk's real sector size.
 const SECTOR_BYTES: u64 = 512;
 
-/// `USER_HZ`: what Linux counts processor time in for programs, on every architecture that nodes run on.
+/// `USER_HZ`, the unit in which Linux reports CPU time. It is 100 on every architecture that nodes run on.
 const TICKS_PER_SECOND: u64 = 100;
 
-/// CPU time of processes since they started, see `proc_pid_stat(5)`. Only Linux says.
+/// Returns the total CPU time of these processes since they started. Linux only; see `proc_pid_stat(5)`.
 fn cpu_of(processes: &[u32]) -> Result<Duration, RecoveryError> {
     let mut ticks = 0;
     for id in processes {
         let file = format!("/proc/{id}/stat");
         let stat = std::fs::read_to_string(&file).map_err(|source| RecoveryError::Io { what: file, source })?;
-        // The name in parentheses may hold blanks. User and system time are the 14th and 15th field.
+        // The name in parentheses may contain spaces. User and system time are the 14th and 15th fields.
         let fields = stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ');
         ticks += fields.skip(11).take(2).filter_map(|field| field.parse::<u64>().ok()).sum::<u64>();
     }
     Ok(Duration::from_millis(ticks * 1_000 / TICKS_PER_SECOND))
 }
 
-/// Bytes that the disk below a folder has written since the machine started, whoever wrote them; see
-/// `Documentation/admin-guide/iostats.rst` of Linux. What a process is said to have written (`/proc/PID/io`) counts
-/// whole groups of pages for each byte in them.
+/// Returns the bytes that all processes have written to a folder's disk since boot; see Linux's
+/// `Documentation/admin-guide/iostats.rst`. The per-process figure in `/proc/PID/io` is too high, because it counts a
+/// whole group of pages for each byte written.
 fn written_to_disk(folder: &Path) -> Option<u64> {
     let device = std::fs::metadata(folder).ok()?.dev();
     let major = rustix::fs::major(device).to_string();
@@ -195,7 +195,7 @@ fn written_to_disk(folder: &Path) -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// Takes one record at a time, each for 10 ms.
+    /// A fake server that handles one record at a time and takes 10 ms for each.
     struct Slow(Arc<tokio::sync::Mutex<Vec<u64>>>);
 
     impl Writes for Slow {
@@ -225,8 +225,8 @@ mod tests {
     async fn waiting_counts_from_the_moment_a_record_was_due() {
         let slow = Slow(Arc::default());
         let open = Load::Offered(1_000).put_on(&slow, 100).await.unwrap();
-        // One comes each ms and each takes ten: the 50th has waited for some 450 ms. A clock that began with each
-        // record's own write would say 10 ms.
+        // A record arrives every millisecond and takes ten, so the 50th waits about 450 ms. Timing only each record's
+        // own write would report 10 ms.
         assert!((430.0..480.0).contains(&open.waited.p50), "{open:?}");
         assert!((99.0..101.0).contains(&open.rate), "{open:?}");
         let closed = Load::InFlight(4).put_on(&slow, 100).await.unwrap();

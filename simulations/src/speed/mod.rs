@@ -1,13 +1,13 @@
-//! How fast records are taken, beside etcd on the same machine: the library behind the program `speed`.
+//! Measures write throughput and compares it with etcd on the same machine. This is the library behind `speed`.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `load` | closed and open loops, and what they cost the processes that serve them |
+//! | `load` | closed and open loops, and their cost to the server processes |
 //! | `tamga` | three nodes; a write is an identification with two signatures, answered with its verdict |
 //! | `etcd` | three members; a write is a put of 300 bytes |
 //! | `report` | medians, the table and the JSON |
 //!
-//! Each round measures etcd first and Tamga afterwards. The processes of one are not running while the other is measured.
+//! Each round measures etcd first and then Tamga. Only one system runs at a time.
 
 mod etcd;
 mod load;
@@ -29,54 +29,54 @@ use std::sync::Arc;
 use std::time::Duration;
 pub(crate) use tamga::Nodes;
 
-/// Nodes of Tamga, as many as etcd has members.
+/// The number of Tamga nodes, which equals the number of etcd members.
 const NODES: u32 = 3;
-/// Restarts of a node with a larger ledger, each way.
+/// The number of restarts of each kind (after a clean shutdown, and after SIGKILL) with the larger ledger.
 const RESTARTS: u32 = 3;
-/// How long processes are watched while nothing is asked.
+/// The time over which idle CPU usage is measured.
 const IDLE: Duration = Duration::from_secs(5);
 
-/// How many records a second a cluster takes, how long each waits and what it costs; beside etcd on the same machine.
+/// Measures a cluster's write throughput, latency and cost, and compares them with etcd on the same machine.
 ///
-/// Starts three processes of each on loopback, one system at a time, and writes as much as it can or as much as a rate
-/// says.
+/// Starts three processes of each system on loopback, one system at a time, and writes as fast as possible or at a
+/// fixed rate.
 #[derive(Debug, Clone, Parser)]
 #[command(version, after_help = "Exit codes: 0 measured, 2 could not be measured.")]
 pub struct Arguments {
-    /// Measure everything so often; medians are reported.
+    /// Repeat each measurement this many times, and report the medians.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     pub rounds: u32,
-    /// Records of one measurement; one client alone writes a tenth.
+    /// The number of records per measurement. A single client writes a tenth of this.
     #[arg(long, value_name = "N", default_value_t = 20_000, value_parser = clap::value_parser!(u64).range(10..))]
     pub writes: u64,
-    /// Closed loop: each of so many clients writes again as soon as it has its answer.
+    /// Closed loop: the numbers of clients. Each writes again as soon as it has its answer.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [1, 64, 256, 1_024])]
     pub in_flight: Vec<u32>,
-    /// Open loop: so many records a second come, however long the answers take.
+    /// Open loop: the numbers of records per second, which are sent however long the answers take.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [1_000])]
     pub rates: Vec<u32>,
-    /// Kill the leader so often and wait for the next write; 0 leaves it out.
+    /// Kill the leader this many times and time the next write; 0 skips this.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub kills: u32,
-    /// Entries of a larger ledger, on which restart, catch-up, use and audit are measured; 0 leaves it out.
+    /// The size of a larger ledger on which restart, catch-up, use and audit are measured; 0 skips this.
     #[arg(long, value_name = "N", default_value_t = 100_000)]
     pub entries: u64,
-    /// etcd's program.
+    /// The path of the etcd program.
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     pub etcd: PathBuf,
-    /// Measure Tamga alone.
+    /// Measure only Tamga.
     #[arg(long)]
     pub alone: bool,
     /// Print the report as JSON.
     #[arg(long)]
     pub json: bool,
-    /// Keep everything in this folder, which must be new or empty. It should lie on a disk, not in memory.
+    /// Keep everything in this folder, which must be new or empty. It should be on a disk, not in memory.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
 }
 
 impl Arguments {
-    /// Every load of one round with its number of records.
+    /// Returns the loads of one round, each with its number of records.
     fn loads(&self) -> Vec<(Load, u64)> {
         let closed = self.in_flight.iter().filter(|clients| **clients > 0);
         let closed = closed.map(|clients| (Load::InFlight(*clients), if *clients == 1 { 10 } else { 1 }));
@@ -85,18 +85,18 @@ impl Arguments {
     }
 }
 
-/// Measures what the arguments ask for.
+/// Runs the measurements that the arguments select.
 ///
 /// # Errors
-/// [`RecoveryError`]; no process is left.
+/// Fails if a measurement cannot be run. No process is left behind.
 pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
     run_on(Arc::new(Loopback), NODES, arguments).await
 }
 
-/// As [`run`], with so many nodes of Tamga on other ground. etcd and the nodes whose leader is killed stay on loopback.
+/// Like [`run`], but with `nodes` Tamga nodes in the given environment. etcd and the failover cluster stay on loopback.
 ///
 /// # Errors
-/// [`RecoveryError`]; no process is left.
+/// Same as [`run`].
 pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) -> Result<Report, RecoveryError> {
     let folder = Folder::new(arguments.dir.as_deref(), "speed")?;
     let loads = arguments.loads();
@@ -153,7 +153,7 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
     Ok(Report { idle, failover, larger, ..Report::new(arguments, beside, &measured) })
 }
 
-/// Each kill hits a new cluster.
+/// Measures etcd's failover time, with a new cluster for each kill.
 async fn etcd_failover(arguments: &Arguments, folder: &Path) -> Result<Failover, RecoveryError> {
     let mut times_ms = Vec::new();
     for kill in 0..arguments.kills {

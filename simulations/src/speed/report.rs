@@ -1,4 +1,4 @@
-//! What was measured: a table for people, JSON for programs.
+//! The report of `speed`, as a table or as JSON.
 
 use super::Arguments;
 use super::load::{Load, Measured};
@@ -7,56 +7,56 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Everything that was measured, with what it was measured on.
+/// All speed measurements, and a description of the machine and build.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Cores of this machine.
+    /// The number of CPU cores on this machine.
     pub cores: usize,
-    /// Whether this program, and so the nodes, were built with optimisation.
+    /// Whether this program and the nodes are release builds.
     pub release: bool,
-    /// How often everything was measured.
+    /// The number of times that each measurement was repeated.
     pub rounds: u32,
-    /// What etcd says of itself; none if it was not measured.
+    /// The version that etcd reports, or `None` if etcd was not measured.
     pub etcd: Option<String>,
-    /// Why etcd was not measured.
+    /// The reason why etcd was not measured.
     pub etcd_missing: Option<String>,
-    /// A row a load and system.
+    /// One row for each combination of load and system.
     pub rows: Vec<Row>,
-    /// What Tamga's nodes use while nothing is asked.
+    /// The CPU usage of idle Tamga nodes.
     pub idle: Option<Idle>,
-    /// By system: from a SIGKILL of the leader to the next acknowledged write.
+    /// For each system, the time from a SIGKILL of the leader to the next acknowledged write.
     pub failover: BTreeMap<&'static str, Failover>,
-    /// Restart, catch-up, use and audit of a larger ledger.
+    /// The restart, catch-up, use and audit measurements with a larger ledger.
     pub larger: Option<recovery::Report>,
 }
 
-/// The share of one core that the busiest node uses while nothing is asked, in percent.
+/// The CPU usage of the busiest node in an idle cluster, as a percentage of one core.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Idle {
-    /// While all nodes run.
+    /// The CPU usage while all nodes are running.
     pub idle_percent: f64,
-    /// While one that does not lead is stopped.
+    /// The CPU usage while one follower is stopped.
     pub one_stopped_percent: f64,
 }
 
-/// One load on one system: medians of all rounds.
+/// The results of one load on one system, as medians over all rounds.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Row {
-    /// `tamga` or `etcd`.
+    /// The system that was measured: `tamga` or `etcd`.
     pub system: &'static str,
-    /// Clients that each wait for their answer; none in an open loop.
+    /// The number of clients in a closed loop, or `None` for an open loop.
     pub in_flight: Option<u32>,
-    /// Records that came each second; none in a closed loop.
+    /// The number of records submitted per second in an open loop, or `None` for a closed loop.
     pub offered_per_s: Option<u32>,
-    /// Records that were taken each second.
+    /// The number of records acknowledged per second.
     pub writes_per_s: f64,
-    /// Half of them waited no longer, ms.
+    /// The median latency, in ms.
     pub p50_ms: f64,
-    /// 99 of 100 waited no longer, ms.
+    /// The 99th percentile of the latency, in ms.
     pub p99_ms: f64,
-    /// CPU time of one node for one record, µs.
+    /// The CPU time per node and record, in µs.
     pub node_cpu_us: f64,
-    /// Bytes that the disk wrote for one record on one node; none where the disk does not say.
+    /// The bytes written to disk per node and record, or `None` if the disk has no statistics.
     pub node_disk_bytes: Option<f64>,
 }
 
@@ -101,7 +101,7 @@ impl Report {
     }
 }
 
-/// The middle one; of an even number the mean of the two in the middle.
+/// Returns the median. For an even number of values, it is the mean of the middle two.
 fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     let below = values.len().saturating_sub(1) / 2;

@@ -1,5 +1,5 @@
-//! Nodes of Tamga. Every write is a voter who was not there before, with two signatures, and counts
-//! once its verdict is signed: by then a majority has it on disk and this node has judged it.
+//! The Tamga side of the benchmark. Each write identifies a new voter and carries two signatures. It counts once its
+//! verdict is signed: by then a majority has it on disk and the answering node has judged it.
 
 use super::load::Writes;
 use crate::cluster::Ground;
@@ -12,25 +12,25 @@ use std::time::Duration;
 use tamga_client::device::{DeviceClient, Outcome};
 use tamga_ledger::submission::Submission;
 
-/// The smallest country that this is measured with.
+/// The smallest election scale that the benchmark uses.
 const SCALE_MIN: f64 = 0.002;
-/// Polls stay open for eight of these, longer than any measurement.
+/// The length of each of the day's eight intervals, which keeps the polls open for longer than any measurement.
 const INTERVAL: Duration = Duration::from_secs(1_800);
 const WITHIN: Duration = Duration::from_secs(60);
 
-/// The election while its nodes do not run.
+/// The benchmark's election while its nodes are stopped.
 #[derive(Debug)]
 pub(super) struct Stopped {
     stage: Stage,
     coming: Coming,
 }
 
-/// The voters who have not come yet, the last one first. Neighbours go to different stations: the numbers of one device
-/// may overtake each other only so far.
+/// The voters who have not voted yet, in reverse order. Consecutive voters use different stations, because one device's
+/// sequence numbers may only arrive slightly out of order.
 type Coming = Vec<Visit>;
 
 impl Stopped {
-    /// Founds an election with as many voters as records will be written.
+    /// Founds an election with enough voters for all the records that will be written.
     pub(super) async fn found(
         ground: Arc<dyn Ground>,
         nodes: u32,
@@ -51,7 +51,7 @@ impl Stopped {
         Ok(running.stop().await)
     }
 
-    /// Starts the nodes; returns once they serve and agree who leads.
+    /// Starts the nodes, and waits until they are ready and have a leader.
     pub(super) async fn start(self) -> Result<Nodes, RecoveryError> {
         let Self { mut stage, coming } = self;
         let ids: Vec<u32> = stage.cluster.nodes.iter().map(|node| node.id).collect();
@@ -64,7 +64,7 @@ impl Stopped {
     }
 }
 
-/// Running nodes.
+/// The benchmark's election while its nodes are running.
 #[derive(Debug)]
 pub(crate) struct Nodes {
     stage: Stage,
@@ -74,7 +74,7 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
-    /// Nodes that serve already, and the voters who have not come yet, the last one first.
+    /// Wraps a cluster that is already running. `coming` lists the voters who have not voted yet, in reverse order.
     pub(crate) fn over(stage: Stage, coming: Vec<Visit>) -> Result<Self, RecoveryError> {
         let each = stage.cluster.nodes.iter().map(|node| clients(&stage, &[node.id]));
         let clients = each.collect::<Result<Vec<_>, _>>()?.concat();
@@ -85,7 +85,7 @@ impl Nodes {
         self.stage
     }
 
-    /// Signs the records of the next load, so that no author's signature is timed.
+    /// Signs the records for the next load in advance, so that signing is not timed.
     pub(crate) async fn prepare(&mut self, writes: u64) -> Result<(), RecoveryError> {
         let mut signed = Vec::new();
         let world = &self.stage.day.world;
@@ -98,14 +98,14 @@ impl Nodes {
         Ok(())
     }
 
-    /// Ends one node that does not lead, in order.
+    /// Shuts down one follower cleanly.
     pub(super) async fn stop_a_follower(&mut self) -> Result<(), RecoveryError> {
         let ids: Vec<u32> = self.stage.cluster.nodes.iter().map(|node| node.id).collect();
         for id in ids {
             let status = self.stage.status(id).await.map_err(RecoveryError::Wrong)?;
             if status.role != "leader" {
                 let node = self.stage.cluster.nodes.iter_mut().find(|node| node.id == id);
-                // Ended or killed: either way it answers no more.
+                // The exit status does not matter, because the node no longer answers either way.
                 let _ = node.ok_or_else(|| RecoveryError::Wrong("no such node".to_owned()))?.end_in_order().await;
                 return Ok(());
             }
@@ -113,7 +113,7 @@ impl Nodes {
         Err(RecoveryError::Wrong("every node says that it leads".to_owned()))
     }
 
-    /// Ends the nodes in order.
+    /// Shuts down all nodes cleanly.
     pub(super) async fn stop(mut self) -> Stopped {
         for node in &self.stage.cluster.nodes {
             node.ask_to_end();

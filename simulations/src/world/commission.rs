@@ -1,4 +1,4 @@
-//! The commission's nationwide sums: papers cast for a constituency in other places, and own counts too small to show.
+//! The commission's nationwide sums of remote ballots, and of stations' own counts that are too small to show.
 
 use super::{World, WorldError};
 use std::sync::{Mutex, PoisonError};
@@ -8,12 +8,12 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::submission::Submission;
 
-/// One sum a basis and constituency. Keeps sums only, whatever the number of units.
+/// One running sum for each counting basis and constituency. Its size does not depend on the number of units.
 #[derive(Debug)]
 pub struct Sums([Vec<Mutex<Aggregator>>; 2]);
 
 impl Sums {
-    /// Nothing handed in.
+    /// Creates empty sums for this many constituencies.
     #[must_use]
     pub fn new(constituencies: u32) -> Self {
         let row = |basis| (1..=constituencies).map(|number| Mutex::new(Aggregator::new(basis, number))).collect();
@@ -24,17 +24,17 @@ impl Sums {
         self.0[basis as usize].get((constituency as usize).checked_sub(1)?)
     }
 
-    /// Adds what one unit hands in.
+    /// Adds one unit's opening to the matching sum.
     ///
     /// # Errors
-    /// [`CountingError`].
+    /// Fails if the constituency is unknown, or if the opening does not fit the sum.
     pub fn add(&self, opening: &Opening) -> Result<(), CountingError> {
         let unknown = CountingError::UnknownConstituency(opening.constituency);
         let sum = self.at(opening.basis, opening.constituency).ok_or(unknown)?;
         sum.lock().unwrap_or_else(PoisonError::into_inner).add(opening)
     }
 
-    /// What opens one sum.
+    /// Returns the opening of one sum, or `None` if nothing was added to it.
     #[must_use]
     pub fn opening(&self, basis: Basis, constituency: u32) -> Option<Opening> {
         self.at(basis, constituency)?.lock().unwrap_or_else(PoisonError::into_inner).opening()
@@ -42,10 +42,11 @@ impl Sums {
 }
 
 impl World {
-    /// Opens a nationwide sum; none if it has papers, but fewer than may be shown.
+    /// Builds the record that opens a nationwide sum. Returns `None` if the sum has some ballots, but too few to be
+    /// shown.
     ///
     /// # Errors
-    /// [`WorldError`].
+    /// Fails if nothing was added to the sum, or if the record cannot be signed.
     pub fn remote_opening(
         &self,
         sums: &Sums,
@@ -59,7 +60,7 @@ impl World {
         Ok(Some(self.scribe.remote_opening(&self.commission, &opening)?))
     }
 
-    /// Root over everybody who was admitted.
+    /// Computes the Merkle root over all admitted voters.
     #[must_use]
     pub fn admitted_root(&self) -> Digest {
         admitted_root(self.population.admitted().map(|voter| self.tag(voter).roll_leaf()).collect())

@@ -1,4 +1,4 @@
-//! One station: the device at the door, the scanner and its boxes.
+//! One station: its identification device, its ballot scanner and its ballot boxes.
 
 use super::WorldError;
 use crate::keys::Keyring;
@@ -9,14 +9,14 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{BallotBatch, Counters, Protocol, Station};
 use tamga_ledger::record::UnitId;
 
-/// A station with one unit.
+/// A simulated station with a single unit.
 #[derive(Debug)]
 pub struct Desk {
-    /// Its unit.
+    /// The station's only unit.
     pub unit: UnitId,
-    /// The constituency whose counts it shows, if any.
+    /// The constituency whose counts the station shows, if any.
     pub home: Option<u32>,
-    /// Whether it is abroad and closes last.
+    /// Whether the station is abroad, and so closes last.
     pub abroad: bool,
     /// The identification device. It serves one voter at a time, so its records reach the ledger in order.
     pub device: tokio::sync::Mutex<Device>,
@@ -24,29 +24,29 @@ pub struct Desk {
     boxes: Mutex<Boxes>,
 }
 
-/// The identification device.
+/// A station's identification device.
 #[derive(Debug)]
 pub struct Device {
-    /// Its key.
+    /// The device's signing key.
     pub key: SigningKey,
-    /// Identifications so far, refused ones included.
+    /// The number of identifications so far, including rejected ones.
     pub counter: u64,
 }
 
-/// What the station has counted.
+/// A station's ballots and counters.
 #[derive(Debug)]
 pub(super) struct Boxes {
     pub(super) builder: BatchBuilder,
-    /// Papers since the last batch.
+    /// The ballots scanned since the last batch.
     pub(super) pending: CountsByConstituency,
     /// The ballots in all batches or, without a scanner, in the box.
     pub(super) counted: CountsByConstituency,
     pub(super) counters: Counters,
-    /// Made at the close, sent when the embargo ends.
+    /// The machine protocol, which is built at closing and submitted when the embargo ends.
     pub(super) machine_protocol: Option<Protocol>,
 }
 
-/// A ballot as it falls into the box.
+/// A marked ballot.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ballot {
     pub(super) constituency: u32,
@@ -110,10 +110,10 @@ impl Desk {
         counters.scanned += u32::from(self.has_scanner);
     }
 
-    /// The scanner commits what it took since its last batch.
+    /// Builds the scanner's batch, which commits to the ballots scanned since the previous one.
     ///
     /// # Errors
-    /// [`WorldError::Counting`].
+    /// Returns [`WorldError::Counting`] if the batch cannot be built.
     pub fn batch(&self, last: bool) -> Result<BallotBatch, WorldError> {
         let mut boxes = self.boxes();
         let batch = {
@@ -127,7 +127,7 @@ impl Desk {
         Ok(batch)
     }
 
-    /// Voters admitted here.
+    /// Returns the number of voters that this station has admitted.
     #[must_use]
     pub fn admitted(&self) -> u64 {
         let counters = self.boxes().counters;

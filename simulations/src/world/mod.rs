@@ -1,9 +1,10 @@
-//! The simulated world: it knows voters, keys and ballots, and writes what stations and commissions would send.
+//! The simulated world. It knows all voters, keys and ballots, and builds the records that stations and commissions
+//! would send.
 //!
-//! | file | what |
+//! | file | purpose |
 //! |---|---|
-//! | `desk` | one station: its device, its boxes, its count |
-//! | `paper` | the records a station's members sign: closing, protocols, openings |
+//! | `desk` | one station's device, ballot boxes and count |
+//! | `station_records` | the records that a station's members sign: reports, protocols and openings |
 //! | `commission` | the nationwide sums that the commission opens under rules version 3 |
 //! | `organisations` | the records of rules version 4 that organisations and territorial commissions sign |
 
@@ -35,48 +36,48 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::clock::Clock;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-/// Personal numbers of the simulated voters begin here: no real one begins with a 9.
+/// The first personal number of a simulated voter. No real number starts with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
 
-/// Why the world cannot write a record. None of these depends on the cluster.
+/// An error in building a simulated record. It never depends on the cluster.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum WorldError {
-    /// A record.
+    /// The record could not be built or signed.
     #[error(transparent)]
     Author(#[from] AuthorError),
-    /// A count.
+    /// The ballots could not be counted or committed.
     #[error(transparent)]
     Counting(#[from] CountingError),
-    /// Out of order.
+    /// The simulation's steps ran in the wrong order.
     #[error("the simulation is out of order: {0}")]
     Order(&'static str),
 }
 
-/// Everything outside the cluster.
+/// The election and all parties outside the cluster.
 #[derive(Debug)]
 pub struct World {
-    /// The voters.
+    /// The simulated voters.
     pub population: Population,
-    /// When the run passes the hours of the day.
+    /// The times at which the run reaches the day's official hours.
     pub schedule: Schedule,
     /// The election's definition.
     pub definition: Definition,
     /// The protocol form.
     pub form: Form,
-    /// What verifiers pin.
+    /// The root of trust that verifiers pin.
     pub trust: Trust,
-    /// Writes records.
+    /// The builder that creates and signs records.
     pub scribe: Scribe,
-    /// Attests voters.
+    /// The registry, which attests voters.
     pub registry: Registry,
     /// The commission's record key.
     pub commission: SigningKey,
     /// All authors' keys.
     pub keys: Keyring,
-    /// Stations in order of number, from 1.
+    /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
-    /// Fewest papers whose distribution may be shown.
+    /// The minimum number of ballots whose counts may be shown.
     pub cell_papers_min: u64,
     /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
     organisations: Vec<SigningKey>,
@@ -86,7 +87,7 @@ pub struct World {
     entropy: Arc<dyn Entropy>,
 }
 
-/// What a world is made of.
+/// The inputs for creating a [`World`].
 #[derive(Debug)]
 #[expect(missing_docs, reason = "each field is the one of the same name in `World`")]
 pub struct Founding {
@@ -101,10 +102,10 @@ pub struct Founding {
 }
 
 impl World {
-    /// Nobody has voted.
+    /// Creates a world in which nobody has voted yet.
     ///
     /// # Errors
-    /// [`WorldError::Counting`] for a definition that cannot be counted.
+    /// Returns [`WorldError::Counting`] if ballots cannot be counted under the definition.
     pub fn new(founding: Founding) -> Result<Self, WorldError> {
         let Founding { population, schedule, definition, trust, commission, keys, clock, entropy } = founding;
         let election = *trust.election_id();
@@ -144,36 +145,36 @@ impl World {
         self.race_winners.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A station.
+    /// Returns the station with this number.
     #[must_use]
     pub fn desk(&self, station: u32) -> Option<&Desk> {
         self.desks.get((station as usize).checked_sub(1)?)
     }
 
-    /// UTC, ms.
+    /// Returns the current time, in ms since the Unix epoch.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
 
-    /// Random bytes.
+    /// Returns `N` random bytes.
     #[must_use]
     pub fn random<const N: usize>(&self) -> [u8; N] {
         random_bytes(&*self.entropy)
     }
 
-    /// The tag of a voter: personal numbers are as synthetic as the voters.
+    /// Returns a voter's tag, which is derived from a synthetic personal number.
     #[must_use]
     pub fn tag(&self, voter: Voter) -> Tag {
         let number = (PERSONAL_NUMBER_FIRST + voter.0).to_string().parse::<PersonalNumber>();
-        // Voters are far fewer than 10¹³, so the number always has 14 digits.
+        // There are far fewer than 10¹³ voters, so the number always has 14 digits.
         number.map_or(Tag([0; 32]), |number| self.tags.tag(&number))
     }
 
-    /// The records of one station's roll.
+    /// Builds the records that carry one station's voter roll.
     ///
     /// # Errors
-    /// [`WorldError::Author`].
+    /// Returns [`WorldError::Author`] if a record cannot be built.
     pub fn roll(&self, station: u32) -> Result<Vec<Submission>, WorldError> {
         let leaves: Vec<RollLeaf> =
             self.population.roll(station).map(|voter| self.tag(Voter(voter)).roll_leaf()).collect();
@@ -183,10 +184,10 @@ impl World {
         Ok(self.scribe.roll(self.registry.key(), station, 1, leaves)?)
     }
 
-    /// A voter before a station's device, attested by the registry now.
+    /// Builds the identification of a voter at a station's device, with a fresh attestation from the registry.
     ///
     /// # Errors
-    /// [`WorldError::Author`].
+    /// Returns [`WorldError::Author`] if the record cannot be built.
     pub fn identification(&self, desk: &Desk, device: &mut Device, visit: &Visit) -> Result<Submission, WorldError> {
         let voter = AttestedVoter {
             unit: desk.unit,
@@ -209,7 +210,7 @@ impl World {
         Ok(self.scribe.identification(&device.key, &facts)?)
     }
 
-    /// The voter was admitted, marks the ballot and feeds it to the scanner.
+    /// Has an admitted voter mark a ballot and cast it.
     pub fn cast(&self, desk: &Desk, visit: &Visit) {
         let home = self.population.home(visit.voter);
         let ballot = desk::Ballot {

@@ -1,4 +1,5 @@
-//! What a station's members sign: zero report, final report, protocols by machine and by hand, the own count's opening.
+//! The records that a station's members sign: the zero report, the final report, the machine and hand protocols, and
+//! the opening of the station's own count.
 
 use super::desk::{Boxes, Desk};
 use super::{Sums, World, WorldError};
@@ -13,7 +14,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-/// Number of the hand protocol among the protocols of its unit; a correction would take the next.
+/// The number of a unit's first hand protocol. A correction would use the next number.
 const HAND_PROTOCOL: u64 = 1;
 
 /// A station's hand count, split into the part that its protocol shows and the part that it hides.
@@ -28,17 +29,17 @@ impl World {
         self.keys.members(desk.unit.station)
     }
 
-    /// Voters on a station's list.
+    /// Returns the number of voters on a station's roll.
     #[must_use]
     pub fn list_total(&self, desk: &Desk) -> u32 {
         let roll = self.population.roll(desk.unit.station);
         u32::try_from(roll.end - roll.start).unwrap_or(u32::MAX)
     }
 
-    /// The zero report.
+    /// Builds the zero report, with which a station opens.
     ///
     /// # Errors
-    /// [`WorldError::Author`].
+    /// Returns [`WorldError::Author`] if the record cannot be built.
     pub fn opening(&self, desk: &Desk, checkpoint_size_seen: u64) -> Result<Submission, WorldError> {
         let members = self.members(desk);
         let mut phase = open_phase(self.list_total(desk));
@@ -51,19 +52,20 @@ impl World {
         Ok(self.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase)?)
     }
 
-    /// A batch of the station's scanner.
+    /// Builds the record for the next batch of the station's scanner.
     ///
     /// # Errors
-    /// [`WorldError`].
+    /// Fails if the batch or its record cannot be built.
     pub fn batch(&self, desk: &Desk, last: bool) -> Result<Submission, WorldError> {
         let batch = desk.batch(last)?;
         Ok(self.scribe.ballot_batch(&self.keys.scanner(desk.unit.station), desk.unit, &batch)?)
     }
 
-    /// The final report, after the last batch. It carries the salted digest of the machine protocol, if any.
+    /// Builds the final report, which follows the last batch. It carries the salted digest of the machine protocol, if
+    /// any.
     ///
     /// # Errors
-    /// [`WorldError::Author`].
+    /// Returns [`WorldError::Author`] if the record cannot be built.
     pub fn closing(&self, desk: &Desk, salt: Nonce) -> Result<Submission, WorldError> {
         let members = self.members(desk);
         let mut boxes = desk.boxes();
@@ -90,10 +92,10 @@ impl World {
         Ok(boxes.map(declare).collect::<Result<_, _>>()?)
     }
 
-    /// The machine protocol whose digest the final report carried.
+    /// Signs the machine protocol whose digest the final report carried.
     ///
     /// # Errors
-    /// [`WorldError::Order`] before the final report.
+    /// Returns [`WorldError::Order`] if the final report has not been built yet.
     pub fn machine_protocol(&self, desk: &Desk) -> Result<Submission, WorldError> {
         let protocol = desk.boxes().machine_protocol.clone();
         let protocol = protocol.ok_or(WorldError::Order("a machine protocol before the final report"))?;
@@ -102,10 +104,11 @@ impl World {
         Ok(self.scribe.protocol(&members, desk.unit, &self.form, &protocol, None)?)
     }
 
-    /// Opens the machine's own count; none where it may not be shown.
+    /// Builds the record that opens the scanner's count for the station's constituency, or `None` if it may not be
+    /// shown.
     ///
     /// # Errors
-    /// [`WorldError`].
+    /// Fails if the last batch has not been built yet, or if the record cannot be signed.
     pub fn own_opening(&self, desk: &Desk) -> Result<Option<Submission>, WorldError> {
         let boxes = desk.boxes();
         let (Some(home), Some(_)) = (desk.home, self.shown(desk, &boxes)) else { return Ok(None) };
@@ -115,11 +118,11 @@ impl World {
         Ok(Some(self.scribe.own_opening(&members.iter().collect::<Vec<_>>(), desk.unit, &opening)?))
     }
 
-    /// The hand protocol: own counts as counted by hand, every other cell committed. What opens those cells goes to the
-    /// commission's sums, together with the machine's.
+    /// Builds the hand protocol, which shows the station's own counts and commits to all other cells. The openings of
+    /// those cells and of the scanner's are added to the commission's `sums`.
     ///
     /// # Errors
-    /// [`WorldError`].
+    /// Fails if the last batch has not been built yet, or if the record cannot be built.
     pub fn hand_protocol(&self, desk: &Desk, sums: &Sums) -> Result<Submission, WorldError> {
         let boxes = desk.boxes();
         let HandCount { shown_constituency: own_home, shown, hidden } = self.count_by_hand(desk, &boxes);
@@ -176,7 +179,7 @@ impl World {
         Ok(self.scribe.protocol(&members.iter().collect::<Vec<_>>(), desk.unit, &self.form, &protocol, None)?)
     }
 
-    /// The machine's own counts, if they are of enough papers to be shown.
+    /// Returns the station's counts for its own constituency, if it has enough ballots to show them.
     fn shown(&self, desk: &Desk, boxes: &Boxes) -> Option<Vec<u64>> {
         let counts = boxes.counted.get(&desk.home?)?;
         (counts.iter().sum::<u64>() >= self.cell_papers_min).then(|| counts.clone())

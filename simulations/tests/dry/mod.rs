@@ -1,4 +1,4 @@
-//! A whole day without a cluster: every record of the simulated country goes straight to the rules, in one thread.
+//! Runs a whole election day without a cluster: each record goes straight to the rules, on one thread.
 
 #![allow(dead_code, reason = "each test uses its part")]
 
@@ -34,7 +34,7 @@ pub struct Dry {
     founded: Founded,
     /// Every leaf, with its confidential body.
     pub leaves: Vec<NewLeaf>,
-    /// By leaf: who was admitted.
+    /// Each admitted voter's visit, with the leaf that admitted them.
     pub admitted: Vec<(u64, Visit)>,
     /// The holders' journals.
     disk: Arc<MemDisk>,
@@ -96,7 +96,7 @@ impl Dry {
     }
 
     fn head(&self) -> TreeHead {
-        // A seal names a head at which an interval of checkpoints ended: the seal's own time ends this one.
+        // A seal must name a head at the end of a checkpoint interval, so advance the clock into the next interval.
         self.clock.advance(1_100);
         self.state.head()
     }
@@ -181,7 +181,7 @@ impl Dry {
             self.clock.set(self.world.schedule.ends_ms[interval] - 100);
             let events: Vec<Event> = self.world.population.events(interval).collect();
             events.into_iter().for_each(|event| self.play(event));
-            // Closing before the hour would be flagged.
+            // The ledger would flag a station that closes early.
             self.clock.set(self.world.schedule.ends_ms[interval] + 1);
             let closes = |desk: &Desk| if desk.abroad { interval == HOURS } else { interval + 1 == HOURS };
             let open = |desk: &Desk| desk.has_scanner() && (desk.abroad || interval < HOURS);
