@@ -17,6 +17,9 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, OsDisk};
 use tokio::time::sleep;
 
+#[doc(hidden)]
+pub use crate::compat::aftermath::Examined;
+
 /// The time limit for all nodes to publish the last record.
 const AGREED_WITHIN: Duration = Duration::from_secs(60);
 
@@ -98,7 +101,7 @@ pub struct AuditReport {
 
 /// The result of downloading and auditing the ledger.
 #[derive(Debug)]
-pub struct Examined {
+pub struct AuditedCopy {
     /// The audit's findings and duration.
     pub report: AuditReport,
     /// The state that results from replaying the entries.
@@ -113,7 +116,7 @@ pub struct Examined {
 ///
 /// # Errors
 /// Fails if the download or the audit cannot be run. A defect in the ledger is a finding, not an error.
-pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Result<Examined, AftermathError> {
+pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Result<AuditedCopy, AftermathError> {
     let began = Instant::now();
     let source = HttpSource::new(url)?;
     let mut phase = None;
@@ -136,11 +139,11 @@ pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Re
         before = done;
     })?;
     let seconds = began.elapsed().as_secs_f64();
-    phase.finish(if audited.report.ok { "nothing found" } else { "FINDINGS" });
+    phase.finish(if audited.report.ok { "no findings" } else { "FINDINGS" });
     let entries = audited.report.entries;
-    let bundles = bytes_below(&folder.join("tile/entries"))
+    let bundles = folder_size(&folder.join("tile/entries"))
         .map_err(|source| AftermathError::Io { what: format!("read {}", folder.display()), source })?;
-    Ok(Examined {
+    Ok(AuditedCopy {
         report: AuditReport { ok: audited.report.ok, entries, seconds, findings: audited.report.findings },
         state: audited.state,
         // Each entry has a two-byte length prefix.
@@ -169,12 +172,12 @@ impl DiskUse {
     ///
     /// # Errors
     /// Fails if the folder cannot be read.
-    pub fn of(data: &Path) -> std::io::Result<Self> {
-        let all = bytes_below(data)?;
-        let raft = bytes_below(&data.join("raft"))?;
-        let store = bytes_below(&data.join("ledger"))?;
-        let index = bytes_below(&data.join("index"))?;
-        let confidential = bytes_below(&data.join("ledger/confidential"))?;
+    pub fn measure(data: &Path) -> std::io::Result<Self> {
+        let all = folder_size(data)?;
+        let raft = folder_size(&data.join("raft"))?;
+        let store = folder_size(&data.join("ledger"))?;
+        let index = folder_size(&data.join("index"))?;
+        let confidential = folder_size(&data.join("ledger/confidential"))?;
         let ledger = store.saturating_sub(confidential);
         let fixed = all.saturating_sub(raft).saturating_sub(store).saturating_sub(index);
         Ok(Self { ledger, confidential, index, fixed, raft })
@@ -188,7 +191,7 @@ impl DiskUse {
 }
 
 /// Returns the total size of all files under a folder, or 0 if the folder does not exist.
-fn bytes_below(folder: &Path) -> std::io::Result<u64> {
+fn folder_size(folder: &Path) -> std::io::Result<u64> {
     let mut sum = 0;
     let listing = match std::fs::read_dir(folder) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
@@ -197,8 +200,8 @@ fn bytes_below(folder: &Path) -> std::io::Result<u64> {
     for entry in listing {
         let entry = entry?;
         // Nodes recycle their files, so a file may disappear during the scan.
-        let Ok(about) = entry.metadata() else { continue };
-        sum += if about.is_dir() { bytes_below(&entry.path())? } else { about.len() };
+        let Ok(metadata) = entry.metadata() else { continue };
+        sum += if metadata.is_dir() { folder_size(&entry.path())? } else { metadata.len() };
     }
     Ok(sum)
 }

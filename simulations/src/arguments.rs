@@ -55,7 +55,7 @@ pub struct Arguments {
     pub scale: f64,
     /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules version 4 adds a fourth organisation whose
     /// node is switched off.
-    #[arg(long, value_name = "N", default_value_t = 5, value_parser = nodes_possible)]
+    #[arg(long, value_name = "N", default_value_t = 5, value_parser = parse_nodes)]
     pub nodes: u32,
     /// The same seed gives the same voters and the same votes.
     #[arg(long, value_name = "S", default_value_t = 2025)]
@@ -71,22 +71,22 @@ pub struct Arguments {
     pub serve: bool,
     /// Submit this many identifications per second, even if the cluster cannot keep up. By default they are submitted
     /// as fast as it accepts them.
-    #[arg(long, value_name = "R", value_parser = rate_possible)]
+    #[arg(long, value_name = "R", value_parser = parse_rate)]
     pub rate: Option<f64>,
 }
 
-fn nodes_possible(text: &str) -> Result<u32, String> {
+fn parse_nodes(text: &str) -> Result<u32, String> {
     match text {
         "3" => Ok(3),
         "5" => Ok(5),
         "7" => Ok(7),
-        _ => Err("3, 5 or 7 nodes are possible".to_owned()),
+        _ => Err("must be 3, 5 or 7".to_owned()),
     }
 }
 
-fn rate_possible(text: &str) -> Result<f64, String> {
+fn parse_rate(text: &str) -> Result<f64, String> {
     let rate: f64 = text.parse().map_err(|_| "not a number".to_owned())?;
-    if (0.1..=100_000.0).contains(&rate) { Ok(rate) } else { Err("from 0.1 to 100000 a second".to_owned()) }
+    if (0.1..=100_000.0).contains(&rate) { Ok(rate) } else { Err("must be between 0.1 and 100000".to_owned()) }
 }
 
 #[cfg(test)]

@@ -46,7 +46,7 @@ impl Console {
             self.line(&format!("{name} …"));
         }
         let now = Instant::now();
-        Phase { console: self, name, total, done: AtomicU64::new(0), bar, began: now, said: Mutex::new(now) }
+        Phase { console: self, name, total, done: AtomicU64::new(0), bar, began: now, last_printed: Mutex::new(now) }
     }
 }
 
@@ -59,7 +59,7 @@ pub struct Phase<'a> {
     done: AtomicU64,
     bar: Option<ProgressBar>,
     began: Instant,
-    said: Mutex<Instant>,
+    last_printed: Mutex<Instant>,
 }
 
 impl Phase<'_> {
@@ -70,9 +70,9 @@ impl Phase<'_> {
             bar.inc(steps);
             return;
         }
-        let mut said = self.said.lock().unwrap_or_else(PoisonError::into_inner);
-        if said.elapsed() >= LINE_EVERY {
-            *said = Instant::now();
+        let mut last_printed = self.last_printed.lock().unwrap_or_else(PoisonError::into_inner);
+        if last_printed.elapsed() >= LINE_EVERY {
+            *last_printed = Instant::now();
             self.console.line(&format!("{} {done}/{}", self.name, self.total));
         }
     }

@@ -32,7 +32,7 @@ struct DeviceSlot {
 /// All simulated devices, addressed by number.
 #[derive(Debug)]
 pub struct Devices {
-    places: Vec<DeviceSlot>,
+    slots: Vec<DeviceSlot>,
 }
 
 impl Devices {
@@ -41,36 +41,36 @@ impl Devices {
     /// # Errors
     /// Fails if a device cannot open its disk.
     pub fn open(client: &DeviceClient, count: usize) -> Result<Self, DeliveryError> {
-        let place = |number: usize| {
+        let slot = |number: usize| {
             let disk = Arc::default();
             let client = client.for_another_device().beginning_at(number);
             let device = RwLock::new(Some(power_on(&disk, &client)?));
             Ok(DeviceSlot { disk, client, device })
         };
-        Ok(Self { places: (0..count).map(place).collect::<Result<_, DeliveryError>>()? })
+        Ok(Self { slots: (0..count).map(slot).collect::<Result<_, DeliveryError>>()? })
     }
 
     /// Returns the number of devices.
     #[must_use]
     pub const fn count(&self) -> usize {
-        self.places.len()
+        self.slots.len()
     }
 
-    fn place(&self, number: usize) -> Result<&DeviceSlot, NodesError> {
-        Ok(self.places.get(number).ok_or(DeviceError::NoNodes)?)
+    fn slot(&self, number: usize) -> Result<&DeviceSlot, NodesError> {
+        Ok(self.slots.get(number).ok_or(DeviceError::NoNodes)?)
     }
 
     /// Spools a record on device `number`, and submits it until its verdict is known.
     ///
     /// # Errors
     /// Fails if the record gets no verdict. A verdict that rejects the record is not an error.
-    pub async fn judged(
+    pub async fn submit(
         &self,
         what: &'static str,
         number: usize,
         submission: &Submission,
     ) -> Result<Judged, NodesError> {
-        let device = self.place(number)?.device.read().await;
+        let device = self.slot(number)?.device.read().await;
         let answered = device.as_ref().ok_or(DeviceError::Closed)?.submit_for_verdict(submission).await?;
         match answered.outcome {
             Outcome::Promised { promise, .. } => promise.judged.ok_or(NodesError::NoVerdict { what }),
@@ -88,7 +88,7 @@ impl Devices {
     /// # Errors
     /// Returns [`NodesError::Delivery`] if the device cannot reopen its disk.
     pub async fn power_cut(&self, number: usize, author: &KeyId) -> Result<UsedNumbers, NodesError> {
-        let DeviceSlot { disk, client, device } = self.place(number)?;
+        let DeviceSlot { disk, client, device } = self.slot(number)?;
         let mut device = device.write().await;
         drop(device.take());
         disk.power_loss();
@@ -103,7 +103,7 @@ impl Devices {
     /// # Errors
     /// Returns [`NodesError::Delivery`] if the delivery fails.
     pub async fn deliver(&self, number: usize) -> Result<usize, NodesError> {
-        let device = self.place(number)?.device.read().await;
+        let device = self.slot(number)?.device.read().await;
         let device = device.as_ref().ok_or(DeviceError::Closed)?;
         device.deliver(RECEIPT_WITHIN, |_| {}).await?;
         Ok(device.waiting().len())

@@ -6,7 +6,7 @@ use crate::cluster::{ClusterError, FoundingError, node_binary};
 use crate::console::Console;
 use crate::day::DayError;
 use crate::folder::Folder;
-use crate::round::{RoundNodes, Setting};
+use crate::round::{RoundNodes, RunInputs};
 use crate::scale::{ScaleError, Size};
 use crate::summary::format_summary;
 use crate::world::WorldError;
@@ -35,7 +35,7 @@ pub enum RunError {
     Aftermath(#[from] AftermathError),
     #[error("{what}: {source}")]
     Io { what: String, source: std::io::Error },
-    #[error("{0} is not empty; keys and ledgers of another run are never written over")]
+    #[error("{0} is not empty; refusing to overwrite another run's keys and ledgers")]
     FolderUsed(PathBuf),
     #[error("the presidential election needs --rules 4")]
     PresidentNeedsRules4,
@@ -69,12 +69,12 @@ pub async fn run_election(options: &Options, console: &Console, verdict: &OnceLo
     let binary = tokio::task::block_in_place(node_binary).map_err(ClusterError::from)?;
     let mut folder = Folder::new(options.day.dir.as_deref(), "election-day")?;
     console.line(&format!("data in {}", folder.path.display()));
-    let setting = Setting { options, size, binary: &binary, console };
-    let done = run_rounds(&setting, &folder.path, verdict).await;
+    let inputs = RunInputs { options, size, binary: &binary, console };
+    let done = run_rounds(&inputs, &folder.path, verdict).await;
     if done.is_err() && !folder.keep {
         // The nodes' logs are needed to find the cause.
         folder.keep = true;
-        console.line(&format!("{} is kept; remove it when the reason is found", folder.path.display()));
+        console.line(&format!("kept {} for debugging; remove it when you are done", folder.path.display()));
     }
     done
 }
@@ -91,19 +91,19 @@ fn check_options(options: &Options) -> Result<Size, RunError> {
     }
 }
 
-async fn run_rounds(setting: &Setting<'_>, folder: &Path, verdict: &OnceLock<bool>) -> Result<bool, RunError> {
-    let arguments = &setting.options.day;
-    let first_folder = match setting.options.election {
+async fn run_rounds(inputs: &RunInputs<'_>, folder: &Path, verdict: &OnceLock<bool>) -> Result<bool, RunError> {
+    let arguments = &inputs.options.day;
+    let first_folder = match inputs.options.election {
         ElectionKind::Parliament => folder.to_owned(),
         ElectionKind::President => folder.join("round-1"),
     };
-    let first = setting.run_round(&first_folder, None).await?;
+    let first = inputs.run_round(&first_folder, None).await?;
     let mut report = first.report;
     let mut clusters = vec![first.nodes];
     // The first round's nodes keep running beside the second's, as they do in a real election.
     if let Some(runoff) = first.runoff {
-        setting.console.line("second round");
-        let second = setting.run_round(&folder.join("round-2"), Some(runoff)).await?;
+        inputs.console.line("second round");
+        let second = inputs.run_round(&folder.join("round-2"), Some(runoff)).await?;
         report.second_round = Some(Box::new(second.report));
         clusters.push(second.nodes);
     }
@@ -117,7 +117,7 @@ async fn run_rounds(setting: &Setting<'_>, folder: &Path, verdict: &OnceLock<boo
 
     let mut sites = Vec::new();
     if arguments.serve {
-        println!("The nodes keep running; interrupt to end.");
+        println!("The nodes are still running:");
         clusters.iter().for_each(RoundNodes::print_addresses);
         sites.extend(clusters.iter().filter_map(|nodes| nodes.public_addresses().first().copied()));
         println!();

@@ -13,6 +13,9 @@ use tamga_ledger::kinds::{HolderClass, KeyGrant, territory_scope};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::entropy::{Entropy, random_bytes};
 
+#[doc(hidden)]
+pub use crate::compat::keys::Keyring;
+
 /// The number of members of a precinct commission.
 pub const MEMBERS: u32 = 5;
 /// The number of members who must sign a precinct commission's record.
@@ -21,7 +24,7 @@ pub const MEMBER_QUORUM: u32 = 3;
 const CONTEXT: &str = "tamga 2025 simulated author keys v1";
 
 /// All authors' keys of one run.
-pub struct Keyring {
+pub struct AuthorKeys {
     /// The seed of the signing keys, which a second round carries over.
     signing_seed: [u8; 32],
     /// The seed of voter tags and blinding factors, which are fresh in each round.
@@ -35,13 +38,13 @@ fn derive(seed: &[u8; 32], purpose: &str, station: u32, number: u32) -> [u8; 32]
     *hasher.finalize().as_bytes()
 }
 
-impl std::fmt::Debug for Keyring {
+impl std::fmt::Debug for AuthorKeys {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Keyring(secret)")
+        f.write_str("AuthorKeys(secret)")
     }
 }
 
-impl Keyring {
+impl AuthorKeys {
     /// Generates new random keys.
     #[must_use]
     pub fn new(entropy: &dyn Entropy) -> Self {

@@ -1,6 +1,22 @@
 //! Simulates a national election on real nodes, from key generation to the final audit. This library is behind the
 //! programs `election-day`, `speed`, `recovery` and `reconnect`.
 //!
+//! ```no_run
+//! use clap::Parser as _;
+//! use std::sync::OnceLock;
+//! use tamga_simulations::arguments::Options;
+//! use tamga_simulations::console::Console;
+//! use tamga_simulations::election_day::{RunError, run_election};
+//!
+//! #[tokio::main]
+//! async fn main() -> Result<(), RunError> {
+//!     let options = Options::parse_from(["election-day", "--scale", "0.002", "--nodes", "3"]);
+//!     let passed = run_election(&options, &Console::default(), &OnceLock::new()).await?;
+//!     assert!(passed, "the ledger should match the simulated votes");
+//!     Ok(())
+//! }
+//! ```
+//!
 //! | layer | modules | purpose |
 //! |---|---|---|
 //! | the plan | [`scale`], [`schedule`], [`definition`], [`blueprint`] | sizes, hours, and the contents of the genesis record |
@@ -24,8 +40,8 @@ pub mod aftermath;
 pub mod arguments;
 pub mod attack;
 pub mod blueprint;
-pub mod chance;
 pub mod cluster;
+mod compat;
 pub mod console;
 pub mod day;
 pub mod definition;
@@ -40,6 +56,7 @@ pub mod nodes;
 pub mod pace;
 pub mod population;
 pub mod program;
+pub mod random;
 mod readers;
 pub mod reconnect;
 pub mod recovery;
@@ -52,3 +69,6 @@ mod summary;
 pub mod tables;
 pub mod truth;
 pub mod world;
+
+#[doc(hidden)]
+pub use compat::chance;

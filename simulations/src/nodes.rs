@@ -35,7 +35,7 @@ pub enum NodesError {
     #[error(transparent)]
     Delivery(#[from] DeliveryError),
     /// A node rejected the record at admission, so it was not recorded.
-    #[error("{what} was refused by node {node} before it was recorded: {code}: {text}")]
+    #[error("{what} was rejected by node {node} before it was recorded: {code}: {text}")]
     NotTaken {
         /// A description of the record.
         what: &'static str,
@@ -61,7 +61,7 @@ pub enum NodesError {
         what: String,
     },
     /// The record is in the ledger, but the rules rejected it.
-    #[error("{what} at leaf {leaf} was to be accepted, but: {verdict}")]
+    #[error("{what} at leaf {leaf} should have been accepted, but got: {verdict}")]
     Refused {
         /// A description of the record.
         what: &'static str,
@@ -81,7 +81,7 @@ impl NodesError {
 
 /// The clients for one node.
 #[derive(Debug)]
-struct Way {
+struct NodeClients {
     node: u32,
     /// A client that tries this node first, and then the others.
     client: DeviceClient,
@@ -92,7 +92,7 @@ struct Way {
 /// The clients for all nodes, and the devices that submit through them.
 #[derive(Debug)]
 pub struct Nodes {
-    ways: Vec<Way>,
+    per_node: Vec<NodeClients>,
     /// The commission's devices, followed by one device per station.
     pub devices: Devices,
 }
@@ -112,33 +112,33 @@ impl Nodes {
         let client = |endpoints: &[NodeEndpoint]| {
             DeviceClient::new(Arc::clone(trust), endpoints, options, Arc::new(TcpDial), Arc::clone(entropy))
         };
-        let ways = (0..endpoints.len()).map(|first| {
+        let per_node = (0..endpoints.len()).map(|first| {
             let mut order = endpoints.to_vec();
             order.rotate_left(first);
             let all = client(&order)?;
             let alone = client(&order[..1])?;
-            Ok(Way { node: order[0].node, client: all, alone })
+            Ok(NodeClients { node: order[0].node, client: all, alone })
         });
-        let ways: Vec<Way> = ways.collect::<Result<_, DeviceError>>()?;
-        let first = ways.first().ok_or(DeviceError::NoNodes)?;
+        let per_node: Vec<NodeClients> = per_node.collect::<Result<_, DeviceError>>()?;
+        let first = per_node.first().ok_or(DeviceError::NoNodes)?;
         // Stations are numbered from 1.
-        let devices = Devices::open(&first.client, ways.len() * OFFICE_DEVICES + stations as usize + 1)?;
-        Ok(Self { ways, devices })
+        let devices = Devices::open(&first.client, per_node.len() * OFFICE_DEVICES + stations as usize + 1)?;
+        Ok(Self { per_node, devices })
     }
 
     /// Returns the number of nodes.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.ways.len()
+        self.per_node.len()
     }
 
-    fn way(&self, via: usize) -> Result<&Way, DeviceError> {
-        self.ways.get(via % self.ways.len().max(1)).ok_or(DeviceError::NoNodes)
+    fn clients_of(&self, via: usize) -> Result<&NodeClients, DeviceError> {
+        self.per_node.get(via % self.per_node.len().max(1)).ok_or(DeviceError::NoNodes)
     }
 
     /// Returns a client of its own for a party that is not a station. It starts with the node at index `first`.
     pub(crate) fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
-        Ok(self.way(first)?.client.for_another_device())
+        Ok(self.clients_of(first)?.client.for_another_device())
     }
 
     /// Returns the number of the commission's devices.
@@ -157,26 +157,26 @@ impl Nodes {
     ///
     /// # Errors
     /// Fails if the record gets no verdict. A verdict that rejects the record is not an error.
-    pub async fn judged(
+    pub async fn submit(
         &self,
         what: &'static str,
         device: usize,
         submission: &Submission,
     ) -> Result<Judged, NodesError> {
-        self.devices.judged(what, device % self.devices.count().max(1), submission).await
+        self.devices.submit(what, device % self.devices.count().max(1), submission).await
     }
 
     /// Like [`submit`](Self::submit), but requires the record to be accepted.
     ///
     /// # Errors
     /// Fails if the record gets no verdict or is rejected.
-    pub async fn accepted(
+    pub async fn submit_expecting_acceptance(
         &self,
         what: &'static str,
         device: usize,
         submission: &Submission,
     ) -> Result<Judged, NodesError> {
-        let judged = self.judged(what, device, submission).await?;
+        let judged = self.submit(what, device, submission).await?;
         if judged.verdict.is_accepted() {
             return Ok(judged);
         }
@@ -188,7 +188,7 @@ impl Nodes {
     /// # Errors
     /// Returns [`NodesError::Device`] if no valid receipt arrives in time.
     pub async fn receipt(&self, via: usize, id: &RecordId, leaf: LeafIndex) -> Result<VerifiedBytes, NodesError> {
-        Ok(self.way(via)?.client.receipt_at(id, leaf, RECEIPT_WITHIN).await?)
+        Ok(self.clients_of(via)?.client.receipt_at(id, leaf, RECEIPT_WITHIN).await?)
     }
 
     /// Waits for a published checkpoint that covers `leaf`, and returns it verified.
@@ -198,7 +198,7 @@ impl Nodes {
     pub async fn checkpoint_over(&self, leaf: u64) -> Result<VerifiedCheckpoint, NodesError> {
         let began = Instant::now();
         loop {
-            let what = match self.way(0)?.client.checkpoint().await {
+            let what = match self.clients_of(0)?.client.checkpoint().await {
                 Ok(checkpoint) if checkpoint.checkpoint().size.get() > leaf => return Ok(checkpoint),
                 Ok(checkpoint) => format!("the latest has {} entries", checkpoint.checkpoint().size),
                 Err(error) => error.to_string(),
@@ -212,11 +212,11 @@ impl Nodes {
 
     /// Fetches and verifies each node's latest checkpoint. Returns each node's id with its result.
     pub async fn checkpoints(&self) -> Vec<(u32, Result<VerifiedCheckpoint, DeviceError>)> {
-        let ask = |way: &Way| {
-            let node = way.node;
-            let client = way.alone.clone();
+        let ask = |clients: &NodeClients| {
+            let node = clients.node;
+            let client = clients.alone.clone();
             async move { (node, client.checkpoint().await) }
         };
-        futures::future::join_all(self.ways.iter().map(ask)).await
+        futures::future::join_all(self.per_node.iter().map(ask)).await
     }
 }

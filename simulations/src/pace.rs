@@ -4,14 +4,14 @@
 //! If the estimate is too low, the run waits for each hour. If it is too high, voters arrive late and the ledger counts
 //! them in a later interval. Neither changes a result.
 
-use crate::keys::Keyring;
+use crate::keys::AuthorKeys;
 use crate::scale::{Size, VOTED_2025};
 use ed25519_dalek::SigningKey;
 use std::time::{Duration, Instant};
 use tamga_ledger::sign::{self, Domain};
 
 /// The duration of the signature benchmark.
-const TIMED: Duration = Duration::from_millis(150);
+const BENCHMARK_DURATION: Duration = Duration::from_millis(150);
 /// A node's cost per identification apart from two signature checks, in µs: admission, outbox, Raft, both trees and
 /// system calls. It is set below the measured 100 µs, so that the schedule is too tight rather than too loose and the
 /// run never idles.
@@ -29,11 +29,11 @@ const ROUNDS_S: f64 = 3.5;
 /// The extra setup under rules version 4, in which holders are named and test their keys.
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
 /// The fraction of the machine's CPU time that the run expects to get.
-const SHARE: f64 = 0.9;
-/// The longest scheduled voting period, in seconds. A full-size election adds `PATIENCE_SCALED_S` to it. The cap keeps
+const CPU_SHARE: f64 = 0.9;
+/// The longest scheduled voting period, in seconds. A full-size election adds `VOTING_SCALED_S_MAX` to it. The cap keeps
 /// a briefly busy machine from producing a very slow schedule.
-const PATIENCE_S: f64 = 40.0;
-const PATIENCE_SCALED_S: f64 = 1_200.0;
+const VOTING_S_MAX: f64 = 40.0;
+const VOTING_SCALED_S_MAX: f64 = 1_200.0;
 /// The highest estimated rate. Above it, latency is the limit rather than CPU time.
 const RATE_MAX: f64 = 4_000.0;
 
@@ -51,17 +51,17 @@ impl Pace {
     #[must_use]
     pub fn measure(size: &Size, nodes: u32) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
-        Self::reckon(size, f64::from(nodes), cores, verification_us(cores as usize))
+        Self::estimate(size, f64::from(nodes), cores, verification_us(cores as usize))
     }
 
-    fn reckon(size: &Size, nodes: f64, cores: f64, verify_us: f64) -> Self {
+    fn estimate(size: &Size, nodes: f64, cores: f64, verify_us: f64) -> Self {
         let identification_us = nodes * (2.0 * verify_us + NODE_US * DEBUG_SLOWDOWN) + AUTHOR_US * DEBUG_SLOWDOWN;
-        let patience_s = PATIENCE_S + PATIENCE_SCALED_S * size.voting as f64 / VOTED_2025 as f64;
-        let rate = (cores * SHARE * 1e6 / identification_us).max(size.voting as f64 / patience_s).min(RATE_MAX);
-        let keys_us = Keyring::count(size) as f64 * (nodes + 1.0) * verify_us;
+        let voting_s_max = VOTING_S_MAX + VOTING_SCALED_S_MAX * size.voting as f64 / VOTED_2025 as f64;
+        let rate = (cores * CPU_SHARE * 1e6 / identification_us).max(size.voting as f64 / voting_s_max).min(RATE_MAX);
+        let keys_us = AuthorKeys::count(size) as f64 * (nodes + 1.0) * verify_us;
         let roll_us = size.roll as f64 * nodes * ROLL_US;
         let stations_us = f64::from(size.stations()) * nodes * 4.0 * verify_us;
-        let setup_s = ROUNDS_S + nodes * START_S + (keys_us + roll_us + stations_us) / (cores * SHARE * 1e6);
+        let setup_s = ROUNDS_S + nodes * START_S + (keys_us + roll_us + stations_us) / (cores * CPU_SHARE * 1e6);
         Self { rate, setup: Duration::from_secs_f64(setup_s) }
     }
 }
@@ -76,7 +76,7 @@ fn verification_us(cores: usize) -> f64 {
         let message = [0_u8; 250];
         let signature = sign::sign(&key, Domain::Record, &message);
         let mut checks = 0_u32;
-        while began.elapsed() < TIMED {
+        while began.elapsed() < BENCHMARK_DURATION {
             checks += u32::from(sign::verify(&public, Domain::Record, &message, &signature));
         }
         checks
@@ -95,14 +95,14 @@ mod tests {
     #[test]
     fn more_nodes_are_slower_and_more_cores_faster() {
         let size = Size::at(0.01).unwrap();
-        let rate = |nodes, cores| Pace::reckon(&size, nodes, cores, 37.0).rate;
+        let rate = |nodes, cores| Pace::estimate(&size, nodes, cores, 37.0).rate;
         assert!(rate(3.0, 2.0) > rate(5.0, 2.0) && rate(5.0, 4.0) > rate(5.0, 2.0));
         assert!(rate(3.0, 1_000.0) <= RATE_MAX);
         // Even on a very slow machine, a hundredth of the country votes within a minute, and all of it within half an
         // hour.
         let whole = Size::at(1.0).unwrap();
         for (size, most_s) in [(size, 60.0), (whole, 1_800.0)] {
-            assert!(size.voting as f64 / Pace::reckon(&size, 7.0, 1.0, 10_000.0).rate < most_s);
+            assert!(size.voting as f64 / Pace::estimate(&size, 7.0, 1.0, 10_000.0).rate < most_s);
         }
     }
 }

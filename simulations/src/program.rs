@@ -22,7 +22,7 @@ pub async fn measure<R: Display + Serialize, E: Display>(
 ) -> ExitCode {
     let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
     else {
-        eprintln!("{name}: signals cannot be caught, so nodes could be left behind");
+        eprintln!("{name}: cannot install the signal handlers that stop the nodes");
         return ExitCode::from(FAILED);
     };
     let measured = tokio::select! {

@@ -81,7 +81,7 @@ async fn read(reader: u32, delay: Duration, address: SocketAddr, day: Day, respo
 fn pick_path(day: &Day, request: u64) -> String {
     let world = &day.world;
     let draw =
-        |purpose: &str, bound: u64| crate::chance::below(world.population.chance().fact(purpose, request), bound);
+        |purpose: &str, bound: u64| crate::random::below(world.population.randomness().fact(purpose, request), bound);
     let language = ["ky", "ru", "en"][draw("reader's language", 3) as usize];
     // Stay well behind the newest entries, which no checkpoint may cover yet.
     let tiles = (day.measures.admitted.get() / TILE_WIDTH / 4).min(SHORT_TILE_INDEX_MAX + 1);

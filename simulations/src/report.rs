@@ -125,10 +125,7 @@ impl RoundReport {
 
 /// The figures of one election day, as they appear in the JSON report.
 #[derive(Debug, Clone, Serialize)]
-#[expect(
-    missing_docs,
-    reason = "the names are the report's keys; sizes are in bytes unless the name says otherwise"
-)]
+#[expect(missing_docs, reason = "the names are the report's keys; sizes are in bytes unless the name says otherwise")]
 pub struct Report {
     pub scale: f64,
     pub nodes: u32,
@@ -194,7 +191,7 @@ pub struct CheckpointReport {
 impl CheckpointReport {
     /// Summarises a verified checkpoint.
     #[must_use]
-    pub fn of(verified: &VerifiedCheckpoint) -> Self {
+    pub fn from_verified(verified: &VerifiedCheckpoint) -> Self {
         let checkpoint = verified.checkpoint();
         Self {
             size: checkpoint.size.get(),
@@ -208,7 +205,7 @@ impl CheckpointReport {
 impl Identifications {
     /// Reads the numbers from the day's counters.
     #[must_use]
-    pub fn of(measures: &Measures) -> Self {
+    pub fn from_measures(measures: &Measures) -> Self {
         Self { accepted: measures.admitted.get(), refused: measures.refused(), conflicts: measures.conflicts.get() }
     }
 }

@@ -1,13 +1,13 @@
 //! One round of an election, from its founding to the audit of a downloaded copy.
 
-use crate::aftermath::{Agreement, DiskUse, Examined, agreement, examine};
+use crate::aftermath::{Agreement, AuditedCopy, DiskUse, agreement, examine};
 use crate::arguments::{ElectionKind, Options};
 use crate::blueprint::Blueprint;
-use crate::cluster::{Cluster, Founded, FoundingError, NodeProcess, found_election};
+use crate::cluster::{Cluster, FoundedElection, FoundingError, NodeProcess, found_election};
 use crate::console::Console;
 use crate::day::{Day, DayError, ProvenDay};
 use crate::election_day::{RunError, io_error};
-use crate::keys::Keyring;
+use crate::keys::AuthorKeys;
 use crate::nodes::Nodes;
 use crate::pace::{HOLDERS_SETUP, Pace};
 use crate::population::{Population, Voter};
@@ -21,7 +21,7 @@ use crate::schedule::Schedule;
 use crate::summary::format_costs;
 use crate::tables;
 use crate::truth::Truth;
-use crate::world::{Founding, World, WorldError};
+use crate::world::{World, WorldError, WorldInputs};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ const ORGANISATIONS_MIN: u32 = 4;
 const TAGS_COMPARED: u64 = 1_000;
 
 /// The inputs that all rounds of a run share.
-pub(crate) struct Setting<'a> {
+pub(crate) struct RunInputs<'a> {
     pub(crate) options: &'a Options,
     pub(crate) size: Size,
     pub(crate) binary: &'a Path,
@@ -62,7 +62,7 @@ pub(crate) struct FinishedRound {
 pub(crate) struct Runoff {
     first_round: State,
     advancing: Vec<u32>,
-    keys: Keyring,
+    keys: AuthorKeys,
     first_tags: Vec<Tag>,
 }
 
@@ -95,8 +95,9 @@ impl RoundNodes {
 
     /// Returns the disk use of the node that has the most.
     fn disk_use(&self) -> Result<DiskUse, RunError> {
-        let measure =
-            |node: &NodeProcess| DiskUse::of(&node.data).map_err(io_error(format!("read {}", node.data.display())));
+        let measure = |node: &NodeProcess| {
+            DiskUse::measure(&node.data).map_err(io_error(format!("read {}", node.data.display())))
+        };
         let all = self.cluster.nodes.iter().map(measure).collect::<Result<Vec<_>, _>>()?;
         Ok(all.into_iter().max_by_key(DiskUse::beside_raft).unwrap_or_default())
     }
@@ -113,13 +114,13 @@ struct DayFigures {
 /// The results of the checks after the day.
 struct CheckResults {
     agreement: Agreement,
-    examined: Examined,
+    examined: AuditedCopy,
     differences: Vec<String>,
     disk: DiskUse,
     node_rss_mib: Vec<u64>,
 }
 
-impl Setting<'_> {
+impl RunInputs<'_> {
     /// Runs a round with its files in `folder`, and prints its tables.
     pub(crate) async fn run_round(&self, folder: &Path, runoff: Option<Runoff>) -> Result<FinishedRound, RunError> {
         let started = Instant::now();
@@ -151,7 +152,7 @@ impl Setting<'_> {
         folder: &Path,
         runoff: Option<Runoff>,
         entropy: &Arc<dyn Entropy>,
-    ) -> Result<(Founded, World), RunError> {
+    ) -> Result<(FoundedElection, World), RunError> {
         let Self { options, size, console, .. } = *self;
         let phase = console.phase("keys and genesis", 1);
         let has_rules_4 = options.rules >= 4;
@@ -169,9 +170,9 @@ impl Setting<'_> {
         let founded = found_election(blueprint.map_err(FoundingError::from)?, organisations, folder, entropy)?;
         let (keys, first_tags) = match runoff {
             Some(runoff) => (runoff.keys, runoff.first_tags),
-            None => (Keyring::new(&**entropy), Vec::new()),
+            None => (AuthorKeys::new(&**entropy), Vec::new()),
         };
-        let world = World::new(Founding {
+        let world = World::new(WorldInputs {
             population: Population::with_definition(options.day.seed, size, &founded.definition),
             schedule,
             definition: founded.definition.clone(),
@@ -191,7 +192,7 @@ impl Setting<'_> {
     }
 
     /// Starts every organisation's node, and then stops those beyond the number that should run.
-    async fn start_nodes(&self, founded: &Founded, folder: &Path) -> Result<RoundNodes, RunError> {
+    async fn start_nodes(&self, founded: &FoundedElection, folder: &Path) -> Result<RoundNodes, RunError> {
         let running = self.options.day.nodes;
         let phase = self.console.phase("nodes", running.into());
         let mut cluster = Cluster::start(founded, folder, self.binary).await?;
@@ -208,7 +209,7 @@ impl Setting<'_> {
     async fn play(
         &self,
         day: &Day,
-        founded: &Founded,
+        founded: &FoundedElection,
         folder: &Path,
         addresses: &[SocketAddr],
     ) -> Result<DayFigures, DayError> {
@@ -240,7 +241,7 @@ impl Setting<'_> {
         let examined = tokio::task::block_in_place(|| examine(&url, &day.world.trust, &copy, self.console))?;
         // Measured after the download, because serving it is part of a node's work.
         let node_rss_mib = nodes.cluster.nodes.iter().filter_map(NodeProcess::rss_mib_max).collect();
-        let differences = Truth::of(&day.world).differences(&day.world, &day.measures, &examined.state);
+        let differences = Truth::from_world(&day.world).differences(&day.world, &day.measures, &examined.state);
         Ok(CheckResults { agreement, examined, differences, disk, node_rss_mib })
     }
 
@@ -280,7 +281,7 @@ impl Setting<'_> {
             constituencies: *constituencies.end(),
             stations: self.size.stations(),
             roll: self.size.roll,
-            identifications: Identifications::of(measures),
+            identifications: Identifications::from_measures(measures),
             batches: measures.batches.get(),
             ballots: state.counts().papers + unscanned,
             protocols: Protocols { machine: measures.machine_protocols.get(), hand: measures.hand_protocols.get() },
@@ -292,7 +293,7 @@ impl Setting<'_> {
             node_rss_mib_max: checked.node_rss_mib.iter().copied().max().unwrap_or(0),
             disk_bytes: checked.disk.beside_raft(),
             entry_bytes: examined.entry_bytes,
-            checkpoint: CheckpointReport::of(&agreement.checkpoint),
+            checkpoint: CheckpointReport::from_verified(&agreement.checkpoint),
             nodes_agree: agreement.agree,
             results_match_simulation: checked.differences.is_empty() && measures.problems().1 == 0,
             audit: examined.report.clone(),
@@ -324,7 +325,7 @@ fn print_round(day: &Day, report: &RoundReport, checked: &CheckResults) {
     println!("{}", tables::details(&report.day, disk, &agreement.checkpoint));
     println!("{}", format_costs(report));
     if !agreement.agree {
-        agreement.words.iter().for_each(|text| println!("not agreed: {text}"));
+        agreement.words.iter().for_each(|text| println!("nodes disagree: {text}"));
     }
     examined.report.findings.iter().for_each(|finding| println!("audit: {}", finding.text));
     differences.iter().for_each(|text| println!("difference: {text}"));

@@ -37,7 +37,7 @@ pub struct Size {
 
 /// The error for a scale outside the supported range.
 #[derive(Debug, Clone, Copy, PartialEq, thiserror::Error)]
-#[error("a scale of {0} is not possible: use a fraction from 0.0005 to 1")]
+#[error("the scale {0} is out of range: use a fraction from 0.0005 to 1")]
 pub struct ScaleError(pub f64);
 
 impl Size {

@@ -15,10 +15,10 @@ pub(crate) fn format_costs(round: &RoundReport) -> String {
         let longest = proofs.prove_seconds_max;
         let mean = proofs.prove_seconds_mean;
         add(
-            "A station proves",
+            "Proving time per station",
             format!("{longest:.2} s at most, {mean:.2} s on average ({} stations)", proofs.stations),
         );
-        add("All protocols are accepted", format!("{:.1} s after the last was proven", proofs.accept_seconds));
+        add("All protocols accepted", format!("{:.1} s after the last was proven", proofs.accept_seconds));
         add(
             "Proofs in the public ledger",
             format!("{:.1} MB in {} records", to_mb(proofs.public_bytes), proofs.records),
@@ -44,7 +44,9 @@ fn to_mb(bytes: u64) -> f64 {
     bytes as f64 / 1e6
 }
 
-/// Formats the end of a run in at most 24 lines. `sites` has a node's address for each round if the nodes keep running.
+/// Formats the summary that ends a run. It fits on one screen of 24 lines and 100 columns.
+///
+/// If the nodes keep running, `sites` has the address of one node for each round.
 pub(crate) fn format_summary(first: &RoundReport, sites: &[SocketAddr]) -> String {
     let rounds: Vec<&Report> = first.rounds().map(|round| &round.day).collect();
     let seconds: f64 = rounds.iter().map(|round| round.wall_seconds).sum();
@@ -63,14 +65,24 @@ pub(crate) fn format_summary(first: &RoundReport, sites: &[SocketAddr]) -> Strin
         let _ = writeln!(out, "Totals of hidden counts opened by {present} of {holders} holders: {opened}");
     }
     out.push_str(&checks(&rounds));
-    match sites {
-        [] => out.push_str("To open the results site, run this again with --serve.\n"),
-        [site] => out.push_str(&format!("Open http://{site}/ in a browser. Press Ctrl+C to stop.\n")),
-        [first, second, ..] => out.push_str(&format!(
-            "Open http://{first}/ (first round) or http://{second}/ (second round). Press Ctrl+C to stop.\n"
-        )),
-    }
+    out.push_str(&format_site_hint(first.election, sites));
     out
+}
+
+/// Tells the user how to open the results site.
+fn format_site_hint(election: ElectionKind, sites: &[SocketAddr]) -> String {
+    const HOW_TO_STOP: &str = "Press Ctrl+C to stop the nodes.";
+    match (sites, election) {
+        ([], ElectionKind::Parliament) => "To open the results site, run: cargo demo --serve\n".to_owned(),
+        ([], ElectionKind::President) => {
+            "To open the results site, run: cargo demo --serve --election president\n".to_owned()
+        }
+        ([site], _) => format!("Open the results site at http://{site}/\n{HOW_TO_STOP}\n"),
+        ([first, second, ..], _) => format!(
+            "Open the first round's results site at http://{first}/\n\
+             Open the second round's results site at http://{second}/\n{HOW_TO_STOP}\n"
+        ),
+    }
 }
 
 /// Lists the winners' surnames in two columns.
@@ -88,8 +100,9 @@ fn write_deputies(out: &mut String, results: &[ConstituencyReport]) {
         format!("{:>2} {}", result.constituency, names.join(", "))
     };
     let (left, right) = results.split_at(results.len().div_ceil(2));
+    let width = left.iter().map(|result| format_cell(result).chars().count() + 2).max().unwrap_or(0);
     for (index, result) in left.iter().enumerate() {
-        let line = format!("{:<40}{}", format_cell(result), right.get(index).map(format_cell).unwrap_or_default());
+        let line = format!("{:<width$}{}", format_cell(result), right.get(index).map(format_cell).unwrap_or_default());
         let _ = writeln!(out, "{}", line.trim_end());
     }
 }
@@ -105,7 +118,7 @@ fn write_president(out: &mut String, first: &RoundReport) {
                 Outcome::Elected => format!("{} is elected President", describe(&result.elected)),
                 Outcome::SecondRound => format!("no majority; {} advance", describe(&result.advancing)),
                 Outcome::Undecided => format!(
-                    "undecided, because {} hidden ballots are too few to be opened; try a larger --scale",
+                    "undecided: {} hidden ballots are too few to open; try a larger --scale",
                     result.uncounted_ballots
                 ),
                 other => other.slug().replace('-', " "),
@@ -114,6 +127,106 @@ fn write_president(out: &mut String, first: &RoundReport) {
         }
         if round.carried_keys > 0 {
             let _ = writeln!(out, "Keys carried over from the first round: {}", round.carried_keys);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::aftermath::AuditReport;
+    use crate::definition::constituencies;
+    use crate::measure::Percentiles;
+    use crate::report::{CheckpointReport, HolderFigures, Identifications, Openings, Protocols};
+    use crate::scale::{ROLL_2025, VOTED_2025};
+    use tamga_ledger::kinds::Constituency;
+
+    /// Returns a round with the figures of a full-size election, which make the longest lines.
+    fn national_round(election: ElectionKind, results: Vec<ConstituencyReport>) -> RoundReport {
+        let day = Report {
+            scale: 1.0,
+            nodes: 7,
+            seed: 2025,
+            constituencies: 30,
+            stations: 2_619,
+            roll: ROLL_2025,
+            identifications: Identifications { accepted: VOTED_2025, refused: 0, conflicts: 0 },
+            batches: 0,
+            ballots: VOTED_2025,
+            protocols: Protocols { machine: 0, hand: 0 },
+            openings: Openings { own: 0, remote: 30 },
+            entries: ROLL_2025,
+            wall_seconds: 36_000.0,
+            verdict_ms: Percentiles::default(),
+            receipt_ms: Percentiles::default(),
+            node_rss_mib_max: 0,
+            disk_bytes: 0,
+            entry_bytes: 0,
+            checkpoint: CheckpointReport { size: 0, sha256: String::new(), blake3: String::new(), cosigners: vec![] },
+            nodes_agree: true,
+            results_match_simulation: true,
+            audit: AuditReport { ok: true, entries: ROLL_2025, seconds: 3_600.0, findings: Vec::new() },
+        };
+        let holder = HolderFigures { organisation: "cec".to_owned(), audit_seconds: 1.0, release_seconds: Some(1.0) };
+        RoundReport {
+            day,
+            election,
+            election_id: String::new(),
+            rules: 4,
+            organisations: 7,
+            territories: 0,
+            stations_without_scanner: 0,
+            carried_keys: 20_000,
+            node_rss_mib: Vec::new(),
+            proofs: None,
+            holders: vec![holder],
+            readers: None,
+            results,
+            second_round: None,
+        }
+    }
+
+    /// Returns a result in which the candidates with the longest surnames win.
+    fn result_with_long_names(constituency: &Constituency, outcome: Outcome) -> ConstituencyReport {
+        let mut names: Vec<&String> = constituency.candidates.iter().map(|candidate| &candidate.name_ru).collect();
+        names.sort_by_key(|name| name.chars().take_while(|letter| *letter != ' ').count());
+        let describe = |name: &&String| CandidateReport { position: 1, name: (*name).clone(), votes: 1, share_base: 3 };
+        ConstituencyReport {
+            constituency: constituency.number,
+            outcome,
+            seats: 3,
+            elected: names.iter().rev().take(3).map(describe).collect(),
+            advancing: names.iter().rev().take(2).map(describe).collect(),
+            uncounted_ballots: 9,
+        }
+    }
+
+    fn assert_fits_one_screen(report: &RoundReport) {
+        let sites: Vec<SocketAddr> = report.rounds().map(|_| ([127, 0, 0, 1], 65_535).into()).collect();
+        for (sites, hint) in [(&[][..], "cargo demo --serve"), (&sites[..], "http://127.0.0.1:65535/")] {
+            let summary = format_summary(report, sites);
+            assert!(summary.lines().count() <= 24, "{summary}");
+            assert!(summary.lines().all(|line| line.chars().count() <= 100), "{summary}");
+            assert!(summary.contains(hint), "{summary}");
+        }
+    }
+
+    #[test]
+    fn the_parliamentary_summary_fits_one_screen() {
+        let results = constituencies().iter().map(|one| result_with_long_names(one, Outcome::Elected)).collect();
+        assert_fits_one_screen(&national_round(ElectionKind::Parliament, results));
+    }
+
+    #[test]
+    fn the_presidential_summary_fits_one_screen() {
+        let round = |outcome| {
+            let mut result = result_with_long_names(&constituencies()[0], outcome);
+            result.elected.truncate(1);
+            national_round(ElectionKind::President, vec![result])
+        };
+        for outcome in [Outcome::Elected, Outcome::Undecided] {
+            let second_round = Some(Box::new(round(outcome)));
+            assert_fits_one_screen(&RoundReport { second_round, ..round(Outcome::SecondRound) });
         }
     }
 }

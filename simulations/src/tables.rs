@@ -114,7 +114,7 @@ fn format_figures(row: &ConstituencyResult, constituency: &Constituency, delta: 
     let invalid = hand.counts.last().copied().unwrap_or(0);
     let votes = hand.counts.iter().sum::<u64>();
     let coverage = format!("{} of {}", hand.coverage.n, hand.coverage.of);
-    let remote = if hand.remote_opened { "in" } else { "closed" };
+    let remote = if hand.remote_opened { "open" } else { "closed" };
     let title = clip(constituency.title.en.trim_start_matches("Constituency "), 26);
     format!("  {title:<26} {coverage:>9} {remote:>6} {votes:>9} {invalid:>7} {delta:>8}")
 }
@@ -166,14 +166,14 @@ pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedChec
     let ids = &report.identifications;
     let _ = writeln!(
         out,
-        "\nIdentifications: {} accepted, {} refused, of these {} at two stations at once; {} batches, {} ballots",
+        "\nIdentifications: {} accepted, {} rejected ({} in races between two stations); {} batches, {} ballots",
         ids.accepted, ids.refused, ids.conflicts, report.batches, report.ballots
     );
     let most = report.entry_bytes * 5 / 4 + 70 * report.entries;
     let _ = writeln!(
         out,
-        "Entries: {} of {:.1} MiB. On a node's disk, MiB: entries and trees {:.1} (at most {:.1} are meant), confidential \
-         bodies {:.1}, index {:.1}, outbox and the like {:.1}, Raft log {:.1}",
+        "Entries: {} ({:.1} MiB). Disk use of a node, in MiB: entries and trees {:.1} (budget {:.1}), confidential \
+         bodies {:.1}, index {:.1}, outbox and other {:.1}, Raft log {:.1}",
         report.entries,
         mib(report.entry_bytes),
         mib(disk.ledger),
@@ -183,12 +183,12 @@ pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedChec
         mib(disk.fixed),
         mib(disk.raft)
     );
-    let _ = writeln!(out, "Memory of the largest node: {} MiB", report.node_rss_mib_max);
+    let _ = writeln!(out, "Peak memory of the largest node: {} MiB", report.node_rss_mib_max);
     let _ = writeln!(out, "\nCheckpoint\n  origin {}", checkpoint.checkpoint().origin);
     let _ = writeln!(out, "  size   {}\n  sha256 {}", report.checkpoint.size, report.checkpoint.sha256);
     let _ = writeln!(out, "  blake3 {}", report.checkpoint.blake3);
     for one in checkpoint.cosignatures() {
-        let of = one.organisation.as_ref().map_or("nobody the policy counts", |name| name.as_str());
+        let of = one.organisation.as_ref().map_or("no organisation in the policy", |name| name.as_str());
         let _ = writeln!(out, "  cosigned by {} for {of}", one.cosigner.as_str());
     }
     out
@@ -197,17 +197,15 @@ pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedChec
 /// Formats the three checks that decide the exit code, over all rounds.
 pub(crate) fn checks(rounds: &[&Report]) -> String {
     let answer = |holds: fn(&Report) -> bool| if rounds.iter().all(|round| holds(round)) { "yes" } else { "NO" };
-    let describe_audit = |round: &&Report| {
-        let audit = &round.audit;
-        format!("{} entries in {:.1} s, {} findings", audit.entries, audit.seconds, audit.findings.len())
-    };
-    let audits: Vec<String> = rounds.iter().map(describe_audit).collect();
+    let entries: u64 = rounds.iter().map(|round| round.audit.entries).sum();
+    let seconds: f64 = rounds.iter().map(|round| round.audit.seconds).sum();
+    let findings: usize = rounds.iter().map(|round| round.audit.findings.len()).sum();
     format!(
-        "All nodes publish the same: {}\nAudit of a downloaded copy passes: {} ({})\n\
+        "All nodes publish the same ledger: {}\n\
+         Audit of a downloaded copy passes: {} ({entries} entries in {seconds:.1} s, {findings} findings)\n\
          Every total equals what the voters cast: {}\n",
         answer(|round| round.nodes_agree),
         answer(|round| round.audit.ok),
-        audits.join("; "),
         answer(|round| round.results_match_simulation)
     )
 }

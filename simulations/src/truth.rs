@@ -3,7 +3,7 @@
 mod version_4;
 
 use crate::measure::Measures;
-use crate::population::{Expected, add};
+use crate::population::{ExpectedTotals, add};
 use crate::schedule::INTERVALS;
 use crate::world::World;
 use tamga_ledger::kinds::Basis;
@@ -14,14 +14,14 @@ use tamga_ledger::tally::{BasisResult, ConstituencyResult, Coverage, Tally, seat
 /// The results that the simulated ballots must produce.
 #[derive(Debug)]
 pub struct Truth {
-    expected: Expected,
+    expected: ExpectedTotals,
     cell_papers_min: u64,
 }
 
 impl Truth {
     /// Adds up the votes of all the world's voters.
     #[must_use]
-    pub fn of(world: &World) -> Self {
+    pub fn from_world(world: &World) -> Self {
         let cell_papers_min = world.cell_papers_min;
         let expected = world.population.expected_after_races(cell_papers_min, &world.race_winners());
         Self { expected, cell_papers_min }
@@ -148,7 +148,9 @@ impl Truth {
                 let opened = state.remote_opening(basis, constituency.number);
                 if opened != due.as_ref() {
                     let number = constituency.number;
-                    found.push(format!("constituency {number} elsewhere, {basis:?}: {opened:?} instead of {due:?}"));
+                    found.push(format!(
+                        "constituency {number}, remote ballots, {basis:?}: {opened:?} instead of {due:?}"
+                    ));
                 }
             }
         }

@@ -7,17 +7,17 @@
 
 mod dry;
 
-use dry::Dry;
+use dry::DryRun;
 use tamga_ledger::kinds::Kind;
 use tamga_simulations::truth::Truth;
 
 fn whole_day(seed: u64, scale: f64) {
     let folder = tempfile::tempdir().unwrap();
-    let mut dry = Dry::new(seed, scale, folder.path());
+    let mut dry = DryRun::new(seed, scale, folder.path());
     dry.set_up();
     dry.vote();
     dry.count();
-    let differences = Truth::of(&dry.world).differences(&dry.world, &dry.measures, &dry.state);
+    let differences = Truth::from_world(&dry.world).differences(&dry.world, &dry.measures, &dry.state);
     assert_eq!(differences, Vec::<String>::new());
     let flagged: u64 = dry.state.counts().by_kind.values().map(|counts| counts[1]).sum();
     assert_eq!(flagged, 0);

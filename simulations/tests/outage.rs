@@ -5,7 +5,7 @@
 
 mod dry;
 
-use dry::Dry;
+use dry::DryRun;
 use tamga_client::author::{IdentificationFacts, Mode, phase};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;
@@ -16,7 +16,7 @@ const SECOND_VOTES: usize = 20;
 
 fn everything_at_once(scale: f64, stations: u32, each: u64) {
     let folder = tempfile::tempdir().unwrap();
-    let mut dry = Dry::new(21, scale, folder.path());
+    let mut dry = DryRun::new(21, scale, folder.path());
     dry.set_up();
     let offline: Vec<u32> = (1..=stations).collect();
     for station in &offline {
@@ -39,7 +39,7 @@ fn everything_at_once(scale: f64, stations: u32, each: u64) {
 
     // Deliver all spools at once, without advancing the clock.
     let records: Vec<(u64, Submission)> =
-        voters.iter().map(|(station, voter)| (*voter, kept(&dry, *station, *voter))).collect();
+        voters.iter().map(|(station, voter)| (*voter, offline_identification(&dry, *station, *voter))).collect();
     let mut collided = Vec::new();
     for (voter, record) in &records {
         let verdict = dry.judge(record);
@@ -66,7 +66,7 @@ fn everything_at_once(scale: f64, stations: u32, each: u64) {
     assert_eq!(again, Verdict::Refused(tamga_ledger::verdict::Refusal::AlreadyAdmitted));
 }
 
-fn report(dry: &mut Dry, station: u32, which: Phase) {
+fn report(dry: &mut DryRun, station: u32, which: Phase) {
     let members = dry.world.keys.members(station);
     let unit = dry.world.desk(station).unwrap().unit;
     let record = dry.world.scribe.phase(&members.iter().collect::<Vec<_>>(), unit, &phase(which)).unwrap();
@@ -74,7 +74,7 @@ fn report(dry: &mut Dry, station: u32, which: Phase) {
 }
 
 /// Builds an offline identification. It has no attestation, and the device's counter continues without a gap.
-fn kept(dry: &Dry, station: u32, voter: u64) -> Submission {
+fn offline_identification(dry: &DryRun, station: u32, voter: u64) -> Submission {
     let desk = dry.world.desk(station).unwrap();
     let mut device = desk.device.try_lock().unwrap();
     device.counter += 1;

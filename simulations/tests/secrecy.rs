@@ -5,7 +5,7 @@
 
 mod dry;
 
-use dry::Dry;
+use dry::DryRun;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
 use tamga_ledger::commitment::{Blinding, Counts, commit};
@@ -14,12 +14,12 @@ use tamga_ledger::ids::{Digest, Maybe, Nonce, RollLeaf};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
-use tamga_simulations::attack::{CapturedHolder, Report, Seen, Truth, attack, attack_with_holders, score};
+use tamga_simulations::attack::{AttackerKnowledge, CapturedHolder, Report, Truth, attack, attack_with_holders, score};
 use tamga_simulations::population::Voter;
 
 /// The ledger's bytes after an election day, and the true votes.
 struct Day {
-    dry: Dry,
+    dry: DryRun,
     entries: Vec<Vec<u8>>,
     bodies: Vec<Vec<u8>>,
     truth: Truth,
@@ -33,13 +33,13 @@ fn number(voter: u64) -> String {
 }
 
 impl Day {
-    fn of(seed: u64, scale: f64) -> Self {
+    fn new(seed: u64, scale: f64) -> Self {
         Self::with_rules(3, seed, scale)
     }
 
     fn with_rules(rules: u32, seed: u64, scale: f64) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut dry = Dry::with_rules(rules, seed, scale, folder.path());
+        let mut dry = DryRun::with_rules(rules, seed, scale, folder.path());
         dry.set_up();
         dry.vote();
         dry.count();
@@ -68,19 +68,19 @@ impl Day {
         self.judge(&seen, size)
     }
 
-    fn nothing_seen(&self) -> Seen {
+    fn nothing_seen(&self) -> AttackerKnowledge {
         let state = &self.dry.state;
-        Seen::new(state.election_id(), (**state.definition()).clone(), self.dry.world.cell_papers_min)
+        AttackerKnowledge::new(state.election_id(), (**state.definition()).clone(), self.dry.world.cell_papers_min)
     }
 
-    fn read(&self, seen: &mut Seen, leaves: std::ops::Range<usize>, with_bodies: bool) {
+    fn read(&self, seen: &mut AttackerKnowledge, leaves: std::ops::Range<usize>, with_bodies: bool) {
         for leaf in leaves {
             let body = self.bodies.get(leaf).filter(|_| with_bodies).map_or(&[][..], Vec::as_slice);
             seen.read(leaf as u64, &self.entries[leaf], body);
         }
     }
 
-    fn judge(&self, seen: &Seen, size: usize) -> Report {
+    fn judge(&self, seen: &AttackerKnowledge, size: usize) -> Report {
         let claims = attack(seen, &self.register);
         score(seen, &claims, &self.truth, self.entries.iter().take(size).map(Vec::as_slice))
     }
@@ -123,7 +123,7 @@ fn all(day: &Day, with_bodies: bool) -> Report {
 }
 
 fn nothing_is_gained(seed: u64, scale: f64) {
-    let day = Day::of(seed, scale);
+    let day = Day::new(seed, scale);
     let mut seen = day.nothing_seen();
     let mut read = 0;
     println!("{} checkpoints", day.sizes.len());
@@ -155,8 +155,8 @@ fn nothing_is_gained_on_a_larger_day() {
 #[test]
 fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() {
     let day = Day::with_rules(4, 19, 0.002);
-    let Dry { world, measures, state, .. } = &day.dry;
-    let differences = tamga_simulations::truth::Truth::of(world).differences(world, measures, state);
+    let DryRun { world, measures, state, .. } = &day.dry;
+    let differences = tamga_simulations::truth::Truth::from_world(world).differences(world, measures, state);
     assert_eq!(differences, Vec::<String>::new());
     let released = (1..=30).filter(|constituency| state.opened_total(*constituency).is_some()).count();
     assert!((1..30).contains(&released), "the day should have both open and closed totals, but {released} are open");
@@ -170,7 +170,7 @@ fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_re
         let report = score(&seen, &claims, &day.truth, day.entries.iter().map(Vec::as_slice));
         (claims, report)
     };
-    let capture = |number| CapturedHolder::new(Dry::share_seed(number), vec![day.dry.journal(number)]);
+    let capture = |number| CapturedHolder::new(DryRun::share_seed(number), vec![day.dry.journal(number)]);
 
     let (_, alone) = run(&[capture(2)]);
     assert!(alone.is_secret(), "one holder: {alone}");
@@ -189,8 +189,8 @@ fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_re
         assert_eq!(cell.counts, cast, "station {station}, constituency {}", cell.constituency);
     }
 
-    let careless_file = [&b"backup: "[..], &Dry::share_seed(1)].concat();
-    let (_, leaked) = run(&[CapturedHolder::new(Dry::share_seed(2), vec![careless_file])]);
+    let careless_file = [&b"backup: "[..], &DryRun::share_seed(1)].concat();
+    let (_, leaked) = run(&[CapturedHolder::new(DryRun::share_seed(2), vec![careless_file])]);
     assert_eq!(leaked.opened, together.opened, "another holder's key in a file should be found");
 }
 
@@ -201,7 +201,7 @@ fn hand(record: &Record, body: &Protocol) -> bool {
 
 #[test]
 fn a_units_seed_in_a_protocol_is_found_and_opens_its_cells() {
-    let mut day = Day::of(13, 0.001);
+    let mut day = Day::new(13, 0.001);
     let seed = day.dry.world.keys.unit_seed_bytes(3);
     let leaf = day.find(hand);
     day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(seed))));
@@ -214,7 +214,7 @@ fn a_units_seed_in_a_protocol_is_found_and_opens_its_cells() {
 
 #[test]
 fn a_cell_without_blinding_is_opened() {
-    let mut day = Day::of(14, 0.001);
+    let mut day = Day::new(14, 0.001);
     let leaf = day.find(|_, body: &BallotBatch| body.cells.iter().any(|cell| cell.papers == 1));
     day.rewrite(leaf, |body: &mut BallotBatch| {
         let cell = body.cells.iter_mut().find(|cell| cell.papers == 1).unwrap();
@@ -226,7 +226,7 @@ fn a_cell_without_blinding_is_opened() {
 
 #[test]
 fn a_second_total_without_one_unit_is_a_difference() {
-    let mut day = Day::of(15, 0.001);
+    let mut day = Day::new(15, 0.001);
     let leaf = day.find(|record, body: &TotalOpening| {
         matches!(record.scope, Scope::Constituency(_)) && body.basis == 0 && body.counts.iter().max() > Some(&2)
     });
@@ -261,7 +261,7 @@ fn a_second_total_without_one_unit_is_a_difference() {
 
 #[test]
 fn an_observers_copy_of_three_papers_is_an_opening() {
-    let mut day = Day::of(16, 0.001);
+    let mut day = Day::new(16, 0.001);
     let copy = Countersign {
         target: Maybe(None),
         finding: Finding::Copy as u8,
@@ -276,7 +276,7 @@ fn an_observers_copy_of_three_papers_is_an_opening() {
 
 #[test]
 fn a_roll_of_unkeyed_hashes_names_who_stayed_at_home() {
-    let mut day = Day::of(17, 0.001);
+    let mut day = Day::new(17, 0.001);
     let voters: Vec<u64> = day.dry.world.population.roll(1).collect();
     let leaf = day.find(|record, _: &RollChunk| record.scope == Scope::Station(1));
     let plain = |voter: &u64| RollLeaf(*blake3::hash(number(*voter).as_bytes()).as_bytes().first_chunk().unwrap());
@@ -288,7 +288,7 @@ fn a_roll_of_unkeyed_hashes_names_who_stayed_at_home() {
 
 #[test]
 fn a_tag_in_the_clear_is_found() {
-    let mut day = Day::of(18, 0.001);
+    let mut day = Day::new(18, 0.001);
     let tag = day.dry.world.tag(Voter(5));
     let leaf = day.find(hand);
     day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(tag.0))));

@@ -36,8 +36,8 @@ async fn main() -> Result<ExitCode, Box<dyn Error>> {
     let Distance { nodes, apart_ms, speed } = Distance::from_arg_matches(&matches)?;
     let speed = speed::Arguments { alone: true, kills: 0, entries: 0, ..speed };
     let links = Links::clear(nodes);
-    links.weather(Link { delay: Duration::from_micros(apart_ms * 500), ..CLEAR });
-    let ground = FaultyGround::switched(nodes, &links, 1)?;
+    links.set_all(Link { delay: Duration::from_micros(apart_ms * 500), ..CLEAR });
+    let ground = FaultyGround::with_switch(nodes, &links, 1)?;
     eprintln!("{nodes} nodes, {apart_ms} ms apart");
     Ok(measure("far", speed.json, speed::run_on(Arc::new(ground), nodes, &speed), |_| true).await)
 }

@@ -1,7 +1,7 @@
 //! The checks at the end of a test, once all nodes are running again.
 
 use crate::copy::Copy;
-use crate::load::Acknowledged;
+use crate::load::AcknowledgedRecord;
 use crate::rehearsal::Rehearsal;
 use std::time::Duration;
 use tamga_client::source::HttpSource;
@@ -12,7 +12,7 @@ use tamga_client::verify::{Opened, audit};
 ///
 /// # Panics
 /// If any of these checks fails.
-pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged]) {
+pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[AcknowledgedRecord]) {
     // Pending promises have a deadline, and every promised record is published long before it.
     for one in acknowledged.iter().filter(|one| one.promise.judged.is_none()) {
         let receipt = rehearsal.client(1).receipt(&one.promise.record, Duration::from_secs(60)).await;

@@ -4,7 +4,7 @@
 //! own crates and the recursive definition in RFC 9162.
 
 use crate::http;
-use crate::load::Acknowledged;
+use crate::load::AcknowledgedRecord;
 use sha2::Digest as _;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -61,7 +61,7 @@ impl Copy {
     ///
     /// # Panics
     /// If a record is missing or differs from its promise.
-    pub fn holds(&self, acknowledged: &[Acknowledged]) {
+    pub fn holds(&self, acknowledged: &[AcknowledgedRecord]) {
         for one in acknowledged {
             let promise = &one.promise;
             let leaf = self.leaf(&promise.record).unwrap_or_else(|| panic!("an acknowledged record is lost: {one:?}"));
@@ -122,7 +122,7 @@ pub fn split_bundle(mut bytes: &[u8]) -> Vec<Vec<u8>> {
 }
 
 /// The hash functions of one tree.
-pub trait Hashing {
+pub trait TreeHasher {
     /// Hashes an entry.
     fn leaf(entry: &[u8]) -> [u8; 32];
     /// Hashes two subtrees.
@@ -133,7 +133,7 @@ pub trait Hashing {
 #[derive(Debug, Clone, Copy)]
 pub struct Sha256;
 
-impl Hashing for Sha256 {
+impl TreeHasher for Sha256 {
     fn leaf(entry: &[u8]) -> [u8; 32] {
         sha2::Sha256::new_with_prefix([0]).chain_update(entry).finalize().into()
     }
@@ -147,7 +147,7 @@ impl Hashing for Sha256 {
 #[derive(Debug, Clone, Copy)]
 pub struct KeyedBlake3;
 
-impl Hashing for KeyedBlake3 {
+impl TreeHasher for KeyedBlake3 {
     fn leaf(entry: &[u8]) -> [u8; 32] {
         *blake3::keyed_hash(&blake3::derive_key("tamga 2025 leaf v1", &[]), entry).as_bytes()
     }
@@ -163,7 +163,7 @@ impl Hashing for KeyedBlake3 {
 /// # Panics
 /// If `entries` is empty.
 #[must_use]
-pub fn root<H: Hashing>(entries: &[Vec<u8>]) -> [u8; 32] {
+pub fn root<H: TreeHasher>(entries: &[Vec<u8>]) -> [u8; 32] {
     root_of::<H>(&entries.iter().map(|entry| H::leaf(entry)).collect::<Vec<_>>())
 }
 
@@ -172,7 +172,7 @@ pub fn root<H: Hashing>(entries: &[Vec<u8>]) -> [u8; 32] {
 /// # Panics
 /// If `hashes` is empty.
 #[must_use]
-pub fn root_of<H: Hashing>(hashes: &[[u8; 32]]) -> [u8; 32] {
+pub fn root_of<H: TreeHasher>(hashes: &[[u8; 32]]) -> [u8; 32] {
     match hashes {
         [] => panic!("no leaves"),
         [one] => *one,

@@ -1,7 +1,7 @@
 //! A small election day that leaves a wide range of records in the ledger, for tests of what the public sees.
 
 use crate::rehearsal::Rehearsal;
-use crate::station::{Closing, Sums};
+use crate::station::{ClosingRecords, Sums};
 use crate::world::{STATIONS, Voter, unit};
 use std::sync::Arc;
 use tamga_client::author::{admitted_root, voting_seal};
@@ -49,7 +49,7 @@ pub async fn pass(rehearsal: &Rehearsal, one_missing: bool) -> Day {
 
 /// The state after the voters have voted, while the stations are still open.
 #[derive(Debug)]
-pub struct Voted {
+pub struct AfterVoting {
     identifications: Vec<(Submission, Judged)>,
     voters: Vec<(u32, Voter)>,
     second_attempt: u64,
@@ -59,7 +59,7 @@ pub struct Voted {
 ///
 /// # Panics
 /// If a record is unexpectedly accepted or refused.
-pub async fn vote(rehearsal: &Rehearsal) -> Voted {
+pub async fn vote(rehearsal: &Rehearsal) -> AfterVoting {
     let mut identifications = Vec::new();
     let voters = visits();
     for (station, voter) in &voters {
@@ -67,18 +67,18 @@ pub async fn vote(rehearsal: &Rehearsal) -> Voted {
     }
     let again = rehearsal.judged(&rehearsal.world.identification(1, voters[0].1)).await;
     assert!(!again.verdict.is_accepted(), "{}", again.verdict);
-    Voted { identifications, voters, second_attempt: again.leaf.get() }
+    AfterVoting { identifications, voters, second_attempt: again.leaf.get() }
 }
 
 /// Runs the second half of the day: the stations close and count, and voting is sealed.
 ///
 /// # Panics
 /// If a record is refused.
-pub async fn count(rehearsal: &Rehearsal, voted: Voted, one_missing: bool) -> Day {
-    let Voted { identifications, voters, second_attempt } = voted;
+pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting, one_missing: bool) -> Day {
+    let AfterVoting { identifications, voters, second_attempt } = voted;
     let world = Arc::clone(&rehearsal.world);
     let mut sums = Sums::default();
-    let closings: Vec<Closing> = STATIONS.iter().map(|(station, _)| world.close(*station, &mut sums)).collect();
+    let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &mut sums)).collect();
     for closing in &closings {
         rehearsal.accepted(&closing.batch).await;
         rehearsal.accepted(&closing.report).await;
@@ -86,7 +86,7 @@ pub async fn count(rehearsal: &Rehearsal, voted: Voted, one_missing: bool) -> Da
     let applied = rehearsal.applied(1).await;
     let head = rehearsal.published(1, applied).await.checkpoint().head();
     let leaves = voters.iter().map(|(_, voter)| world.tag(*voter).roll_leaf()).collect();
-    let seal = world.scribe.seal(&world.commission, &voting_seal(&head, admitted_root(leaves))).unwrap();
+    let seal = world.record_builder.seal(&world.commission, &voting_seal(&head, admitted_root(leaves))).unwrap();
     let voting_seal = rehearsal.accepted(&seal).await.leaf.get();
     let mut hand_protocols = Vec::new();
     let last = closings.len() - 1;
@@ -159,7 +159,7 @@ fn piece(serial: &str, item: Item, event: CustodyEvent) -> Custody {
 async fn custody(rehearsal: &Rehearsal, station: u32, body: Custody) {
     let members = rehearsal.world.keys.members(station);
     let keys: Vec<_> = members.iter().map(sign::public_key).collect();
-    let draft = rehearsal.world.scribe.draft(Scope::Unit(unit(station)), &keys, &body).unwrap();
+    let draft = rehearsal.world.record_builder.draft(Scope::Unit(unit(station)), &keys, &body).unwrap();
     rehearsal.accepted(&draft.sign(&members.iter().collect::<Vec<_>>()).unwrap()).await;
 }
 
@@ -167,7 +167,7 @@ async fn custody(rehearsal: &Rehearsal, station: u32, body: Custody) {
 /// results end up unchanged.
 async fn court(rehearsal: &Rehearsal) {
     let world = &rehearsal.world;
-    let scribe = &world.scribe;
+    let record_builder = &world.record_builder;
     let commission = sign::public_key(&world.commission);
     let act = |number: &str, issuer: Issuer, effect: ActEffect| LegalAct {
         number: number.to_owned(),
@@ -180,7 +180,8 @@ async fn court(rehearsal: &Rehearsal) {
         document: Digest([7; 32]),
     };
     let scope = Scope::Unit(unit(2));
-    let annul = scribe.legal_act(&[commission], scope, &act("5/2", Issuer::Precinct, ActEffect::Annul)).unwrap();
+    let annul =
+        record_builder.legal_act(&[commission], scope, &act("5/2", Issuer::Precinct, ActEffect::Annul)).unwrap();
     let annul = annul.sign(&[&world.commission]).unwrap();
     let annulled = annul.signed.id();
     rehearsal.accepted(&annul).await;
@@ -193,9 +194,9 @@ async fn court(rehearsal: &Rehearsal) {
         act: Maybe(None),
         document: Digest([8; 32]),
     };
-    let complaint = scribe.case(commission, scope, &complaint).unwrap().sign(&[&world.commission]).unwrap();
+    let complaint = record_builder.case(commission, scope, &complaint).unwrap().sign(&[&world.commission]).unwrap();
     rehearsal.accepted(&complaint).await;
     let cancel = act("17", Issuer::Court, ActEffect::Cancel { act: annulled });
-    let cancel = scribe.legal_act(&[commission], Scope::Election, &cancel).unwrap();
+    let cancel = record_builder.legal_act(&[commission], Scope::Election, &cancel).unwrap();
     rehearsal.accepted(&cancel.sign(&[&world.commission]).unwrap()).await;
 }

@@ -1,7 +1,7 @@
 //! Runs a commission's command-line workflows against running nodes.
 
 use crate::Rehearsal;
-use crate::program::{Ran, run, tamga};
+use crate::program::{ProgramOutput, run, tamga};
 use serde_json::Value;
 use std::path::PathBuf;
 
@@ -30,7 +30,7 @@ pub struct Person {
 impl<'a> Desk<'a> {
     /// Creates a desk that talks to node 1.
     #[must_use]
-    pub fn of(rehearsal: &'a Rehearsal) -> Self {
+    pub fn new(rehearsal: &'a Rehearsal) -> Self {
         let url = format!("http://{}", rehearsal.public(1));
         Self { rehearsal, url, genesis: rehearsal.world.trust.election_id().to_string() }
     }
@@ -48,7 +48,7 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If the program cannot be run.
-    pub async fn tamga(&self, arguments: &[&str]) -> Ran {
+    pub async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
         run(tamga(), &[&["--json"], arguments].concat()).await
     }
 
@@ -67,7 +67,7 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If a command fails.
-    pub async fn merged(&self, family: &str, draft: &str, keys: &[String], record: &str) {
+    pub async fn sign_and_merge(&self, family: &str, draft: &str, keys: &[String], record: &str) {
         let mut shares = Vec::new();
         for (number, key) in keys.iter().enumerate() {
             let share = self.path(&format!("share-{number}.json"));
@@ -83,9 +83,9 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If signing or merging fails, or `submit` prints no JSON.
-    pub async fn sealed(&self, draft: &str, keys: &[String]) -> Value {
+    pub async fn sign_and_submit(&self, draft: &str, keys: &[String]) -> Value {
         let record = self.path("day.record");
-        self.merged("day", draft, keys, &record).await;
+        self.sign_and_merge("day", draft, keys, &record).await;
         let node = format!("1={}", self.rehearsal.public(1));
         let submit = ["day", "submit", &record, &self.url, "--genesis", &self.genesis, "--node", &node];
         self.tamga(&submit).await.json()
@@ -95,7 +95,7 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If a command fails, or the record is not accepted.
-    pub async fn registered(&self, people: &[(&Person, &str, &[&str])]) {
+    pub async fn register(&self, people: &[(&Person, &str, &[&str])]) {
         let mut requests = Vec::new();
         for (number, (person, class, about)) in people.iter().enumerate() {
             let key = person.key();
@@ -108,7 +108,7 @@ impl<'a> Desk<'a> {
         let requests: Vec<&str> = requests.iter().map(String::as_str).collect();
         let place = ["key", "draft", "--genesis", &self.genesis, "--out", &draft, &self.url];
         self.tamga(&[&place[..], &requests[..]].concat()).await.ended_with(0);
-        let judged = self.sealed(&draft, &[self.path("organisations/org-1/record.key")]).await;
+        let judged = self.sign_and_submit(&draft, &[self.path("organisations/org-1/record.key")]).await;
         assert_eq!(judged["verdict"], "accepted", "{judged:#}");
     }
 
@@ -116,7 +116,7 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If the program cannot be run.
-    pub async fn drafted(&self, by: &[&Person], more: &[&str], what: &[&str]) -> Ran {
+    pub async fn draft(&self, by: &[&Person], more: &[&str], what: &[&str]) -> ProgramOutput {
         let draft = self.path("day.cbor");
         let mut arguments = vec!["day", "draft", &self.url, "--genesis", &self.genesis, "--out", &draft];
         by.iter().for_each(|person| arguments.extend(["--by", &person.public]));
@@ -127,11 +127,11 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If a command fails, or the verdict differs.
-    pub async fn recorded(&self, by: &[&Person], more: &[&str], what: &[&str], verdict: &str) -> String {
-        let drafted = self.drafted(by, more, what).await.ended_with(0).json();
+    pub async fn record(&self, by: &[&Person], more: &[&str], what: &[&str], verdict: &str) -> String {
+        let drafted = self.draft(by, more, what).await.ended_with(0).json();
         assert!(!drafted["says"].as_str().unwrap().is_empty());
         let keys: Vec<String> = by.iter().map(|person| person.key()).collect();
-        let judged = self.sealed(&self.path("day.cbor"), &keys).await;
+        let judged = self.sign_and_submit(&self.path("day.cbor"), &keys).await;
         assert_eq!(judged["verdict"], verdict, "{what:?}: {judged:#}");
         judged["record"].as_str().unwrap().to_owned()
     }
@@ -140,7 +140,7 @@ impl<'a> Desk<'a> {
     ///
     /// # Panics
     /// If the program cannot be run.
-    pub async fn shown(&self, command: &[&str]) -> Ran {
+    pub async fn query(&self, command: &[&str]) -> ProgramOutput {
         self.tamga(&[command, &[&self.url, "--genesis", &self.genesis]].concat()).await
     }
 }

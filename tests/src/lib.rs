@@ -1,5 +1,17 @@
 //! Support for the end-to-end tests ("stories") in `tests/tests/`, which run whole clusters of real processes.
 //!
+//! ```no_run
+//! use tamga_tests::rehearsal::Rehearsal;
+//! use tamga_tests::world::{Plan, Voter};
+//!
+//! #[tokio::main]
+//! async fn main() {
+//!     let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
+//!     let (_, judged) = rehearsal.admit(1, Voter { home: 1, number: 0 }).await;
+//!     rehearsal.published(2, judged.leaf.get() + 1).await;
+//! }
+//! ```
+//!
 //! | module | provides |
 //! |---|---|
 //! | [`world`] | everything outside the cluster: a small rehearsal election, its keys, voters and authors |
@@ -34,7 +46,7 @@
 //! | `founding_cli` | commands submit and amend the definition and the voter roll |
 //! | `reliability` | every test that docs/reference/reliability.md names exists |
 //! | `pages` | every command on a page of the manual does what the page says |
-//! | `manual` | the programs accept every documented command; the manual's `node.toml` has every key |
+//! | `manual` | the programs accept every documented command; the manual's `node.toml` has every key; links resolve; comments fit in 120 columns |
 //! | `api` | the HTTP API: pagination, tags, budgets, and conformance to the OpenAPI document |
 //! | `browser` | the site in Chromium: three languages, scripts on and off, valid and forged receipts, accessibility |
 //! | `surface` | tiles, checkpoint, proofs and problem responses, checked by third-party code |

@@ -19,14 +19,14 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A record for which its author holds a promise.
 #[derive(Debug, Clone)]
-pub struct Acknowledged {
+pub struct AcknowledgedRecord {
     /// The promise, whose signature has been verified.
     pub promise: Promise,
     /// The node that answered.
     pub node: u32,
 }
 
-type Kept = Arc<Mutex<Vec<Acknowledged>>>;
+type Kept = Arc<Mutex<Vec<AcknowledgedRecord>>>;
 
 /// A running load on all stations.
 #[derive(Debug)]
@@ -73,7 +73,7 @@ impl Load {
     }
 
     /// Lets each station finish its current voter, and returns the acknowledged records.
-    pub async fn end(mut self) -> Vec<Acknowledged> {
+    pub async fn end(mut self) -> Vec<AcknowledgedRecord> {
         self.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.stations.join_next().await {
             ended.unwrap();
@@ -82,7 +82,7 @@ impl Load {
     }
 
     /// Stops without waiting for answers, for use when no node is left to give them. Returns the acknowledged records.
-    pub async fn cut(mut self) -> Vec<Acknowledged> {
+    pub async fn cut(mut self) -> Vec<AcknowledgedRecord> {
         self.stations.shutdown().await;
         std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -106,7 +106,7 @@ async fn identify_all(world: &World, station: u32, client: &DeviceClient, kept: 
         let Ok(answered) = answer else { continue };
         match answered.outcome {
             Outcome::Promised { promise, .. } => {
-                let one = Acknowledged { promise, node: answered.node };
+                let one = AcknowledgedRecord { promise, node: answered.node };
                 kept.lock().unwrap_or_else(PoisonError::into_inner).push(one);
             }
             Outcome::Refused { refusal, .. } => panic!("refused at admission: {}: {}", refusal.code, refusal.text),

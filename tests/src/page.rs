@@ -16,7 +16,7 @@
 //! A command that does not do what the page says fails the test with page, line and output.
 
 use crate::http;
-use crate::program::{Ran, tamga, tamga_node};
+use crate::program::{ProgramOutput, tamga, tamga_node};
 use crate::wait::GENEROUS;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::{Path, PathBuf};
@@ -89,7 +89,7 @@ pub fn steps(page: &str, text: &str, heading: &str) -> Vec<Step> {
             Some("sh") if within.is_some() => {
                 let (from, mut whole) = begun.take().unwrap_or((number, String::new()));
                 whole.push_str(line);
-                if is_whole(&whole) {
+                if is_complete(&whole) {
                     steps.extend(step(format!("{page}:{from}"), whole));
                 } else {
                     begun = Some((from, whole + "\n"));
@@ -108,7 +108,7 @@ pub fn steps(page: &str, text: &str, heading: &str) -> Vec<Step> {
 }
 
 /// Returns whether a shell would consider the command complete: it has no open continuation, quote or here-document.
-fn is_whole(command: &str) -> bool {
+fn is_complete(command: &str) -> bool {
     if let Some((_, rest)) = command.split_once("<<") {
         let end = rest.trim_start_matches('-').lines().next().unwrap_or_default();
         let end = end.split_whitespace().next().unwrap_or_default().trim_matches(['\'', '"']);
@@ -163,7 +163,7 @@ impl Reader {
         std::fs::create_dir(&programs).unwrap();
         let path = std::env::var("PATH").unwrap_or_default();
         let reader = Self { folder, values: Vec::new(), nodes: Vec::new(), services: Vec::new(), ports: Vec::new() };
-        reader.has_program(&tamga());
+        reader.add_program(&tamga());
         reader.set("PATH", &format!("{}:{path}", programs.display()));
         reader
     }
@@ -172,7 +172,7 @@ impl Reader {
     ///
     /// # Panics
     /// If the link cannot be created.
-    pub fn has_program(&self, program: &Path) {
+    pub fn add_program(&self, program: &Path) {
         let link = self.folder.path().join("programs").join(program.file_name().unwrap());
         if !link.exists() {
             std::os::unix::fs::symlink(program, link).unwrap();
@@ -200,7 +200,7 @@ impl Reader {
     ///
     /// # Panics
     /// If the copy fails.
-    pub fn brings(&self, path: &str) {
+    pub fn copy_from_repository(&self, path: &str) {
         let to = self.desk().join(path);
         std::fs::create_dir_all(to.parent().unwrap()).unwrap();
         let copied = std::process::Command::new("cp").arg("-r").arg(repository().join(path)).arg(to).status().unwrap();
@@ -209,7 +209,7 @@ impl Reader {
 
     /// Substitutes `value` for `word` in all later commands. Typical words are `DIGEST`, `HOST:PORT` and
     /// `127.0.0.1:8443`.
-    pub fn writes(&mut self, word: &str, value: &str) {
+    pub fn substitute(&mut self, word: &str, value: &str) {
         self.values.retain(|(known, _)| known != word);
         self.values.push((word.to_owned(), value.to_owned()));
         // Substitute longer words first, so that `NEW_DIGEST` takes precedence over `DIGEST`.
@@ -220,24 +220,24 @@ impl Reader {
     ///
     /// # Panics
     /// If the file cannot be read or written.
-    pub fn rewrites(&self, file: &str) {
+    pub fn substitute_in_file(&self, file: &str) {
         let path = self.desk().join(file);
         let text = std::fs::read_to_string(&path).unwrap();
-        std::fs::write(path, self.filled(&text)).unwrap();
+        std::fs::write(path, self.fill_placeholders(&text)).unwrap();
     }
 
-    fn filled(&self, text: &str) -> String {
-        self.values.iter().fold(text.to_owned(), |text, (word, value)| written(&text, word, value))
+    fn fill_placeholders(&self, text: &str) -> String {
+        self.values.iter().fold(text.to_owned(), |text, (word, value)| replace_word(&text, word, value))
     }
 
     /// Substitutes free ports for the given fixed ones, which another test may be using.
     ///
     /// # Panics
     /// If no port is free.
-    pub fn has_free_ports(&mut self, before: &str, ports: &[&str]) {
+    pub fn use_free_ports(&mut self, before: &str, ports: &[&str]) {
         for port in ports {
             let free = ReservedPort::new().unwrap();
-            self.writes(&format!("{before}{port}"), &format!("{before}{}", free.address().port()));
+            self.substitute(&format!("{before}{port}"), &format!("{before}{}", free.address().port()));
             self.ports.push(free);
         }
     }
@@ -258,10 +258,10 @@ impl Reader {
     ///
     /// # Panics
     /// If a command does not do what the page says.
-    pub async fn follows(&mut self, page: &str, heading: &str) -> Vec<Ran> {
+    pub async fn follow(&mut self, page: &str, heading: &str) -> Vec<ProgramOutput> {
         let mut done = Vec::new();
         for step in &self.steps(page, heading) {
-            done.push(self.does(step).await.unwrap_or_else(|fault| panic!("{fault}")));
+            done.push(self.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}")));
         }
         done
     }
@@ -273,16 +273,16 @@ impl Reader {
     ///
     /// # Panics
     /// If no shell can be started.
-    pub async fn does(&mut self, step: &Step) -> Result<Ran, String> {
-        let command = self.filled(&step.command);
+    pub async fn run_step(&mut self, step: &Step) -> Result<ProgramOutput, String> {
+        let command = self.fill_placeholders(&step.command);
         // Build the node only for pages that need it, because it takes the longest.
         if command.contains("tamga-node") {
-            self.has_program(&tamga_node());
+            self.add_program(&tamga_node());
         }
         let words = shlex::split(&command).unwrap_or_default();
         if words.len() > 1 && words[0] == "tamga-node" && words[1] == "run" {
             self.start(step, command.split(" #").next().unwrap_or_default().trim_end_matches([' ', '&']), &words);
-            return Ok(Ran { code: 0, out: String::new(), err: String::new() });
+            return Ok(ProgramOutput { code: 0, out: String::new(), err: String::new() });
         }
         self.nodes_are_ready().await?;
         let fault = |what: &str| format!("{}: {command}\n{what}", step.place);
@@ -293,12 +293,16 @@ impl Reader {
             timeout(WITHIN, self.shell(SHELL, &command).stdout(Stdio::piped()).stderr(Stdio::piped()).output());
         let output = output.await.map_err(|_| fault("does not end"))?.unwrap();
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-        let ran = Ran { code: output.status.code().unwrap_or(-1), out: text(output.stdout), err: text(output.stderr) };
+        let ran = ProgramOutput {
+            code: output.status.code().unwrap_or(-1),
+            out: text(output.stdout),
+            err: text(output.stderr),
+        };
         let printed = format!("{}{}", ran.out, ran.err);
         if ran.code != step.code {
             return Err(fault(&format!("ended with {}, not {}:\n{printed}", ran.code, step.code)));
         }
-        match missing(&step.prints, &printed) {
+        match first_missing_line(&step.prints, &printed) {
             Some(line) => Err(fault(&format!("does not print {line:?}, but:\n{printed}"))),
             None => Ok(ran),
         }
@@ -308,7 +312,7 @@ impl Reader {
     ///
     /// # Panics
     /// If a node does not exit with code 0.
-    pub async fn stops_nodes(&mut self) {
+    pub async fn stop_nodes(&mut self) {
         for node in &self.nodes {
             let id = node.process.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
             kill_process(id.unwrap_or_else(|| panic!("{}: the node ended by itself", node.place)), Signal::INT)
@@ -333,16 +337,16 @@ impl Reader {
     }
 
     /// Starts a background process, and waits until it has printed the expected lines.
-    async fn start_service(&mut self, command: &str, expected: &[String]) -> Result<Ran, String> {
+    async fn start_service(&mut self, command: &str, expected: &[String]) -> Result<ProgramOutput, String> {
         let log = self.folder.path().join(format!("service-{}.log", self.services.len()));
         let file = std::fs::File::create(&log).unwrap();
         let mut process = self.shell(NODE, command).stdout(file.try_clone().unwrap()).stderr(file).spawn().unwrap();
         let began = Instant::now();
         loop {
             let out = String::from_utf8_lossy(&std::fs::read(&log).unwrap()).into_owned();
-            if out.ends_with('\n') && missing(expected, &out).is_none() {
+            if out.ends_with('\n') && first_missing_line(expected, &out).is_none() {
                 self.services.push(process);
-                return Ok(Ran { code: 0, out, err: String::new() });
+                return Ok(ProgramOutput { code: 0, out, err: String::new() });
             }
             let ended = process.try_wait().unwrap();
             if ended.is_some() || began.elapsed() > GENEROUS {
@@ -388,7 +392,7 @@ impl Reader {
         for node in self.nodes.iter_mut().filter(|node| !node.ready) {
             let began = Instant::now();
             loop {
-                let said = node.says().await;
+                let said = node.readiness_status().await;
                 if said.as_ref().is_ok_and(|status| *status == 200) {
                     break;
                 }
@@ -414,9 +418,9 @@ impl Default for Reader {
 impl Node {
     /// Returns the HTTP status of `/readyz` and then of the checkpoint, which is unavailable until the first one is
     /// published.
-    async fn says(&self) -> Result<u16, String> {
+    async fn readiness_status(&self) -> Result<u16, String> {
         for addresses in &self.addresses {
-            let status = self.says_at(addresses).await?;
+            let status = self.readiness_status_at(addresses).await?;
             if status != 200 {
                 return Ok(status);
             }
@@ -424,7 +428,7 @@ impl Node {
         Ok(200)
     }
 
-    async fn says_at(&self, addresses: &Path) -> Result<u16, String> {
+    async fn readiness_status_at(&self, addresses: &Path) -> Result<u16, String> {
         let text = std::fs::read(addresses).map_err(|error| error.to_string())?;
         let addresses: Addresses = serde_json::from_slice(&text).map_err(|error| error.to_string())?;
         let ready = http::get(addresses.admin, "/readyz").await.map_err(|error| error.to_string())?;
@@ -441,7 +445,7 @@ fn repository() -> PathBuf {
 }
 
 /// Replaces each whole-word occurrence of `word` in `text` with `value`.
-fn written(text: &str, word: &str, value: &str) -> String {
+fn replace_word(text: &str, word: &str, value: &str) -> String {
     let part = |letter: char| letter.is_alphanumeric() || letter == '_';
     let mut whole = String::new();
     let mut rest = text;
@@ -457,7 +461,7 @@ fn written(text: &str, word: &str, value: &str) -> String {
 }
 
 /// Returns the first of `lines` that does not appear in `printed` after the previous one.
-fn missing<'a>(lines: &'a [String], printed: &str) -> Option<&'a str> {
+fn first_missing_line<'a>(lines: &'a [String], printed: &str) -> Option<&'a str> {
     let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let printed = plain(printed);
     let mut rest = printed.as_str();

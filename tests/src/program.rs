@@ -46,7 +46,7 @@ pub fn tamga_planted() -> PathBuf {
 
 /// The result of running a program.
 #[derive(Debug)]
-pub struct Ran {
+pub struct ProgramOutput {
     /// Its exit code.
     pub code: i32,
     /// Standard output.
@@ -55,7 +55,7 @@ pub struct Ran {
     pub err: String,
 }
 
-impl Ran {
+impl ProgramOutput {
     /// Parses standard output as one JSON value.
     ///
     /// # Panics
@@ -79,7 +79,7 @@ impl Ran {
 ///
 /// # Panics
 /// If it cannot be started, or does not exit in time.
-pub async fn run(binary: PathBuf, arguments: &[&str]) -> Ran {
+pub async fn run(binary: PathBuf, arguments: &[&str]) -> ProgramOutput {
     run_with(binary, arguments, "").await
 }
 
@@ -87,7 +87,7 @@ pub async fn run(binary: PathBuf, arguments: &[&str]) -> Ran {
 ///
 /// # Panics
 /// If it cannot be started, or does not exit in time.
-pub async fn run_with(binary: PathBuf, arguments: &[&str], input: &str) -> Ran {
+pub async fn run_with(binary: PathBuf, arguments: &[&str], input: &str) -> ProgramOutput {
     let mut command = Command::new(binary);
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
     let mut child = command.spawn().unwrap();
@@ -95,7 +95,7 @@ pub async fn run_with(binary: PathBuf, arguments: &[&str], input: &str) -> Ran {
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes()).await;
     let output = timeout(WITHIN, child.wait_with_output()).await;
     let output = output.unwrap_or_else(|_| panic!("{arguments:?} does not end")).unwrap();
-    Ran {
+    ProgramOutput {
         code: output.status.code().unwrap_or(-1),
         out: String::from_utf8(output.stdout).unwrap(),
         err: String::from_utf8(output.stderr).unwrap(),

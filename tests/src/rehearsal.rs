@@ -24,7 +24,7 @@ use tamga_ledger::verdict::Verdict;
 use tamga_node::config::Peer;
 use tamga_node::provision::{GeneratedNode, generate_node};
 use tamga_platform::entropy::OsEntropy;
-use tamga_simulations::cluster::{Cluster, ClusterError, Founded, Ground, Loopback, NodeProcess};
+use tamga_simulations::cluster::{Cluster, ClusterError, FoundedElection, Ground, Loopback, NodeProcess};
 use tempfile::TempDir;
 
 /// The number of log lines per node that a failing test prints.
@@ -38,7 +38,7 @@ pub struct Rehearsal {
     /// The nodes.
     pub cluster: Cluster,
     /// The keys and the genesis record from the founding ceremony.
-    pub founded: Founded,
+    pub founded: FoundedElection,
     ground: Arc<dyn Ground>,
     folder: TempDir,
 }
@@ -50,7 +50,7 @@ impl Rehearsal {
     /// # Panics
     /// If the cluster does not start.
     pub async fn start(plan: Plan) -> Self {
-        Self::start_of(plan, Arc::new(Loopback), &program::tamga_node()).await
+        Self::start_with(plan, Arc::new(Loopback), &program::tamga_node()).await
     }
 
     /// Like [`start`](Self::start), but runs the nodes in the given environment instead of plain loopback.
@@ -58,22 +58,22 @@ impl Rehearsal {
     /// # Panics
     /// If the cluster does not start.
     pub async fn start_on(plan: Plan, ground: Arc<dyn Ground>) -> Self {
-        Self::start_of(plan, ground, &program::tamga_node()).await
+        Self::start_with(plan, ground, &program::tamga_node()).await
     }
 
-    async fn start_of(plan: Plan, ground: Arc<dyn Ground>, binary: &Path) -> Self {
+    async fn start_with(plan: Plan, ground: Arc<dyn Ground>, binary: &Path) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let (world, founded) = World::found(plan, folder.path());
         let cluster = Cluster::start_on(Arc::clone(&ground), &founded, folder.path(), binary).await;
         let cluster = cluster.unwrap_or_else(|error| panic!("{error}"));
         let rehearsal = Self { world: Arc::new(world), cluster, founded, ground, folder };
-        rehearsal.programs_are_named().await;
+        rehearsal.wait_for_program_statements().await;
         rehearsal
     }
 
     /// Waits until the ledger has each node's statement of the program that it runs. Nodes write it by themselves soon
     /// after they start, so without this wait a test that counts entries could find one too many.
-    async fn programs_are_named(&self) {
+    async fn wait_for_program_statements(&self) {
         let Plan { nodes, rules, .. } = self.world.plan;
         let due = 1 + if rules >= 2 { u64::from(nodes) } else { 0 };
         for id in self.ids() {
@@ -91,7 +91,7 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn open(plan: Plan) -> Self {
-        Self::opened(Self::start(plan).await).await
+        Self::open_stations(Self::start(plan).await).await
     }
 
     /// Like [`open`](Self::open), but runs the nodes in the given environment instead of plain loopback.
@@ -99,7 +99,7 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn open_on(plan: Plan, ground: Arc<dyn Ground>) -> Self {
-        Self::opened(Self::start_on(plan, ground).await).await
+        Self::open_stations(Self::start_on(plan, ground).await).await
     }
 
     /// Like [`open`](Self::open), but runs the given node binary.
@@ -107,11 +107,11 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn open_with(plan: Plan, binary: &Path) -> Self {
-        Self::opened(Self::start_of(plan, Arc::new(Loopback), binary).await).await
+        Self::open_stations(Self::start_with(plan, Arc::new(Loopback), binary).await).await
     }
 
-    async fn opened(rehearsal: Self) -> Self {
-        let rehearsal = Self::sealed(rehearsal).await;
+    async fn open_stations(rehearsal: Self) -> Self {
+        let rehearsal = Self::prepare_election(rehearsal).await;
         for (station, _) in STATIONS {
             rehearsal.open_station(station).await;
         }
@@ -123,7 +123,7 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn ready(plan: Plan) -> Self {
-        Self::sealed(Self::start(plan).await).await
+        Self::prepare_election(Self::start(plan).await).await
     }
 
     /// Submits a station's zero report, signed by its members, and waits until node 1 has published it.
@@ -131,24 +131,24 @@ impl Rehearsal {
     /// # Panics
     /// If the report is not accepted.
     pub async fn open_station(&self, station: u32) {
-        self.seen(&self.world.opening(station)).await;
+        self.submit_and_publish(&self.world.opening(station)).await;
     }
 
     /// Like [`accepted`](Self::accepted), but also waits until node 1 has published the record. The author's next
     /// record, if drafted from that node's published data, then gets a fresh sequence number.
-    async fn seen(&self, record: &Submission) {
+    async fn submit_and_publish(&self, record: &Submission) {
         let judged = self.accepted(record).await;
         self.published(1, judged.leaf.get() + 1).await;
     }
 
-    async fn sealed(rehearsal: Self) -> Self {
+    async fn prepare_election(rehearsal: Self) -> Self {
         let world = Arc::clone(&rehearsal.world);
         let before = [world.definition_records(), world.key_records(), world.roll_records()].concat();
         for record in &before {
             rehearsal.accepted(record).await;
         }
         let sealed = rehearsal.published(1, rehearsal.applied(1).await).await;
-        rehearsal.seen(&world.roll_seal(&sealed.checkpoint().head())).await;
+        rehearsal.submit_and_publish(&world.roll_seal(&sealed.checkpoint().head())).await;
         rehearsal
     }
 
@@ -246,7 +246,7 @@ impl Rehearsal {
     pub fn decision(&self, change: &Governance) -> Submission {
         let organisations = &self.founded.organisations;
         let keys: Vec<_> = organisations.iter().map(|one| public_key(&one.record)).collect();
-        let draft = self.world.scribe.governance(&keys, change).unwrap();
+        let draft = self.world.record_builder.governance(&keys, change).unwrap();
         let shares: Vec<_> = organisations.iter().map(|one| draft.share(&one.record).unwrap()).collect();
         draft.merge(&shares).unwrap()
     }
@@ -433,7 +433,7 @@ impl Rehearsal {
             return Ok(verified);
         }
         // The keys or the policy may have changed since genesis. If so, the node's history must prove the change.
-        let trust = self.walked(id).await?;
+        let trust = self.fetch_trust(id).await?;
         Ok(trust.verify_checkpoint(&answer.body).unwrap())
     }
 
@@ -444,7 +444,7 @@ impl Rehearsal {
     ///
     /// # Panics
     /// If the history does not verify.
-    pub async fn walked(&self, id: u32) -> Result<Trust, String> {
+    pub async fn fetch_trust(&self, id: u32) -> Result<Trust, String> {
         let answer = http::get(self.public(id), "/history").await.map_err(|error| error.to_string())?;
         if answer.status != 200 {
             return Err(format!("{answer:?}"));

@@ -14,7 +14,7 @@ use tamga_ledger::kinds::{Basis, Body as _, Cell, Counters, Protocol};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_simulations::definition::{FORM, FORM_VERSION, form};
-use tamga_simulations::keys::Keyring;
+use tamga_simulations::keys::AuthorKeys;
 
 /// A station's device, boxes and count.
 #[derive(Debug)]
@@ -44,7 +44,7 @@ impl Default for Sums {
 }
 
 impl Desk {
-    pub(crate) fn new(keys: &Keyring, station: u32, home: u32, definition: &Definition) -> Self {
+    pub(crate) fn new(keys: &AuthorKeys, station: u32, home: u32, definition: &Definition) -> Self {
         let boxes = Boxes {
             builder: BatchBuilder::new(keys.unit_seed(station), definition).unwrap(),
             pending: CountsByConstituency::new(),
@@ -80,7 +80,7 @@ impl Desk {
 
 /// The records that a station submits after its last voter, in order.
 #[derive(Debug)]
-pub struct Closing {
+pub struct ClosingRecords {
     /// The scanner's last batch.
     pub batch: Submission,
     /// The final report.
@@ -101,7 +101,7 @@ impl World {
     /// # Panics
     /// If it is closed twice.
     #[must_use]
-    pub fn close(&self, station: u32, sums: &mut Sums) -> Closing {
+    pub fn close(&self, station: u32, sums: &mut Sums) -> ClosingRecords {
         let desk = self.desk(station);
         let mut boxes = desk.boxes.lock().unwrap_or_else(PoisonError::into_inner);
         let counted = std::mem::take(&mut boxes.pending);
@@ -121,12 +121,12 @@ impl World {
         let opening = own.as_ref().and_then(|_| boxes.builder.opening(desk.home?));
         let unit = unit(station);
         let form = form();
-        Closing {
-            batch: self.scribe.ballot_batch(&self.keys.scanner(station), unit, &batch).unwrap(),
-            report: self.scribe.phase(&members, unit, &report).unwrap(),
-            machine: self.scribe.protocol(&members, unit, &form, &machine, None).unwrap(),
-            hand: self.scribe.protocol(&members, unit, &form, &hand, None).unwrap(),
-            opening: opening.map(|opening| self.scribe.own_opening(&members, unit, &opening).unwrap()),
+        ClosingRecords {
+            batch: self.record_builder.ballot_batch(&self.keys.scanner(station), unit, &batch).unwrap(),
+            report: self.record_builder.phase(&members, unit, &report).unwrap(),
+            machine: self.record_builder.protocol(&members, unit, &form, &machine, None).unwrap(),
+            hand: self.record_builder.protocol(&members, unit, &form, &hand, None).unwrap(),
+            opening: opening.map(|opening| self.record_builder.own_opening(&members, unit, &opening).unwrap()),
             own,
         }
     }
@@ -143,7 +143,7 @@ impl World {
         protocol.explanation = 1;
         let members = self.keys.members(station);
         let members: Vec<&SigningKey> = members.iter().collect();
-        self.scribe.protocol(&members, unit(station), &form(), &protocol, Some(entry.record_id())).unwrap()
+        self.record_builder.protocol(&members, unit(station), &form(), &protocol, Some(entry.record_id())).unwrap()
     }
 
     fn hand_cells(&self, desk: &Desk, boxes: &Boxes, own_shown: bool, sums: &mut Sums) -> Vec<Cell> {
@@ -171,7 +171,7 @@ impl World {
     pub fn remote_openings(&self, sums: &Sums) -> Vec<Submission> {
         let openings = sums.0.iter().flatten().map(|sum| sum.opening().unwrap());
         let shown = openings.filter(|opening| !(1..u64::from(CELL_PAPERS_MIN)).contains(&opening.papers()));
-        shown.map(|opening| self.scribe.remote_opening(&self.commission, &opening).unwrap()).collect()
+        shown.map(|opening| self.record_builder.remote_opening(&self.commission, &opening).unwrap()).collect()
     }
 
     fn protocol(&self, desk: &Desk, boxes: &Boxes, basis: Basis, own: Option<Vec<u64>>, cells: Vec<Cell>) -> Protocol {

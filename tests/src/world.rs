@@ -29,9 +29,9 @@ use tamga_node::provision;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::{Entropy, OsEntropy};
-use tamga_simulations::cluster::Founded;
+use tamga_simulations::cluster::FoundedElection;
 use tamga_simulations::definition::form;
-use tamga_simulations::keys::{Keyring, MEMBER_QUORUM};
+use tamga_simulations::keys::{AuthorKeys, MEMBER_QUORUM};
 
 /// Each station with its constituency, or 0 if it has none.
 pub const STATIONS: [(u32, u32); 5] = [(1, 1), (2, 1), (3, 2), (4, 2), (5, 0)];
@@ -61,7 +61,7 @@ pub struct Plan {
 impl Plan {
     /// Returns the default plan for `nodes` nodes.
     #[must_use]
-    pub const fn of(nodes: u32) -> Self {
+    pub const fn with_nodes(nodes: u32) -> Self {
         Self { nodes, voters: 50, checkpoint_interval_ms: 250, embargoed: false, rules: NEW_ELECTIONS_RULES }
     }
 
@@ -69,7 +69,7 @@ impl Plan {
     /// version 1, because version 2 flags such closings and refuses the seal.
     #[must_use]
     pub const fn closing_early(nodes: u32) -> Self {
-        Self { rules: 1, ..Self::of(nodes) }
+        Self { rules: 1, ..Self::with_nodes(nodes) }
     }
 }
 
@@ -96,9 +96,9 @@ pub struct World {
     /// The commission's record key.
     pub commission: SigningKey,
     /// The keys of devices, scanners, members and the registry.
-    pub keys: Keyring,
+    pub keys: AuthorKeys,
     /// The record builder.
-    pub scribe: Scribe,
+    pub record_builder: Scribe,
     /// The registry, which attests voters.
     pub registry: Registry,
     /// The stations in order, starting with station 1.
@@ -113,7 +113,7 @@ impl World {
     /// # Panics
     /// If the plan does not describe a valid election.
     #[must_use]
-    pub fn found(plan: Plan, folder: &Path) -> (Self, Founded) {
+    pub fn found(plan: Plan, folder: &Path) -> (Self, FoundedElection) {
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let now_ms = SystemClock.now_ms();
         let (parts, definition) = definition_plan(now_ms).into_parts().unwrap();
@@ -133,13 +133,13 @@ impl World {
         let shares: Vec<_> = organisations.iter().map(|one| draft.share(&one.record).unwrap()).collect();
         let genesis = draft.merge(&shares).unwrap();
         let trust = Trust::from_submission(genesis.clone(), None).unwrap();
-        let founded = Founded { trust, genesis, parts, definition, nodes, organisations };
-        (Self::of(plan, &founded, &entropy), founded)
+        let founded = FoundedElection { trust, genesis, parts, definition, nodes, organisations };
+        (Self::new(plan, &founded, &entropy), founded)
     }
 
-    fn of(plan: Plan, founded: &Founded, entropy: &Arc<dyn Entropy>) -> Self {
+    fn new(plan: Plan, founded: &FoundedElection, entropy: &Arc<dyn Entropy>) -> Self {
         let election = *founded.trust.election_id();
-        let keys = Keyring::new(&**entropy);
+        let keys = AuthorKeys::new(&**entropy);
         let (registry_half, commission_half) = keys.tags();
         Self {
             plan,
@@ -147,7 +147,7 @@ impl World {
             genesis: founded.genesis.clone(),
             definition: founded.definition.clone(),
             commission: founded.commission().unwrap().clone(),
-            scribe: Scribe::new(election, Arc::clone(entropy)),
+            record_builder: Scribe::new(election, Arc::clone(entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(entropy)),
             desks: STATIONS.map(|(station, home)| Desk::new(&keys, station, home, &founded.definition)).into(),
             parts: founded.parts.clone(),
@@ -162,7 +162,7 @@ impl World {
     /// Does not panic in practice.
     #[must_use]
     pub fn definition_records(&self) -> Vec<Submission> {
-        self.scribe.definition(&self.commission, &self.parts).unwrap()
+        self.record_builder.definition(&self.commission, &self.parts).unwrap()
     }
 
     /// Returns the records that register every author's key.
@@ -174,7 +174,7 @@ impl World {
         let election = *self.trust.election_id();
         let mut grants: Vec<KeyGrant> = vec![self.keys.registry_grant(&election)];
         STATIONS.iter().for_each(|(station, _)| grants.extend(self.keys.station_grants(&election, *station)));
-        self.scribe.register_keys(&self.commission, &grants).unwrap()
+        self.record_builder.register_keys(&self.commission, &grants).unwrap()
     }
 
     /// Returns the roll records of all ordinary stations.
@@ -186,7 +186,7 @@ impl World {
         let ordinary = STATIONS.iter().filter(|(_, constituency)| *constituency != 0);
         let roll = |station: u32| {
             let leaves: Vec<RollLeaf> = self.voters_of(station).map(|voter| self.tag(voter).roll_leaf()).collect();
-            self.scribe.roll(self.registry.key(), station, 1, leaves).unwrap()
+            self.record_builder.roll(self.registry.key(), station, 1, leaves).unwrap()
         };
         ordinary.flat_map(|(station, _)| roll(*station)).collect()
     }
@@ -197,7 +197,7 @@ impl World {
     /// Does not panic in practice.
     #[must_use]
     pub fn roll_seal(&self, head: &TreeHead) -> Submission {
-        self.scribe.seal(&self.commission, &roll_seal(head)).unwrap()
+        self.record_builder.seal(&self.commission, &roll_seal(head)).unwrap()
     }
 
     /// Returns a station's zero report.
@@ -208,7 +208,7 @@ impl World {
     pub fn opening(&self, station: u32) -> Submission {
         let members = self.keys.members(station);
         let phase = open_phase(self.list_total(station));
-        self.scribe.phase(&members.iter().collect::<Vec<_>>(), unit(station), &phase).unwrap()
+        self.record_builder.phase(&members.iter().collect::<Vec<_>>(), unit(station), &phase).unwrap()
     }
 
     /// Returns the number of voters on a station's roll.
@@ -248,7 +248,7 @@ impl World {
     #[must_use]
     pub fn identification(&self, station: u32, voter: Voter) -> Submission {
         let device = self.keys.device(station);
-        self.scribe.identification(&device, &self.facts(station, voter)).unwrap()
+        self.record_builder.identification(&device, &self.facts(station, voter)).unwrap()
     }
 
     /// Returns the facts that [`identification`](Self::identification) would record.

@@ -175,7 +175,7 @@ async fn annul(rehearsal: &Rehearsal) {
         final_act: 0,
         document: Digest([9; 32]),
     };
-    let act = world.scribe.legal_act(&[public_key(&world.commission)], Scope::Station(1), &act).unwrap();
+    let act = world.record_builder.legal_act(&[public_key(&world.commission)], Scope::Station(1), &act).unwrap();
     let judged = rehearsal.accepted(&act.sign(&[&world.commission]).unwrap()).await;
     rehearsal.published(1, judged.leaf.get() + 1).await;
 }

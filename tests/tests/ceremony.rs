@@ -13,7 +13,7 @@ use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tamga_platform::port::ReservedPort;
 use tamga_tests::faults::needs::skipped;
 use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::{Ran, run, run_with, tamga, tamga_node};
+use tamga_tests::program::{ProgramOutput, run, run_with, tamga, tamga_node};
 use tamga_tests::wait::GENEROUS;
 use tamga_tests::{Plan, World, http};
 use tokio::process::{Child, Command};
@@ -73,7 +73,7 @@ impl Organisation {
         self.desk.join(name).to_str().unwrap().to_owned()
     }
 
-    async fn node(&self, arguments: &[&str]) -> Ran {
+    async fn node(&self, arguments: &[&str]) -> ProgramOutput {
         run(tamga_node(), &[arguments, &["--passphrase-file", &self.passphrase]].concat()).await
     }
 
@@ -119,12 +119,12 @@ impl Organisation {
     }
 
     /// Shows the draft as a person would read it before signing.
-    async fn reads(&self, papers: &[String], lang: &str) -> Ran {
+    async fn reads(&self, papers: &[String], lang: &str) -> ProgramOutput {
         let papers: Vec<&str> = papers.iter().map(String::as_str).collect();
         run(tamga(), &[&["ceremony", "show", "--lang", lang], &papers[..]].concat()).await
     }
 
-    async fn ceremony(&self, step: &str, papers: &[String], more: &[&str]) -> Ran {
+    async fn ceremony(&self, step: &str, papers: &[String], more: &[&str]) -> ProgramOutput {
         let papers: Vec<&str> = papers.iter().map(String::as_str).collect();
         run(tamga(), &[&["ceremony", step, "--json"], &papers[..], more].concat()).await
     }
@@ -157,7 +157,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     assert_eq!(fingerprints.len(), 5);
     // The commission has the definition and the plan, assembles, and hands everything out.
     let commission = &all[0];
-    let parts = World::found(Plan::of(1), &root.path().join("elsewhere")).1.parts;
+    let parts = World::found(Plan::with_nodes(1), &root.path().join("elsewhere")).1.parts;
     for (number, part) in parts.iter().enumerate() {
         std::fs::write(commission.desk(&format!("part-{number}.cbor")), part.to_bytes()).unwrap();
         hand_out(commission, &all, &format!("part-{number}.cbor"));
@@ -362,8 +362,11 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
     // The manual's commands, in the node's folder.
     let mut reader = Reader::new();
     let folder = format!("cd '{}'", one.secret("node"));
-    reader.does(&Step { place: "the test".to_owned(), command: folder, code: 0, prints: Vec::new() }).await.unwrap();
-    reader.follows("docs/guides/operations.md", "The doctor").await;
+    reader
+        .run_step(&Step { place: "the test".to_owned(), command: folder, code: 0, prints: Vec::new() })
+        .await
+        .unwrap();
+    reader.follow("docs/guides/operations.md", "The doctor").await;
     let text = std::fs::read_to_string(&bundle).unwrap();
     for part in ["\"published_size\"", "tamga_published_size", "keys_dir = ", "node started", "the last line"] {
         assert!(text.contains(part), "{part} is missing: {text}");

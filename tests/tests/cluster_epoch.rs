@@ -17,7 +17,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_tests::copy::{Copy, Sha256, root};
 use tamga_tests::desk::Desk;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{Ran, run, tamga, tamga_node};
+use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
 use tamga_tests::rehearsal::judged;
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
@@ -39,7 +39,7 @@ async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, serde
     let what = [&place[..], &by, &["--out", &draft, "cluster-epoch"], &voters].concat();
     let drafted = desk.tamga(&what).await.ended_with(0).json();
     let keys = SIGNERS.map(|organisation| desk.path(&format!("organisations/{organisation}/record.key")));
-    desk.merged("governance", &draft, &keys, &record).await;
+    desk.sign_and_merge("governance", &draft, &keys, &record).await;
     (record, drafted)
 }
 
@@ -47,7 +47,7 @@ fn config_file(rehearsal: &Rehearsal, node: u32) -> String {
     rehearsal.data(node).parent().unwrap().join("node.toml").to_str().unwrap().to_owned()
 }
 
-async fn recover(rehearsal: &Rehearsal, node: u32, decision: &str) -> Ran {
+async fn recover(rehearsal: &Rehearsal, node: u32, decision: &str) -> ProgramOutput {
     run(tamga_node(), &["recover", "--config", &config_file(rehearsal, node), "--decision", decision, "--json"]).await
 }
 
@@ -94,7 +94,7 @@ async fn admitted_unpublished(rehearsal: &Rehearsal, count: u32) -> Vec<Submissi
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
-    let mut rehearsal = Rehearsal::open(Plan::of(5)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(5)).await;
     rehearsal.keep_addresses();
     let mut early = Vec::new();
     for number in 1..=5 {
@@ -125,7 +125,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
 
     // Two of five nodes can never commit again. They still serve the published ledger, on which the organisations
     // decide.
-    let desk = Desk::of(&rehearsal);
+    let desk = Desk::new(&rehearsal);
     let (decision, drafted) = decided(&desk, "recovery", &["1", "2"]).await;
     assert!(drafted["decision"].as_str().unwrap().contains("the cluster begins anew from size"), "{drafted:#}");
     let (other, _) = decided(&desk, "other", &["1", "2", "4"]).await;
@@ -144,7 +144,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     assert_eq!(standing["published_size"], published.size.get(), "{standing:#}");
     assert!(standing["size"].as_u64().unwrap() >= published.size.get() + 10, "{standing:#}");
     let mut reader = Reader::new();
-    reader.writes("anew.record", &decision);
+    reader.substitute("anew.record", &decision);
     let steps = reader.steps("docs/guides/operations.md", "No majority is left, or the nodes contradict each other");
     for node in LEFT {
         let done = recover(&rehearsal, node, &decision).await.ended_with(0).json();
@@ -156,9 +156,9 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
         let again = recover(&rehearsal, node, &other).await.ended_with(1);
         assert!(again.err.contains("by another decision already"), "{again:?}");
         // Repeat the recovery with the manual's commands. Nothing is done twice.
-        reader.writes("node.toml", &config_file(&rehearsal, node));
+        reader.substitute("node.toml", &config_file(&rehearsal, node));
         for step in steps.iter().filter(|step| step.command.starts_with("tamga-node")) {
-            reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"));
         }
         lay_out_standby(&rehearsal, node);
     }
@@ -186,7 +186,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     assert_eq!(rehearsal.checkpoint(1).await.unwrap().checkpoint().size, published.size);
     for organisation in &rehearsal.founded.organisations {
         // The programs have used sequence numbers of these keys in the meantime.
-        rehearsal.world.scribe.resume(sign::public_key(&organisation.record).id(), 100);
+        rehearsal.world.record_builder.resume(sign::public_key(&organisation.record).id(), 100);
     }
     for (id, lost) in NEW.into_iter().zip(LOST) {
         let node = rehearsal.successor(id, lost);
@@ -214,7 +214,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     assert!(agreed.organisations().len() >= 4);
 
     // The published tree was not rolled back. The new one extends it with the decision and the discarded records.
-    let copy = Copy::fetch(rehearsal.public(6), &rehearsal.walked(6).await.unwrap()).await;
+    let copy = Copy::fetch(rehearsal.public(6), &rehearsal.fetch_trust(6).await.unwrap()).await;
     let size = usize::try_from(published.size.get()).unwrap();
     assert_eq!(root::<Sha256>(&copy.entries[..size]), *published.roots.sha256.as_bytes());
     let Payload::Full(first) = Entry::from_bytes(&copy.entries[size]).unwrap().payload else { panic!("a stub") };
@@ -239,6 +239,6 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
 
     // And a court needs nothing but the election id.
     let url = format!("http://{}", rehearsal.public(7));
-    let genesis = Desk::of(&rehearsal).genesis;
+    let genesis = Desk::new(&rehearsal).genesis;
     run(tamga(), &["--json", "audit", &url, "--genesis", &genesis]).await.ended_with(0);
 }

@@ -15,7 +15,7 @@ use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_tests::desk::{Desk, Person};
 use tamga_tests::page::Reader;
-use tamga_tests::program::{Ran, run, tamga};
+use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::station::Sums;
 use tamga_tests::wait::until;
 use tamga_tests::world::Voter;
@@ -24,14 +24,14 @@ use tamga_tests::{Plan, Rehearsal, http};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_commission_does_its_whole_day_with_the_programs() {
     let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
-    let desk = Desk::of(&rehearsal);
+    let desk = Desk::new(&rehearsal);
     let a = desk.person("chair").await;
     let b = desk.person("secretary").await;
     let c = desk.person("member").await;
     let keeper = desk.person("keeper").await;
     let observer = desk.person("observer").await;
     let station: &[&str] = &["--station", "1"];
-    desk.registered(&[
+    desk.register(&[
         (&a, "member", station),
         (&b, "member", station),
         (&c, "member", station),
@@ -53,21 +53,21 @@ async fn equipment(desk: &Desk<'_>, keeper: &Person, chair: &Person) {
     let piece = |event: &'static str| ["custody", event, "--serial", "АСУ-2", "--item", "scanner"];
     let both = [keeper, chair];
     let at = |event, more: &[&'static str]| [&piece(event)[..], more].concat();
-    desk.recorded(&both, &UNIT, &at("enter", &["--store", "склад 1"]), "accepted").await;
-    desk.recorded(&both, &UNIT, &at("seal", &["--seal", "P-1"]), "accepted").await;
+    desk.record(&both, &UNIT, &at("enter", &["--store", "склад 1"]), "accepted").await;
+    desk.record(&both, &UNIT, &at("seal", &["--seal", "P-1"]), "accepted").await;
     let hand = [&piece("hand-over")[..], &["--seal", "P-1", "--from", &keeper.id, "--to", &chair.id]].concat();
-    desk.recorded(&both, &UNIT, &hand, "accepted").await;
+    desk.record(&both, &UNIT, &hand, "accepted").await;
     let wrong = at("unseal", &["--seal", "P-9"]);
-    desk.recorded(&both, &UNIT, &wrong, "accepted with flags seals-differ").await;
-    desk.recorded(&both, &UNIT, &at("check", &["--holds", "all"]), "accepted").await;
-    desk.recorded(&both, &UNIT, &at("deploy", &[]), "accepted").await;
+    desk.record(&both, &UNIT, &wrong, "accepted with flags seals-differ").await;
+    desk.record(&both, &UNIT, &at("check", &["--holds", "all"]), "accepted").await;
+    desk.record(&both, &UNIT, &at("deploy", &[]), "accepted").await;
 
-    let known = desk.shown(&["custody"]).await.ended_with(0).json();
+    let known = desk.query(&["custody"]).await.ended_with(0).json();
     assert_eq!((&known["counts"]["deployed"], &known["unused"]), (&json!(1), &json!(["АСУ-2"])), "{known:#}");
-    let history = desk.shown(&["custody", "--serial", "АСУ-2", "--lang", "ru"]).await.ended_with(0).json();
+    let history = desk.query(&["custody", "--serial", "АСУ-2", "--lang", "ru"]).await.ended_with(0).json();
     let events: Vec<_> = history["events"].as_array().unwrap().iter().map(|one| one["event"].clone()).collect();
     assert_eq!(json!(events), json!(["enter", "seal", "hand-over", "unseal", "check", "deploy"]));
-    desk.shown(&["custody", "--serial", "nobody"]).await.ended_with(1);
+    desk.query(&["custody", "--serial", "nobody"]).await.ended_with(1);
     let words = ["custody", "--lang", "ru", &desk.url, "--genesis", &desk.genesis];
     let words = run(tamga(), &words).await.ended_with(0).out;
     assert!(words.contains("АСУ: в работе, единица 1/1"), "{words}");
@@ -127,8 +127,8 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
 }
 
 async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
-    let say = async |what: &[&str], verdict: &str| desk.recorded(members, &UNIT, what, verdict).await;
-    let closure = desk.drafted(members, &UNIT, &["close-unit", "--reason", "members"]).await.ended_with(2).json();
+    let say = async |what: &[&str], verdict: &str| desk.record(members, &UNIT, what, verdict).await;
+    let closure = desk.draft(members, &UNIT, &["close-unit", "--reason", "members"]).await.ended_with(2).json();
     assert!(closure["error"].as_str().unwrap().contains("version 1 of the rules"), "{closure:#}");
     say(&["suspend", "--seal", "S-1"], "accepted").await;
     say(&["suspend"], "refused: phase-invalid").await;
@@ -140,7 +140,7 @@ async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
     say(&["offline-end"], "accepted").await;
     let (admitted, _) = desk.rehearsal.admit(1, Voter { home: 1, number: 0 }).await;
     let id = admitted.signed.id().to_string();
-    desk.recorded(&members[..2], &UNIT, &["void", &id], "accepted").await;
+    desk.record(&members[..2], &UNIT, &["void", &id], "accepted").await;
     say(&["balance", "--list-total", "50", "--identified-local", "1", "--signatures", "1"], "accepted").await;
     let close = ["close", "--list-total", "50", "--identified-local", "1", "--signatures", "1", "--printed-own", "1"];
     say(&close, "accepted with flags balance-broken").await;
@@ -177,18 +177,18 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
 
     let broken = args(&protocol(&lines("5", "4"), &[]));
     let broken: Vec<&str> = broken.iter().map(String::as_str).collect();
-    let refused = desk.drafted(members, &UNIT, &broken).await.ended_with(2).json();
+    let refused = desk.draft(members, &UNIT, &broken).await.ended_with(2).json();
     assert!(refused["error"].as_str().unwrap().contains("5 against 4"), "the device insists: {refused:#}");
 
     let first = protocol(&lines("5", "5"), &[]);
     let first: Vec<&str> = first.iter().map(String::as_str).collect();
-    let id = desk.recorded(members, &UNIT, &first, "accepted with flags papers-differ").await;
+    let id = desk.record(members, &UNIT, &first, "accepted with flags papers-differ").await;
     let second = protocol(&lines("6", "5"), &["--explanation", "2"]);
     let second: Vec<&str> = second.iter().map(String::as_str).collect();
     let corrects = [&UNIT[..], &["--supersedes", &id]].concat();
-    let id = desk.recorded(members, &corrects, &second, "accepted with flags papers-differ correction").await;
+    let id = desk.record(members, &corrects, &second, "accepted with flags papers-differ correction").await;
 
-    let unit = desk.shown(&["unit", "--station", "1"]).await.ended_with(0).json();
+    let unit = desk.query(&["unit", "--station", "1"]).await.ended_with(0).json();
     let changes = &unit["report"]["protocols"][1]["changes"];
     assert_eq!(
         *changes,
@@ -200,7 +200,7 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
     assert_eq!(unit["report"]["protocols"][1]["explanation"], 2);
 
     let copy = ["countersign", "copy", "--target", &id, "--line", "2=5", "--counts", "3,1,1,0,0"];
-    desk.recorded(&[observer], &UNIT, &copy, "accepted with flags copy-differs").await;
+    desk.record(&[observer], &UNIT, &copy, "accepted with flags copy-differs").await;
     let table = lines("6", "5");
     let table = ["table", "--form", "kg-2025-rehearsal", "--source-record", &id]
         .into_iter()
@@ -209,8 +209,8 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
     let commission =
         Person { folder: desk.path("organisations/org-1").into(), public: "org-1".to_owned(), id: String::new() };
     let district = ["--constituency", "1"];
-    desk.recorded(&[&commission], &district, &table, "accepted with flags summary-incomplete").await;
-    let tables = desk.shown(&["tables"]).await.ended_with(0).json();
+    desk.record(&[&commission], &district, &table, "accepted with flags summary-incomplete").await;
+    let tables = desk.query(&["tables"]).await.ended_with(0).json();
     assert_eq!(tables["tables"][0]["check"]["lines"], json!([]), "{tables:#}");
 }
 
@@ -219,7 +219,7 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let mut rehearsal = Rehearsal::start(Plan::closing_early(3)).await;
-    let desk = Desk::of(&rehearsal);
+    let desk = Desk::new(&rehearsal);
     roll_sealed(&desk).await;
     let mut scanners = Vec::new();
     for station in 1..=5_u32 {
@@ -235,7 +235,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let mut people: Vec<(&Person, &str, &[&str])> =
         scanners.iter().zip(&units).map(|(person, unit)| (person, "scanner", &unit[..])).collect();
     people.extend([&a, &b, &c].map(|member| (member, "member", &["--station", "1"][..])));
-    desk.registered(&people).await;
+    desk.register(&people).await;
     opened(&desk, &[&a, &b, &c]).await;
     for station in 2..=5 {
         rehearsal.open_station(station).await;
@@ -254,51 +254,51 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let parts: Vec<String> = (1..=5).map(|station| desk.path(&format!("{station}.part"))).collect();
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let first = [&["total", "--basis", "machine"], &parts[..1]].concat();
-    let early = desk.drafted(&[&commission], &["--constituency", "1"], &first).await.ended_with(2).json();
+    let early = desk.draft(&[&commission], &["--constituency", "1"], &first).await.ended_with(2).json();
     assert!(early["error"].as_str().unwrap().contains("Waiting for units 2/1, 3/1, 4/1, 5/1."), "{early:#}");
     for (station, counts) in [(2, "1,1,0,1,0,0,0\n"), (3, "# nobody came\n"), (4, ""), (5, "1;1;1;0;0;1;0\n")] {
         std::fs::write(desk.path(&format!("{station}.counts")), counts).unwrap();
         let batch = batch(&desk, station, 1, true);
         let batch: Vec<&str> = batch.iter().map(String::as_str).collect();
-        desk.recorded(&[&scanners[station - 1]], &units[station - 1], &batch, "accepted").await;
+        desk.record(&[&scanners[station - 1]], &units[station - 1], &batch, "accepted").await;
     }
 
     let lacking = [&["total", "--basis", "machine"], &parts[..4]].concat();
-    let lacking = desk.drafted(&[&commission], &["--constituency", "1"], &lacking).await.ended_with(2).json();
+    let lacking = desk.draft(&[&commission], &["--constituency", "1"], &lacking).await.ended_with(2).json();
     assert!(lacking["error"].as_str().unwrap().contains("missing: 5/1"), "{lacking:#}");
     let mut reader = parts_go_through_the_holders(&desk, &parts).await;
     let parts: Vec<String> =
         (1..=5).map(|station| format!("{}/parts/{station}-1.part", reader.desk().display())).collect();
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let all = [&["total", "--basis", "machine"], &parts[..]].concat();
-    let small = desk.drafted(&[&commission], &["--constituency", "2"], &all).await.ended_with(2).json();
+    let small = desk.draft(&[&commission], &["--constituency", "2"], &all).await.ended_with(2).json();
     assert!(small["error"].as_str().unwrap().contains("small-cell"), "one paper would be shown: {small:#}");
-    reader.writes("parts/1.part parts/2.part parts/3.part kg-2025", &format!("parts/*.part {}", desk.url));
-    reader.writes("--constituency 7", &format!("--constituency 1 --genesis {}", desk.genesis));
-    reader.follows("docs/guides/election-day.md", "Votes that were cast elsewhere").await;
-    desk.recorded(&[&commission], &["--constituency", "1"], &all, "accepted").await;
+    reader.substitute("parts/1.part parts/2.part parts/3.part kg-2025", &format!("parts/*.part {}", desk.url));
+    reader.substitute("--constituency 7", &format!("--constituency 1 --genesis {}", desk.genesis));
+    reader.follow("docs/guides/election-day.md", "Votes that were cast elsewhere").await;
+    desk.record(&[&commission], &["--constituency", "1"], &all, "accepted").await;
     by_hand(&desk, &commission, &units).await;
 
-    let audit = desk.shown(&["audit"]).await.ended_with(0).json();
+    let audit = desk.query(&["audit"]).await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
-    let results = desk.shown(&["results"]).await.ended_with(0).json();
+    let results = desk.query(&["results"]).await.ended_with(0).json();
     let machine = &results["results"]["tally"]["constituencies"][0]["machine"];
     // The ballots above: [2,0,0,0,0] + [0,1,0,0,1] at station 1, and [0,1,0,0,0] + [1,0,0,1,0] at stations 2 and 5.
     assert_eq!((&machine["counts"], &machine["remote_counts"]), (&json!([3, 2, 0, 1, 1]), &json!([1, 1, 0, 1, 0])));
     let hand = &results["results"]["tally"]["constituencies"][0]["hand"];
     assert_eq!((&hand["counts"], &hand["remote_counts"]), (&machine["counts"], &machine["remote_counts"]), "{hand:#}");
-    let unit = desk.shown(&["unit", "--station", "1"]).await.ended_with(0).json();
+    let unit = desk.query(&["unit", "--station", "1"]).await.ended_with(0).json();
     assert_eq!(unit["report"]["papers"], 5, "{unit:#}");
     stages_sealed(&desk).await;
 
     let config = rehearsal.data(1).parent().unwrap().join("node.toml");
     assert!(rehearsal.node_mut(1).end_in_order().await.is_some_and(|status| status.success()));
-    reader.writes("node.toml", config.to_str().unwrap());
-    reader.follows("docs/guides/operations.md", "The confidential bodies are erased").await;
+    reader.substitute("node.toml", config.to_str().unwrap());
+    reader.follow("docs/guides/operations.md", "The confidential bodies are erased").await;
 }
 
 /// Drafts a stage seal and returns the program's output.
-async fn seal(desk: &Desk<'_>, stage: &str, more: &[&str]) -> Ran {
+async fn seal(desk: &Desk<'_>, stage: &str, more: &[&str]) -> ProgramOutput {
     let key = desk.path("organisations/org-1/record.key");
     let out = desk.path("seal.cbor");
     let draft = ["record", "draft", "seal", stage, &desk.url, "--genesis", &desk.genesis, "--out", &out];
@@ -363,7 +363,7 @@ async fn stages_sealed(desk: &Desk<'_>) {
     seal_submitted(desk, "accepted").await;
     seal(desk, "archive", &[]).await.ended_with(0);
     seal_submitted(desk, "accepted").await;
-    assert_eq!(desk.shown(&["results"]).await.ended_with(0).json()["results"]["sealed"], true);
+    assert_eq!(desk.query(&["results"]).await.ended_with(0).json()["results"]["sealed"], true);
 }
 
 /// Follows docs/guides/holders.md: runs a drill, checks and encrypts each unit's part, and has two holders decrypt
@@ -371,8 +371,8 @@ async fn stages_sealed(desk: &Desk<'_>) {
 async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader {
     let page = "docs/guides/holders.md";
     let mut reader = Reader::new();
-    reader.writes("DIGEST", &desk.genesis);
-    reader.writes("http://HOST:PORT", &desk.url);
+    reader.substitute("DIGEST", &desk.genesis);
+    reader.substitute("http://HOST:PORT", &desk.url);
     let file = |name: &str| reader.desk().join(name).to_str().unwrap().to_owned();
     let mut people = Vec::new();
     for name in ["asanov", "bekova", "samatov"] {
@@ -383,27 +383,27 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
         people.push(Person { public: text("public_key"), id: text("key"), folder: folder.into() });
     }
     let custodians: Vec<(&Person, &str, &[&str])> = people.iter().map(|one| (one, "custodian", &[][..])).collect();
-    desk.registered(&custodians).await;
+    desk.register(&custodians).await;
     std::fs::create_dir(file("sealed")).unwrap();
     let unit = file("unit.part");
-    reader.follows(page, "The drill").await;
-    let inventory = desk.shown(&["custody"]).await.ended_with(0).json();
+    reader.follow(page, "The drill").await;
+    let inventory = desk.query(&["custody"]).await.ended_with(0).json();
     assert_eq!(inventory["pieces"][0]["missing"], json!([]), "the ledger shows who has answered: {inventory:#}");
     for (station, part) in (1..).zip(parts) {
         std::fs::copy(part, &unit).unwrap();
-        reader.writes("1-1.sealed", &format!("sealed/{station}-1.sealed"));
-        reader.follows(page, "A unit seals its part").await;
+        reader.substitute("1-1.sealed", &format!("sealed/{station}-1.sealed"));
+        reader.follow(page, "A unit seals its part").await;
     }
     // A part that does not match the ledger's commitments is detected at the station.
     let other = std::fs::read_to_string(parts[0]).unwrap().replace("\"station\": 1", "\"station\": 5");
     std::fs::write(&unit, other).unwrap();
     let mut seal = reader.steps(page, "A unit seals its part").remove(0);
     seal.code = 2;
-    let refused = reader.does(&seal).await.unwrap();
+    let refused = reader.run_step(&seal).await.unwrap();
     assert!(refused.err.contains("does not open what unit 5/1 has committed for constituency 1"), "{refused:?}");
-    reader.follows(page, "A station installs the holders").await;
-    reader.follows(page, "Each holder inspects the files").await;
-    reader.follows(page, "Two holders open").await;
+    reader.follow(page, "A station installs the holders").await;
+    reader.follow(page, "Each holder inspects the files").await;
+    reader.follow(page, "Two holders open").await;
     reader
 }
 
@@ -431,13 +431,13 @@ async fn by_hand(desk: &Desk<'_>, commission: &Person, units: &[[&str; 4]]) {
         let all = [&head[..], &files, papers].concat();
         let all: Vec<String> = all.into_iter().map(str::to_owned).chain(lines).collect();
         let all: Vec<&str> = all.iter().map(String::as_str).collect();
-        desk.recorded(&[commission], &units[place], &all, "accepted with flags transcribed").await;
+        desk.record(&[commission], &units[place], &all, "accepted with flags transcribed").await;
         parts.push(part);
     }
     let total = ["total", "--basis", "hand"].into_iter().chain(parts.iter().map(String::as_str)).collect::<Vec<_>>();
-    desk.recorded(&[commission], &["--constituency", "1"], &total, "accepted").await;
+    desk.record(&[commission], &["--constituency", "1"], &total, "accepted").await;
     let mixed = ["total", "--basis", "machine", &parts[0]];
-    let mixed = desk.drafted(&[commission], &["--constituency", "1"], &mixed).await.ended_with(2).json();
+    let mixed = desk.draft(&[commission], &["--constituency", "1"], &mixed).await.ended_with(2).json();
     assert!(mixed["error"].as_str().unwrap().contains("opening-exists"), "{mixed:#}");
 }
 
@@ -456,22 +456,22 @@ async fn opened(desk: &Desk<'_>, members: &[&Person; 3]) {
     ] {
         let more = with(&[role("chair", &a.id), wrong].concat());
         let more: Vec<&str> = more.iter().map(String::as_str).collect();
-        let refused = desk.drafted(members, &more, &zero).await.ended_with(2);
+        let refused = desk.draft(members, &more, &zero).await.ended_with(2);
         assert!(refused.out.contains(why) || refused.err.contains(why), "{why}: {refused:?}");
     }
     let more = with(&roles);
     let more: Vec<&str> = more.iter().map(String::as_str).collect();
-    let void = desk.drafted(members, &more, &["countersign", "not-posted"]).await.ended_with(2).json();
+    let void = desk.draft(members, &more, &["countersign", "not-posted"]).await.ended_with(2).json();
     assert!(void["error"].as_str().unwrap().contains("only a phase"), "{void:#}");
     let russian = [&more[..], &["--lang", "ru"]].concat();
-    let said = desk.drafted(members, &russian, &zero).await.ended_with(0).json();
+    let said = desk.draft(members, &russian, &zero).await.ended_with(0).json();
     let said = said["says"].as_str().unwrap();
     for line in ["открытие, нулевой отчёт", "в списке: 50", "пломбы: S-1", &format!("председатель: {}", a.id)]
     {
         assert!(said.contains(line), "{said}");
     }
-    desk.recorded(members, &more, &zero, "accepted").await;
-    let unit = desk.shown(&["unit", "--station", "1"]).await.ended_with(0).json();
+    desk.record(members, &more, &zero, "accepted").await;
+    let unit = desk.query(&["unit", "--station", "1"]).await.ended_with(0).json();
     let present = json!([{ "key": a.id, "role": 1 }, { "key": b.id, "role": 2 }, { "key": c.id, "role": 3 }]);
     assert_eq!(unit["report"]["phases"][0]["roles"], present, "{unit:#}");
     assert_eq!(unit["report"]["status"], "open");
@@ -497,29 +497,29 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     let one: Vec<&str> = one.iter().map(String::as_str).collect();
     let two: Vec<&str> = two.iter().map(String::as_str).collect();
     counts("# window 1\n1,1,2,1,0\n1,9,0,0,0,0,0\n1,1,two,0,0,0,0\n");
-    let faults = desk.drafted(&[scanner], &UNIT, &one).await.ended_with(2).json();
+    let faults = desk.draft(&[scanner], &UNIT, &one).await.ended_with(2).json();
     let faults = faults["error"].as_str().unwrap();
     for fault in ["line 2: 3 counts", "line 3: the election has no constituency 9", "line 4: \"two\""] {
         assert!(faults.contains(fault), "{faults}");
     }
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n");
-    desk.drafted(&[scanner], &UNIT, &two).await.ended_with(2);
-    desk.recorded(&[scanner], &UNIT, &one, "accepted").await;
-    let again = desk.drafted(&[scanner], &UNIT, &one).await.ended_with(2).json();
+    desk.draft(&[scanner], &UNIT, &two).await.ended_with(2);
+    desk.record(&[scanner], &UNIT, &one, "accepted").await;
+    let again = desk.draft(&[scanner], &UNIT, &one).await.ended_with(2).json();
     assert!(again["error"].as_str().unwrap().contains("batch 1 of this unit is in the ledger already"), "{again:#}");
     let mode = std::os::unix::fs::PermissionsExt::mode(&std::fs::metadata(desk.path("1.part")).unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600, "what opens cells is its owner's");
 
     counts("1,1,1,1,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
-    let changed = desk.drafted(&[scanner], &UNIT, &two).await.ended_with(2).json();
+    let changed = desk.draft(&[scanner], &UNIT, &two).await.ended_with(2).json();
     assert!(changed["error"].as_str().unwrap().contains("constituency 1 differs"), "{changed:#}");
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
     let opening = ["opening", "--part", &desk.path("1.part")];
-    let early = desk.drafted(members, &UNIT, &opening).await.ended_with(2).json();
+    let early = desk.draft(members, &UNIT, &opening).await.ended_with(2).json();
     assert!(early["error"].as_str().unwrap().contains("with the last one"), "{early:#}");
-    desk.recorded(&[scanner], &UNIT, &two, "accepted").await;
-    desk.recorded(members, &UNIT, &opening, "accepted").await;
-    let again = desk.drafted(members, &UNIT, &opening).await.ended_with(2).json();
+    desk.record(&[scanner], &UNIT, &two, "accepted").await;
+    desk.record(members, &UNIT, &opening, "accepted").await;
+    let again = desk.draft(members, &UNIT, &opening).await.ended_with(2).json();
     assert!(again["error"].as_str().unwrap().contains("opening-exists"), "{again:#}");
 }
 
@@ -527,8 +527,8 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
 /// another order. Sequence numbers that a stranger reserves and never uses block nobody.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
-    let rehearsal = Rehearsal::ready(Plan::of(3)).await;
-    let desk = Desk::of(&rehearsal);
+    let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
+    let desk = Desk::new(&rehearsal);
     let commission = desk.path("organisations/org-1/record.key");
     let mut requests = Vec::new();
     for number in 0..8 {
@@ -572,7 +572,7 @@ async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
     let unsigned = draft(7, &[]).await;
     assert!(unsigned.0 < signed.0, "{unsigned:?}");
     for (number, _, out) in [&[signed][..], &drafts[..]].concat().iter().rev() {
-        let judged = desk.sealed(out, std::slice::from_ref(&commission)).await;
+        let judged = desk.sign_and_submit(out, std::slice::from_ref(&commission)).await;
         assert_eq!(judged["verdict"], "accepted", "number {number}: {judged:#}");
     }
 }
@@ -581,11 +581,11 @@ async fn people_draft_for_one_author_at_once_and_at_different_nodes() {
 /// the commission signs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_bad_key_is_named_before_anybody_signs() {
-    let rehearsal = Rehearsal::ready(Plan::of(3)).await;
-    let desk = Desk::of(&rehearsal);
+    let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
+    let desk = Desk::new(&rehearsal);
     let good = desk.person("good").await;
     let known = desk.person("known").await;
-    desk.registered(&[(&known, "observer", &[])]).await;
+    desk.register(&[(&known, "observer", &[])]).await;
     let request = async |person: &Person, genesis: &str, class: &str, name: &str| {
         let out = desk.path(name);
         let ask = ["key", "request", "--key", &person.key(), "--genesis", genesis, "--class", class, "--out", &out];
@@ -619,9 +619,9 @@ async fn a_commission_does_its_day_from_the_manual() {
     rehearsal.published(1, rehearsal.applied(1).await).await;
     let mut reader = Reader::new();
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
-    reader.writes("DIGEST", &world.trust.election_id().to_string());
-    reader.writes("HOST:PORT", &rehearsal.public(1).to_string());
-    reader.writes("LEAF", "9");
+    reader.substitute("DIGEST", &world.trust.election_id().to_string());
+    reader.substitute("HOST:PORT", &rehearsal.public(1).to_string());
+    reader.substitute("LEAF", "9");
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     let desk = reader.desk();
     let key = rehearsal.folder().join("organisations/org-1/record.key");
@@ -631,7 +631,7 @@ async fn a_commission_does_its_day_from_the_manual() {
         std::fs::write(desk.join(file), text).unwrap();
     }
     for heading in ["Before the first command", "Keys of people", "Equipment", "The roll is sealed", "The unit opens"] {
-        reader.follows(PAGE, heading).await;
+        reader.follow(PAGE, heading).await;
     }
     for station in 2..=5 {
         rehearsal.open_station(station).await;
@@ -639,8 +639,8 @@ async fn a_commission_does_its_day_from_the_manual() {
     for number in 0..5 {
         rehearsal.admit(1, Voter { home: 1, number }).await;
     }
-    reader.follows(PAGE, "The count").await;
-    let closed = reader.follows(PAGE, "The unit closes").await;
+    reader.follow(PAGE, "The count").await;
+    let closed = reader.follow(PAGE, "The unit closes").await;
     assert!(closed.iter().all(|ran| !ran.out.contains("flag") && !ran.err.contains("flag")), "{closed:#?}");
     let mut sums = Sums::default();
     for station in 2..=5 {
@@ -650,7 +650,7 @@ async fn a_commission_does_its_day_from_the_manual() {
     }
     rehearsal.published(1, rehearsal.applied(1).await).await;
     for heading in ["Voting is sealed", "Counts are opened", "Protocols"] {
-        reader.follows(PAGE, heading).await;
+        reader.follow(PAGE, heading).await;
     }
     let entry = until("the protocol is listed", async || {
         let listed = http::found(rehearsal.public(1), "/api/v1/records?kind=protocol").await.json();
@@ -658,14 +658,14 @@ async fn a_commission_does_its_day_from_the_manual() {
     })
     .await;
     let protocol = http::found(rehearsal.public(1), &entry).await.json();
-    reader.writes("RECORD", protocol["record_id"].as_str().unwrap());
-    reader.writes("cec", "org-1");
+    reader.substitute("RECORD", protocol["record_id"].as_str().unwrap());
+    reader.substitute("cec", "org-1");
     std::fs::write(desk.join("copy.jpg"), "a photograph").unwrap();
     for heading in ["Observers' copies and summary tables", "Legal acts", "Complaints and incidents"] {
-        reader.follows(PAGE, heading).await;
+        reader.follow(PAGE, heading).await;
     }
-    let shown = reader.follows(PAGE, "Results are sealed").await;
+    let shown = reader.follow(PAGE, "Results are sealed").await;
     assert!(shown[0].out.contains("waiting for units 3/1, 4/1, 5/1"), "what is missing is named: {}", shown[0].out);
-    let audit = Desk::of(&rehearsal).shown(&["audit"]).await.ended_with(0).json();
+    let audit = Desk::new(&rehearsal).query(&["audit"]).await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
 }

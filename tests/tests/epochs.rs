@@ -19,7 +19,7 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_node::provision::{GeneratedNode, generate_node};
 use tamga_platform::entropy::OsEntropy;
 use tamga_tests::load::Load;
-use tamga_tests::program::{Ran, run, tamga};
+use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, http, rehearsal};
 
@@ -36,7 +36,7 @@ async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judged {
 }
 
 /// Returns the current trust policy and the history with which a node proves it.
-async fn walked(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
+async fn fetch_trust(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
     let bytes = http::found(rehearsal.public(node), "/history").await.body;
     let history = History::from_bytes(&bytes).unwrap();
     (rehearsal.world.trust.follow(&history).unwrap(), history)
@@ -45,7 +45,7 @@ async fn walked(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
 /// Waits until a node's history includes a decision.
 async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judged) -> (Trust, History) {
     until("a decision to be proven", async || {
-        let (trust, history) = walked(rehearsal, node).await;
+        let (trust, history) = fetch_trust(rehearsal, node).await;
         let found = history.steps.iter().any(|step| step.leaf == judged.leaf);
         if found { Ok((trust, history)) } else { Err(format!("{} steps", history.steps.len())) }
     })
@@ -55,7 +55,7 @@ async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judged) -> (Trust, Hi
 /// Waits until a node has published beyond `leaf`, verified under the policy that its history proves.
 async fn published_beyond(rehearsal: &Rehearsal, node: u32, leaf: u64) -> Vec<String> {
     until("a checkpoint beyond the change", async || {
-        let (trust, _) = walked(rehearsal, node).await;
+        let (trust, _) = fetch_trust(rehearsal, node).await;
         let note = http::get(rehearsal.public(node), "/checkpoint").await.map_err(|error| error.to_string())?.body;
         let verified = trust.verify_checkpoint(&note).map_err(|error| error.to_string())?;
         if verified.checkpoint().size.get() <= leaf + 1 {
@@ -86,14 +86,14 @@ struct Shell {
 }
 
 impl Shell {
-    async fn tamga(&self, arguments: &[&str]) -> Ran {
+    async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
         run(tamga(), &[arguments, &["--genesis", &self.genesis, "--json"]].concat()).await
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn policy_and_keys_change_while_stations_go_on_and_everything_verifies_offline() {
-    let mut rehearsal = Rehearsal::open(Plan { voters: VOTERS, ..Plan::of(3) }).await;
+    let mut rehearsal = Rehearsal::open(Plan { voters: VOTERS, ..Plan::with_nodes(3) }).await;
     rehearsal.keep_addresses();
     let shell = Shell { genesis: rehearsal.world.trust.election_id().to_string() };
     let url = |rehearsal: &Rehearsal, node: u32| format!("http://{}", rehearsal.public(node));
@@ -268,7 +268,7 @@ async fn revoked(rehearsal: &Rehearsal) {
     let device = public_key(&world.keys.device(3));
     let late = world.identification(3, Voter { home: 3, number: MIDDLE });
     let commission = public_key(&world.commission);
-    let draft = world.scribe.revoke_keys(&[commission], &[device.id()], RotationReason::Compromised).unwrap();
+    let draft = world.record_builder.revoke_keys(&[commission], &[device.id()], RotationReason::Compromised).unwrap();
     let share = draft.share(&world.commission).unwrap();
     rehearsal.accepted(&draft.merge(&[share]).unwrap()).await;
     for node in rehearsal.ids() {

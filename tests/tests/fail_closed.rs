@@ -7,7 +7,7 @@ use tamga_tests::{Plan, Rehearsal, Voter};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_three_of_five_organisations_nothing_is_published_and_with_four_it_goes_on() {
-    let mut rehearsal = Rehearsal::open(Plan::of(5)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(5)).await;
     let before = rehearsal.agreed(rehearsal.ids()).await;
     assert!(before.organisations().len() >= 4);
     let leader = rehearsal.leader(rehearsal.ids()).await;

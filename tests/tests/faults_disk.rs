@@ -42,7 +42,7 @@ async fn open(story: &str) -> Option<(Rehearsal, Arc<FaultyGround>)> {
         ..CoreTuning::default()
     };
     let ground = Arc::new(FaultyGround::plain().tuned(tuning).on_small_disks(DISK_MIB));
-    let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::of(3) }, ground.clone()).await;
+    let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, ground.clone()).await;
     Some((rehearsal, ground))
 }
 
@@ -73,7 +73,7 @@ async fn stays_readable(rehearsal: &mut Rehearsal, node: u32) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers() {
     let Some((mut rehearsal, ground)) = open("full disks of single nodes").await else { return };
-    let crowd = Crowd::gather(&rehearsal, 1);
+    let crowd = Crowd::start(&rehearsal, 1);
     crowd.more(SOME).await;
     for follows in [true, false] {
         let leader = rehearsal.leader(rehearsal.ids()).await;
@@ -91,7 +91,7 @@ async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers
         says_full(&rehearsal, victim, false).await;
         crowd.more(SOME).await;
     }
-    let chronicle = crowd.disperse().await;
+    let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
 }
@@ -99,7 +99,7 @@ async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_all_disks_full_nothing_is_taken_everything_is_readable_and_space_ends_it() {
     let Some((mut rehearsal, ground)) = open("full disks everywhere").await else { return };
-    let crowd = Crowd::gather(&rehearsal, 2);
+    let crowd = Crowd::start(&rehearsal, 2);
     crowd.more(SOME).await;
     for node in rehearsal.ids() {
         ground.with_disk(node, |disk| disk.fill_up_to(LEFT_BYTES)).unwrap();
@@ -124,7 +124,7 @@ async fn with_all_disks_full_nothing_is_taken_everything_is_readable_and_space_e
         rehearsal.node_mut(node).check_alive().unwrap();
     }
     crowd.more(SOME).await;
-    let chronicle = crowd.disperse().await;
+    let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
 }

@@ -36,8 +36,8 @@ async fn switched(story: &str, nodes: u32) -> Option<(Rehearsal, Links)> {
         return None;
     }
     let links = Links::clear(nodes);
-    let ground = FaultyGround::switched(nodes, &links, 1).unwrap().tuned(tuning());
-    let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::of(nodes) }, Arc::new(ground)).await;
+    let ground = FaultyGround::with_switch(nodes, &links, 1).unwrap().tuned(tuning());
+    let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(nodes) }, Arc::new(ground)).await;
     Some((rehearsal, links))
 }
 
@@ -46,10 +46,10 @@ async fn healed(rehearsal: &Rehearsal, links: &Links, crowd: Crowd) {
     links.heal();
     rehearsal.leader(rehearsal.ids()).await;
     crowd.more(SOME).await;
-    let chronicle = crowd.disperse().await;
+    let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(rehearsal, &chronicle.acknowledged).await;
-    println!("packets passed, cut, lost, doubled, held back: {:?}", links.befallen().seen());
+    println!("packets passed, cut, lost, doubled, held back: {:?}", links.counters().seen());
 }
 
 fn others(rehearsal: &Rehearsal, node: u32) -> Vec<u32> {
@@ -70,31 +70,31 @@ async fn the_leader_is_cut_off(rehearsal: &Rehearsal, links: &Links, crowd: Crow
         rehearsal.leader(rehearsal.ids()).await;
         crowd.more(SOME).await;
     }
-    assert!(links.befallen().seen()[1] > 0, "nothing was cut");
+    assert!(links.counters().seen()[1] > 0, "nothing was cut");
     healed(rehearsal, links, crowd).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_cut_off_both_ways_and_each_way_loses_nothing_and_admits_nobody_twice() {
     let Some((rehearsal, links)) = switched("partitions between namespaces", 3).await else { return };
-    let crowd = Crowd::gather(&rehearsal, 1);
+    let crowd = Crowd::start(&rehearsal, 1);
     the_leader_is_cut_off(&rehearsal, &links, crowd).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_same_through_loopback_proxies_where_no_namespace_may_be_made() {
     let links = Links::clear(3);
-    let ground = FaultyGround::proxied(3, &links).await.unwrap().tuned(tuning());
-    let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::of(3) }, Arc::new(ground)).await;
-    let crowd = Crowd::gather(&rehearsal, 2);
+    let ground = FaultyGround::with_proxies(3, &links).await.unwrap().tuned(tuning());
+    let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, Arc::new(ground)).await;
+    let crowd = Crowd::start(&rehearsal, 2);
     the_leader_is_cut_off(&rehearsal, &links, crowd).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn five_nodes_parted_along_a_ring_and_with_flapping_wires_in_foul_weather() {
     let Some((rehearsal, links)) = switched("foul weather between namespaces", 5).await else { return };
-    let crowd = Crowd::gather(&rehearsal, 3);
-    links.weather(FOUL);
+    let crowd = Crowd::start(&rehearsal, 3);
+    links.set_all(FOUL);
     crowd.more(SOME).await;
 
     // Partial: each node reaches its two neighbours only. Someone still reaches a majority, itself included.
@@ -103,7 +103,7 @@ async fn five_nodes_parted_along_a_ring_and_with_flapping_wires_in_foul_weather(
     }
     crowd.more(SOME).await;
     links.heal();
-    links.weather(FOUL);
+    links.set_all(FOUL);
     crowd.more(SOME).await;
 
     // A minority of two, the leader in it.
@@ -114,7 +114,7 @@ async fn five_nodes_parted_along_a_ring_and_with_flapping_wires_in_foul_weather(
     crowd.more_elsewhere(&[leader, companion], SOME).await;
     assert!(majority.contains(&rehearsal.leader(majority.clone()).await));
     links.heal();
-    links.weather(FOUL);
+    links.set_all(FOUL);
 
     // The current leader's links flap.
     for _ in 0..FLAPS {
@@ -126,9 +126,9 @@ async fn five_nodes_parted_along_a_ring_and_with_flapping_wires_in_foul_weather(
         links.isolate(leader);
         crowd.more_elsewhere(&[leader], SOME / 4).await;
         links.heal();
-        links.weather(FOUL);
+        links.set_all(FOUL);
     }
-    let [passed, cut, lost, doubled, held_back] = links.befallen().seen();
+    let [passed, cut, lost, doubled, held_back] = links.counters().seen();
     assert!([passed, cut, lost, doubled, held_back].iter().all(|count| *count > 0), "the weather was not foul");
     healed(&rehearsal, &links, crowd).await;
 }

@@ -22,12 +22,12 @@ async fn open(nodes: u32) -> Rehearsal {
         ..CoreTuning::default()
     };
     let ground = FaultyGround::plain().tuned(tuning);
-    Rehearsal::open_on(Plan { voters: 300, ..Plan::of(nodes) }, Arc::new(ground)).await
+    Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(nodes) }, Arc::new(ground)).await
 }
 
 async fn over(rehearsal: &Rehearsal, crowd: Crowd) {
     crowd.more(SOME).await;
-    let chronicle = crowd.disperse().await;
+    let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(rehearsal, &chronicle.acknowledged).await;
 }
@@ -35,7 +35,7 @@ async fn over(rehearsal: &Rehearsal, crowd: Crowd) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_paused_leader_wakes_up_to_a_world_that_went_on_without_it() {
     let rehearsal = open(3).await;
-    let crowd = Crowd::gather(&rehearsal, 1);
+    let crowd = Crowd::start(&rehearsal, 1);
     crowd.more(SOME).await;
     for _ in 0..2 {
         let leader = rehearsal.leader(rehearsal.ids()).await;
@@ -59,7 +59,7 @@ async fn a_paused_leader_wakes_up_to_a_world_that_went_on_without_it() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaders_of_five_nodes_die_one_after_the_other_and_two_at_once() {
     let mut rehearsal = open(5).await;
-    let crowd = Crowd::gather(&rehearsal, 2);
+    let crowd = Crowd::start(&rehearsal, 2);
     crowd.more(SOME).await;
     for _ in 0..3 {
         let leader = rehearsal.leader(rehearsal.ids()).await;

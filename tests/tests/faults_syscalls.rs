@@ -49,8 +49,8 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
         return skipped("system calls that fail under load", &why);
     }
     let ground = FaultyGround::plain();
-    let mut rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::of(3) }, Arc::new(ground)).await;
-    let crowd = Crowd::gather(&rehearsal, 1);
+    let mut rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, Arc::new(ground)).await;
+    let crowd = Crowd::start(&rehearsal, 1);
     crowd.more(SOME).await;
     let failures = [
         at("fdatasync", "EIO", 3, false),
@@ -64,7 +64,7 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
         let victim = if turn % 2 == 0 { leader } else { leader % 3 + 1 };
         strikes(&mut rehearsal, &crowd, victim, failure).await;
     }
-    let chronicle = crowd.disperse().await;
+    let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
 }
@@ -76,8 +76,8 @@ async fn a_node_whose_start_fails_says_so_and_the_next_start_finds_everything() 
         return skipped("system calls that fail during a start", &why);
     }
     let ground = Arc::new(FaultyGround::plain().tuned(CoreTuning::default()));
-    let mut rehearsal = Rehearsal::open_on(Plan::of(3), ground.clone()).await;
-    let crowd = Crowd::gather(&rehearsal, 2);
+    let mut rehearsal = Rehearsal::open_on(Plan::with_nodes(3), ground.clone()).await;
+    let crowd = Crowd::start(&rehearsal, 2);
     crowd.more(SOME).await;
     let victim = rehearsal.leader(rehearsal.ids()).await % 3 + 1;
     let mut met = 0;
@@ -107,7 +107,7 @@ async fn a_node_whose_start_fails_says_so_and_the_next_start_finds_everything() 
     ground.trace(victim, &[]);
     rehearsal.node_mut(victim).kill().await;
     rehearsal.restart(victim).await;
-    let chronicle = crowd.disperse().await;
+    let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
 }

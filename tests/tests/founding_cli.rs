@@ -6,20 +6,20 @@ use serde_json::json;
 use tamga_tests::desk::{Desk, Person};
 use tamga_tests::http;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{Ran, run_with, tamga};
+use tamga_tests::program::{ProgramOutput, run_with, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn definition_and_roll_reach_the_ledger_by_command() {
-    let rehearsal = Rehearsal::start(Plan::of(3)).await;
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
     // Programs read a published state, and the first one takes a moment.
     rehearsal.agreed(rehearsal.ids()).await;
-    let desk = Desk::of(&rehearsal);
+    let desk = Desk::new(&rehearsal);
     let mut reader = Reader::new();
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("EDITOR", "true");
-    reader.writes("DIGEST", &desk.genesis);
+    reader.substitute("DIGEST", &desk.genesis);
     definition(&desk, &mut reader).await;
     roll(&desk, &mut reader).await;
 }
@@ -45,13 +45,13 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     desk.tamga(&["election", "parts", "example-small", "--out", &other]).await.ended_with(0);
     let refused = submit(&[format!("{other}/part-0.cbor")], "other.records").await.ended_with(2).json();
     assert!(refused["error"].as_str().unwrap().contains("Rehearsal: a small example"), "{refused:#}");
-    reader.follows(PAGE, "Begin with a copy").await;
+    reader.follow(PAGE, "Begin with a copy").await;
     let own = reader.desk().join("organisation");
     std::fs::create_dir(&own).unwrap();
     std::fs::copy(&key, own.join("record.key")).unwrap();
     // This election was founded on parts, which may be named in place of the folder.
-    reader.writes("http://HOST:PORT election", &format!("{} {}", desk.url, parts.join(" ")));
-    reader.follows(PAGE, "Into the ledger").await;
+    reader.substitute("http://HOST:PORT election", &format!("{} {}", desk.url, parts.join(" ")));
+    reader.follow(PAGE, "Into the ledger").await;
     // Resubmit the same records, as after an interruption. Nothing is recorded twice.
     let applied = desk.rehearsal.applied(1).await;
     let records = reader.desk().join("definition.records");
@@ -69,7 +69,7 @@ fn number(one: u32) -> String {
 async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     const PAGE: &str = "docs/guides/voter-roll.md";
     let registry = desk.person("registry").await;
-    desk.registered(&[(&registry, "registry", &[])]).await;
+    desk.register(&[(&registry, "registry", &[])]).await;
     for (name, byte) in [("registry.hex", "5a"), ("commission.hex", "c3")] {
         std::fs::write(desk.path(name), byte.repeat(32)).unwrap();
     }
@@ -109,26 +109,26 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     std::fs::copy(registry.key(), file("registry/record.key")).unwrap();
     let roll = file("roll.tamga");
     let records = file("roll.records");
-    reader.writes("HOST:PORT", &desk.rehearsal.public(1).to_string());
-    reader.writes("election.toml", "election/election.toml");
-    reader.follows(PAGE, "Import").await;
+    reader.substitute("HOST:PORT", &desk.rehearsal.public(1).to_string());
+    reader.substitute("election.toml", "election/election.toml");
+    reader.follow(PAGE, "Import").await;
     let foreign = import("foreign.tamga", &[(1, 77)]).await;
     let refused = submit(&foreign, "foreign.records").await.ended_with(2).json();
     assert!(refused["error"].as_str().unwrap().contains("station 77"), "{refused:#}");
-    reader.follows(PAGE, "Into the ledger").await;
+    reader.follow(PAGE, "Into the ledger").await;
     let done = submit(&roll, &records).await.ended_with(0).json();
     assert_eq!((&done["accepted"], &done["flagged"]), (&done["records"], &json!(0)), "{done:#}");
     assert_eq!(submit(&foreign, &records).await.code, 2, "the kept records are others");
     desk.rehearsal.published(1, desk.rehearsal.applied(1).await).await;
-    reader.follows(PAGE, "Amendments").await;
-    reader.follows(PAGE, "Is a voter on the roll, and where?").await;
+    reader.follow(PAGE, "Amendments").await;
+    reader.follow(PAGE, "Is a voter on the roll, and where?").await;
 
     listed(desk, &registry, &keys, &roll).await;
     amendments(desk, &registry, &voters, &import).await;
 
     // The commission's own program has used these numbers.
     let commission = desk.rehearsal.world.trust.election().organisations[0].record_key;
-    desk.rehearsal.world.scribe.resume(commission.id(), 100);
+    desk.rehearsal.world.record_builder.resume(commission.id(), 100);
     let sealed = desk.rehearsal.published(1, desk.rehearsal.applied(1).await).await;
     desk.rehearsal.accepted(&desk.rehearsal.world.roll_seal(&sealed.checkpoint().head())).await;
     // `roll amend` reads what is published.
@@ -173,7 +173,7 @@ async fn listed(desk: &Desk<'_>, registry: &Person, keys: &[&str], roll: &str) {
     }
 }
 
-async fn amend(desk: &Desk<'_>, registry: &Person, roll: &str, name: &str) -> Ran {
+async fn amend(desk: &Desk<'_>, registry: &Person, roll: &str, name: &str) -> ProgramOutput {
     let key = registry.key();
     let node = format!("1={}", desk.rehearsal.public(1));
     let records = desk.path(&format!("{name}.amendments"));
@@ -212,5 +212,5 @@ async fn amendments(
     let entry = http::found(place, &format!("/api/v1/entries/{leaf}")).await.text().to_owned();
     assert!(entry.contains("moved") && !entry.contains(&number(0)), "{entry}");
     // An auditor derives every verdict again.
-    desk.shown(&["audit"]).await.ended_with(0);
+    desk.query(&["audit"]).await.ended_with(0);
 }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use tamga_node::provision::GeneratedNode;
 use tamga_platform::disk::OsDisk;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{Ran, run, tamga, tamga_node};
+use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
 
@@ -33,24 +33,24 @@ impl Desk {
         self.path(&format!("organisations/{organisation}/record.key"))
     }
 
-    async fn governance(&self, arguments: &[&str]) -> Ran {
+    async fn governance(&self, arguments: &[&str]) -> ProgramOutput {
         run(tamga(), &[&["--json", "governance"], arguments].concat()).await
     }
 
     /// `what` is the end of the command line: the decision.
-    async fn draft(&self, by: &[&str], out: &str, what: &[&str]) -> Ran {
+    async fn draft(&self, by: &[&str], out: &str, what: &[&str]) -> ProgramOutput {
         let by: Vec<&str> = by.iter().flat_map(|name| ["--by", name]).collect();
         let place = ["draft", &self.url, "--genesis", &self.genesis];
         self.governance(&[&place, &by[..], &["--out", out], what].concat()).await
     }
 
-    async fn sign(&self, draft: &str, organisation: &str) -> (Ran, String) {
+    async fn sign(&self, draft: &str, organisation: &str) -> (ProgramOutput, String) {
         let key = self.record_key(organisation);
         let out = self.path(&format!("{organisation}.json"));
         (self.governance(&["sign", draft, "--key", &key, "--out", &out]).await, out)
     }
 
-    async fn submit(&self, record: &str, rehearsal: &Rehearsal) -> Ran {
+    async fn submit(&self, record: &str, rehearsal: &Rehearsal) -> ProgramOutput {
         let node = |id: u32| format!("{id}={}", rehearsal.public(id));
         let first = node(1);
         let second = node(2);
@@ -59,14 +59,14 @@ impl Desk {
     }
 
     /// Drafts, signs and submits a decision as these organisations, and returns the output of `submit`.
-    async fn decided(&self, rehearsal: &Rehearsal, by: &[&str], what: &[&str]) -> Ran {
+    async fn decided(&self, rehearsal: &Rehearsal, by: &[&str], what: &[&str]) -> ProgramOutput {
         let draft = self.path("decision.cbor");
         let drafted = self.draft(by, &draft, what).await.ended_with(0).json();
         self.signed(rehearsal, by, &draft, &drafted).await
     }
 
     /// Signs, merges and submits a draft.
-    async fn signed(&self, rehearsal: &Rehearsal, by: &[&str], draft: &str, drafted: &Value) -> Ran {
+    async fn signed(&self, rehearsal: &Rehearsal, by: &[&str], draft: &str, drafted: &Value) -> ProgramOutput {
         let record = self.path("decision.record");
         let mut shares = Vec::new();
         for organisation in by {
@@ -109,7 +109,7 @@ async fn keys(desk: &Desk, rehearsal: &Rehearsal) -> (GeneratedNode, String) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn five_organisations_replace_a_node_with_the_programs_and_their_key_files() {
     // An old ledger, whose organisations cannot name programs.
-    let mut rehearsal = Rehearsal::open(Plan { rules: 1, ..Plan::of(5) }).await;
+    let mut rehearsal = Rehearsal::open(Plan { rules: 1, ..Plan::with_nodes(5) }).await;
     rehearsal.keep_addresses();
     let desk = Desk {
         folder: rehearsal.folder().to_owned(),
@@ -188,11 +188,11 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
     let public = [file("keys/public.json"), file("public.json")];
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
-    reader.writes("DIGEST", &desk.genesis);
-    reader.writes("HOST:PORT", &rehearsal.public(1).to_string());
-    reader.writes("node-1.example:7000", &rehearsal.node(1).config().unwrap().listen.peer.to_string());
-    reader.writes("--node 6", "--node 7");
-    NAMES.iter().for_each(|(word, name)| reader.writes(word, name));
+    reader.substitute("DIGEST", &desk.genesis);
+    reader.substitute("HOST:PORT", &rehearsal.public(1).to_string());
+    reader.substitute("node-1.example:7000", &rehearsal.node(1).config().unwrap().listen.peer.to_string());
+    reader.substitute("--node 6", "--node 7");
+    NAMES.iter().for_each(|(word, name)| reader.substitute(word, name));
     for heading in [
         "A node joins, or takes the place of another",
         "A node gets other keys; the trust policy changes",
@@ -216,7 +216,7 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
                     let file = format!("{word}.json");
                     own.command = own.command.replace("record.key", &desk.record_key(name)).replace("cec.json", &file);
                 }
-                reader.does(&own).await.unwrap_or_else(|fault| panic!("{fault}"));
+                reader.run_step(&own).await.unwrap_or_else(|fault| panic!("{fault}"));
             }
             if step.command.starts_with("tamga-node init") {
                 std::fs::copy(&public[0], &public[1]).unwrap();

@@ -16,7 +16,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::Ran;
+use tamga_tests::program::ProgramOutput;
 
 const HOLDERS: &str = "docs/guides/holders.md";
 const DAY: &str = "docs/guides/election-day.md";
@@ -27,17 +27,17 @@ const BISHKEK_OFFSET_MS: u64 = 6 * 60 * MINUTE_MS;
 /// How long the polls stay open, in addition to the rest of the current minute.
 const VOTING_MS: u64 = 2 * MINUTE_MS;
 
-async fn run_step(reader: &mut Reader, step: &Step) -> Ran {
-    reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"))
+async fn run_step(reader: &mut Reader, step: &Step) -> ProgramOutput {
+    reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"))
 }
 
 /// Runs a command that is on no page, and expects this exit code.
-async fn expect(reader: &mut Reader, code: i32, command: &str) -> Ran {
+async fn expect(reader: &mut Reader, code: i32, command: &str) -> ProgramOutput {
     run_step(reader, &Step { place: "the test".to_owned(), command: command.to_owned(), code, prints: Vec::new() })
         .await
 }
 
-async fn run(reader: &mut Reader, command: &str) -> Ran {
+async fn run(reader: &mut Reader, command: &str) -> ProgramOutput {
     expect(reader, 0, command).await
 }
 
@@ -58,7 +58,7 @@ async fn choose_closing_ms() -> u64 {
 async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     let minutes = (closes_ms + BISHKEK_OFFSET_MS) % DAY_MS / MINUTE_MS;
     let election = format!("example-small-v4 --closes {:02}:{:02}", minutes / 60, minutes % 60);
-    reader.has_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
+    reader.use_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("XDG_CACHE_HOME", reader.desk().join("cache").to_str().unwrap());
     let mut id = String::new();
@@ -66,11 +66,11 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
         step.command = step.command.replace("example-small", &election);
         let printed = run_step(reader, &step).await.out;
         if step.command.starts_with("tamga-node init") {
-            ORGANISATIONS.iter().for_each(|name| reader.rewrites(&format!("{name}/node.toml")));
+            ORGANISATIONS.iter().for_each(|name| reader.substitute_in_file(&format!("{name}/node.toml")));
         } else if step.command.starts_with("tamga ceremony draft") {
             let line = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
             id = line.unwrap_or_else(|| panic!("{printed}")).replace(' ', "");
-            reader.writes("DIGEST", &id);
+            reader.substitute("DIGEST", &id);
         } else if step.command.starts_with("tamga election submit") {
             break;
         }
@@ -78,7 +78,7 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     run(reader, "tamga trust add kg-2025 DIGEST http://127.0.0.1:8001 http://127.0.0.1:8002 http://127.0.0.1:8003")
         .await;
     for (name, folder) in ["commission", "university", "observers"].into_iter().zip(ORGANISATIONS) {
-        reader.writes(&format!("{name}/record.key"), &format!("{folder}/organisation/record.key"));
+        reader.substitute(&format!("{name}/record.key"), &format!("{folder}/organisation/record.key"));
     }
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
     id.parse().unwrap()
@@ -86,7 +86,7 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
 
 /// Registers all keys and submits the roll. Station 3 gets its keys from its territorial commission.
 async fn enrol(reader: &mut Reader) {
-    reader.follows(DAY, "Keys need a second organisation").await;
+    reader.follow(DAY, "Keys need a second organisation").await;
     run(reader, "tamga key new --clear --class registry --out registry").await;
     let alone = expect(reader, 2, "tamga record draft keys kg-2025 registry.request --out keys.cbor").await;
     assert!(alone.err.contains("a second organisation must sign"), "{alone:?}");
@@ -105,22 +105,22 @@ async fn enrol(reader: &mut Reader) {
     ] {
         run(reader, command).await;
     }
-    reader.follows(DAY, "Units without a scanner").await;
+    reader.follow(DAY, "Units without a scanner").await;
 }
 
 /// Names and tests the holders, which the Roll seal waits for.
 async fn appoint_holders(reader: &mut Reader) {
     const SEAL: &str = "tamga record draft seal roll kg-2025 --yes --out roll.cbor --submit-with commission/record.key";
     assert!(expect(reader, 2, SEAL).await.err.contains("the Roll seal needs holders"));
-    reader.follows(HOLDERS, "Each holder creates keys").await;
-    reader.follows(HOLDERS, "The organisations name the holders").await;
+    reader.follow(HOLDERS, "Each holder creates keys").await;
+    reader.follow(HOLDERS, "The organisations name the holders").await;
     assert!(expect(reader, 2, SEAL).await.err.contains("must first run tamga holders test"));
-    reader.follows(HOLDERS, "The key test").await;
+    reader.follow(HOLDERS, "The key test").await;
     run(reader, SEAL).await;
 }
 
 /// Runs `tamga record draft WHAT` for a unit, signed and submitted by the members of station 1 or 3.
-async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str) -> Ran {
+async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str) -> ProgramOutput {
     let [chair, secretary] = if station == 1 { ["chair", "secretary"] } else { ["chair3", "secretary3"] };
     let signers = format!("--by {chair} --by {secretary} --submit-with {chair}/record.key {secretary}/record.key");
     run(
@@ -145,9 +145,10 @@ async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> Str
 
     let members = &state.unit(unit).unwrap().protocol(Basis::Hand).unwrap().signers;
     let signers: Vec<PublicKey> = members.iter().map(|member| state.key(member).unwrap().key).collect();
-    let scribe = Scribe::new(election, Arc::new(OsEntropy));
-    scribe.resume(members[0], 50);
-    let draft = scribe.draft_proven(&signers, unit, &ShareRecipients::from_state(&state).unwrap(), proven).unwrap();
+    let record_builder = Scribe::new(election, Arc::new(OsEntropy));
+    record_builder.resume(members[0], 50);
+    let draft =
+        record_builder.draft_proven(&signers, unit, &ShareRecipients::from_state(&state).unwrap(), proven).unwrap();
     let id = draft.id().to_string();
     std::fs::write(reader.desk().join("dishonest.cbor"), DraftSet::new(vec![draft]).unwrap().to_bytes()).unwrap();
     id
@@ -187,7 +188,7 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
         "Station,L1,L2,L3,L4,L5,L6,L7,L8,L9,L10,Candidate 1,Candidate 2,Against all\n2,1,1,0,1,0,0,1,0,0,1,1,0,0\n";
     std::fs::write(reader.desk().join("protocols.csv"), table).unwrap();
     run(reader, "mkdir scans && echo scan > scans/2-1.pdf && echo act > act.pdf").await;
-    reader.follows(DAY, "Transcribed protocols").await;
+    reader.follow(DAY, "Transcribed protocols").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -204,11 +205,11 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     run(reader, "tamga record submit dishonest.cbor kg-2025 --key chair/record.key --key secretary/record.key").await;
     let fault = expect(reader, 1, "tamga holders verify kg-2025 --folder bekova").await.out;
     assert!(fault.contains(&format!("Unit 1/1 sent an INVALID share in record {dishonest}")), "{fault}");
-    reader.writes("RECORD", &dishonest);
-    reader.follows(HOLDERS, "An invalid share").await;
+    reader.substitute("RECORD", &dishonest);
+    reader.follow(HOLDERS, "An invalid share").await;
     assert!(run(reader, "tamga unit kg-2025 --station 1 --unit 1").await.out.contains("needs a new proof"));
-    reader.follows(DAY, "A new proof").await;
-    reader.follows(HOLDERS, "Each holder checks its shares").await;
+    reader.follow(DAY, "A new proof").await;
+    reader.follow(HOLDERS, "Each holder checks its shares").await;
 
     let old = expect(reader, 2, "tamga record draft total 1.part kg-2025 --constituency 2 --basis hand --out x").await;
     assert!(old.err.contains("tamga holders release"), "{old:?}");
@@ -222,14 +223,14 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let status = run(reader, "tamga holders status kg-2025 --json").await.json();
     assert_eq!(status["totals"][0]["counts"], serde_json::json!([3, 1, 0, 1]), "{status:#}");
 
-    reader.follows(DAY, "Raising a capacity").await;
-    let tables = reader.follows(DAY, "Territorial tables").await.pop().unwrap().out;
+    reader.follow(DAY, "Raising a capacity").await;
+    let tables = reader.follow(DAY, "Territorial tables").await.pop().unwrap().out;
     assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT HOLD"), "{tables}");
     let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
-    reader.follows(DAY, "The last two seals").await;
-    reader.follows(HOLDERS, "After the election").await;
+    reader.follow(DAY, "The last two seals").await;
+    reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
     run(reader, "tamga audit kg-2025").await;
-    reader.stops_nodes().await;
+    reader.stop_nodes().await;
 }

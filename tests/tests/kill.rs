@@ -14,7 +14,7 @@ const SOME: usize = 120;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_and_follower_are_killed_under_load_and_nothing_acknowledged_is_lost() {
-    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let load = Load::begin(&rehearsal);
     load.more(SOME).await;
 
@@ -49,7 +49,7 @@ async fn leader_and_follower_are_killed_under_load_and_nothing_acknowledged_is_l
 /// published before.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_power_cut_of_all_nodes_loses_nothing_and_the_tree_goes_on() {
-    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let mut acknowledged = Vec::new();
     let mut before = Vec::new();
     for _ in 0..2 {

@@ -51,7 +51,7 @@ async fn results(desk: &Desk<'_>, more: &[&str]) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn results_before_and_after_an_act_by_the_programs() {
     let mut rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
-    let desk = Desk::of(&rehearsal);
+    let desk = Desk::new(&rehearsal);
     let act = ["--number", "12/3", "--date", "2025-12-05", "--issuer", "central"];
     let annulled = recorded(&desk, "act", "org-1", &[&act[..], &["--station", "1", "annul"]].concat()).await;
     assert_eq!((&annulled["accepted"], &annulled["verdict"]), (&json!(true), &json!("accepted")), "{annulled:#}");

@@ -15,7 +15,7 @@ use tamga_node::proto::OfferCosignatureRequest;
 use tamga_node::proto::peer_client::PeerClient;
 use tamga_node::tls::{LivePins, Pins, Shown, TlsDialer};
 use tamga_tests::page::Reader;
-use tamga_tests::program::{Ran, run, tamga};
+use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::{Plan, Rehearsal, Voter};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
@@ -41,7 +41,7 @@ async fn dial_as(rehearsal: &Rehearsal, own: u32, wanted: u32) -> Channel {
 }
 
 /// Forges a checkpoint of the same size for another ledger. These nodes cosign it, and the first also signs as the log.
-fn forged(rehearsal: &Rehearsal, honest: &Checkpoint, nodes: &[u32]) -> String {
+fn forge_checkpoint(rehearsal: &Rehearsal, honest: &Checkpoint, nodes: &[u32]) -> String {
     let mut lie = honest.clone();
     lie.roots.sha256 = Hash::new([7; 32]);
     lie.roots.blake3 = Hash::new([8; 32]);
@@ -71,12 +71,12 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Returns the program's report on an evidence file.
-async fn told(rehearsal: &Rehearsal, file: &Path) -> Ran {
+async fn verify_evidence(rehearsal: &Rehearsal, file: &Path) -> ProgramOutput {
     let genesis = rehearsal.world.trust.election_id().to_string();
     run(tamga(), &["evidence", "verify", file.to_str().unwrap(), "--genesis", &genesis]).await
 }
 
-async fn watch(rehearsal: &Rehearsal, state: &Path, sources: &[String]) -> Ran {
+async fn watch(rehearsal: &Rehearsal, state: &Path, sources: &[String]) -> ProgramOutput {
     let genesis = rehearsal.world.trust.election_id().to_string();
     let mut arguments = vec!["--json", "watch", "--once", "--genesis", &genesis, "--state", state.to_str().unwrap()];
     arguments.extend(sources.iter().map(String::as_str));
@@ -106,9 +106,9 @@ async fn mirror_of(note: String) -> SocketAddr {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confirms_it() {
-    let rehearsal = Rehearsal::open(Plan::of(4)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let honest = rehearsal.agreed(rehearsal.ids()).await;
-    let note = forged(&rehearsal, honest.checkpoint(), &[2]);
+    let note = forge_checkpoint(&rehearsal, honest.checkpoint(), &[2]);
     for node in [1, 3, 4] {
         let mut client = PeerClient::new(dial_as(&rehearsal, 2, node).await);
         client.offer_cosignature(OfferCosignatureRequest { note: note.clone() }).await.unwrap();
@@ -118,7 +118,7 @@ async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confir
         })
         .await;
         for file in files(&folder) {
-            let told = told(&rehearsal, &file).await.ended_with(0);
+            let told = verify_evidence(&rehearsal, &file).await.ended_with(0);
             let organisation = &rehearsal.world.trust.node(2).unwrap().organisation;
             assert!(told.out.contains(organisation.as_str()), "{told:?}");
             // It proves nothing under another election's digest.
@@ -135,7 +135,7 @@ async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confir
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_watcher_is_silent_over_honest_nodes_and_convicts_a_quorum_that_shows_another_ledger() {
-    let rehearsal = Rehearsal::open(Plan::of(4)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let old = rehearsal.agreed(rehearsal.ids()).await;
     rehearsal.admit(1, Voter { home: 1, number: 4 }).await;
     let honest = rehearsal.agreed(rehearsal.ids()).await;
@@ -148,21 +148,21 @@ async fn a_watcher_is_silent_over_honest_nodes_and_convicts_a_quorum_that_shows_
     assert!(files(&state.join("evidence")).is_empty());
 
     // Three of four organisations sign another ledger, and a mirror shows it.
-    let mirror = mirror_of(forged(&rehearsal, honest.checkpoint(), &[2, 3, 4])).await;
+    let mirror = mirror_of(forge_checkpoint(&rehearsal, honest.checkpoint(), &[2, 3, 4])).await;
     let sources = [nodes.clone(), vec![format!("http://{mirror}")]].concat();
     let alarmed = watch(&rehearsal, &state, &sources).await.ended_with(1);
     assert!(alarmed.out.contains("split-view"), "{alarmed:?}");
     let convicting = files(&state.join("evidence"));
     assert_eq!(convicting.len(), 1);
-    let told = told(&rehearsal, &convicting[0]).await.ended_with(0);
+    let told = verify_evidence(&rehearsal, &convicting[0]).await.ended_with(0);
     assert!(told.out.contains("What follows"), "{told:?}");
     // A reader runs the commands in docs/guides/verify.md.
     let mut reader = Reader::new();
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("TAMGA_GENESIS", &rehearsal.world.trust.election_id().to_string());
-    reader.writes("FILE.evidence", convicting[0].to_str().unwrap());
-    reader.writes("--source copy", &format!("--source {}", nodes[0]));
-    reader.follows("docs/guides/verify.md", "Evidence").await;
+    reader.substitute("FILE.evidence", convicting[0].to_str().unwrap());
+    reader.substitute("--source copy", &format!("--source {}", nodes[0]));
+    reader.follow("docs/guides/verify.md", "Evidence").await;
 
     // A mirror that has shown the newest and then replays an old one.
     let mirror = mirror_of(old.note().to_string()).await;

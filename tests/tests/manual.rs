@@ -21,6 +21,9 @@ mod tamga;
 #[path = "../../node/src/arguments.rs"]
 mod tamga_node_arguments;
 
+#[path = "manual/sources.rs"]
+mod sources;
+
 /// The manual's placeholders for arguments that must be a number or a key, each with a valid value. All other words in
 /// capitals are text or file names.
 const PLACEHOLDERS: [(&str, &str); 12] = [
@@ -50,12 +53,26 @@ struct Command {
     in_passing: bool,
 }
 
-fn pages() -> Vec<PathBuf> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let docs = std::fs::read_dir(root.join("docs")).unwrap().map(|file| file.unwrap().path());
-    let mut pages: Vec<PathBuf> = docs.filter(|path| path.extension().is_some_and(|end| end == "md")).collect();
+fn repository() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+/// Returns the paths of `README.md` and of all pages under `docs/`, relative to the repository.
+fn pages() -> Vec<String> {
+    let mut pages = vec!["README.md".to_owned()];
+    let mut folders = vec!["docs".to_owned()];
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(repository().join(&folder)).unwrap() {
+            let entry = entry.unwrap();
+            let path = format!("{folder}/{}", entry.file_name().to_str().unwrap());
+            if entry.file_type().unwrap().is_dir() {
+                folders.push(path);
+            } else if path.ends_with(".md") {
+                pages.push(path);
+            }
+        }
+    }
     pages.sort();
-    pages.insert(0, root.join("README.md"));
     pages
 }
 
@@ -81,7 +98,7 @@ fn commands(page: &str, text: &str) -> Vec<Command> {
                     continue;
                 };
                 let place = format!("{page}:{from}");
-                found.extend(parted(words).into_iter().map(|words| (place.clone(), words, false)));
+                found.extend(split_commands(words).into_iter().map(|words| (place.clone(), words, false)));
             }
             Some(false) => {}
             None => {
@@ -96,7 +113,7 @@ fn commands(page: &str, text: &str) -> Vec<Command> {
 }
 
 /// Splits a shell line into its commands, and drops the redirections.
-fn parted(words: Vec<String>) -> Vec<Vec<String>> {
+fn split_commands(words: Vec<String>) -> Vec<Vec<String>> {
     let mut all = vec![Vec::new()];
     let mut words = words.into_iter();
     while let Some(word) = words.next() {
@@ -115,7 +132,7 @@ fn parted(words: Vec<String>) -> Vec<Vec<String>> {
 }
 
 /// Replaces the placeholders in a word with valid values.
-fn filled(word: &str) -> String {
+fn fill_placeholders(word: &str) -> String {
     // Typed once, and then taken from the shell's variable.
     let word = &word.replace("$TAMGA_GENESIS", "DIGEST");
     let parts = word.split_inclusive(|letter: char| !(letter.is_ascii_alphanumeric() || letter == '_'));
@@ -133,7 +150,7 @@ fn fault(command: &Command) -> Option<String> {
     let before = std::iter::once("").chain(command.words.iter().map(String::as_str));
     let words = command.words.iter().zip(before).map(|(word, before)| {
         let named = before == "--genesis" && word.contains('-') && !word.starts_with('-');
-        if named { DIGEST.to_owned() } else { filled(word) }
+        if named { DIGEST.to_owned() } else { fill_placeholders(word) }
     });
     let parsed = if command.words[0] == "tamga" {
         // The program adds the digest of a pinned election, if it is not given.
@@ -163,8 +180,7 @@ fn every_command_of_the_manual_is_one_that_the_programs_take() {
     let mut whole = 0;
     let mut faults = Vec::new();
     for page in pages() {
-        let name = page.file_name().unwrap().to_str().unwrap();
-        let commands = commands(name, &std::fs::read_to_string(&page).unwrap());
+        let commands = commands(&page, &std::fs::read_to_string(repository().join(&page)).unwrap());
         whole += commands.iter().filter(|command| !command.in_passing).count();
         faults.extend(commands.iter().filter_map(fault));
     }
@@ -174,22 +190,54 @@ fn every_command_of_the_manual_is_one_that_the_programs_take() {
 
 /// The commands that no story runs from their page: the page, the start of the command, and the reason.
 const NOT_RUN: &[(&str, &str, &str)] = &[
-    ("docs/guides/test-an-auditor.md", "tamga audit honest", "`tamga-planted` makes the copies: simulations/planted/tests/audit.rs"),
+    (
+        "docs/guides/test-an-auditor.md",
+        "tamga audit honest",
+        "`tamga-planted` makes the copies: simulations/planted/tests/audit.rs",
+    ),
     ("docs/guides/test-an-auditor.md", "for copy in", "as above"),
-    ("docs/guides/founding.md", "tamga-node run --config node/node.toml", "one node of three waits for the others for ever"),
-    ("docs/guides/election-day.md", "tamga protocols enter kg-2025 protocols.xlsx", "needs a workbook: client/tests/cli/protocols.rs"),
-    ("docs/guides/election-day.md", "tamga record submit drafts/protocols.drafts", "as above; the story of the holders runs it too"),
-    ("docs/guides/election-files.md", "tamga election import", "needs a commission's own lists: client/tests/definition.rs"),
-    ("docs/guides/election-files.md", "tamga election second-round", "needs a whole first round: client/tests/second_round.rs"),
+    (
+        "docs/guides/founding.md",
+        "tamga-node run --config node/node.toml",
+        "one node of three waits for the others for ever",
+    ),
+    (
+        "docs/guides/election-day.md",
+        "tamga protocols enter kg-2025 protocols.xlsx",
+        "needs a workbook: client/tests/cli/protocols.rs",
+    ),
+    (
+        "docs/guides/election-day.md",
+        "tamga record submit drafts/protocols.drafts",
+        "as above; the story of the holders runs it too",
+    ),
+    (
+        "docs/guides/election-files.md",
+        "tamga election import",
+        "needs a commission's own lists: client/tests/definition.rs",
+    ),
+    (
+        "docs/guides/election-files.md",
+        "tamga election second-round",
+        "needs a whole first round: client/tests/second_round.rs",
+    ),
     ("docs/guides/election-files.md", "tamga election verify-second-round", "as above: client/tests/legal_choices.rs"),
     ("docs/guides/election-files.md", "tamga election revocations", "as above"),
     ("docs/guides/election-files.md", "tamga election copy-revocations", "as above"),
     ("docs/guides/election-files.md", "tamga ceremony draft draft.cbor --election second", "as above"),
     ("docs/guides/election-files.md", "tamga roll import voters.csv --genesis NEW_DIGEST", "as above"),
     ("docs/guides/operations.md", "tamga-node keygen --node 3", "needs a device: ledger/keys/tests/softhsm.rs"),
-    ("docs/guides/operations.md", "tamga-node run", "one node of several waits for the others: docs/guides/founding.md starts them all"),
+    (
+        "docs/guides/operations.md",
+        "tamga-node run",
+        "one node of several waits for the others: docs/guides/founding.md starts them all",
+    ),
     ("docs/guides/operations.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
-    ("docs/guides/check-protocols.md", "tamga protocols compare", "needs an observer's copies: client/tests/cli/protocols.rs"),
+    (
+        "docs/guides/check-protocols.md",
+        "tamga protocols compare",
+        "needs an observer's copies: client/tests/cli/protocols.rs",
+    ),
     ("docs/guides/registry.md", "tamga ", "client/tests/registry_service.rs runs them from the page, without nodes"),
     ("docs/guides/station.md", "tamga station card", "client/tests/station.rs runs it from the page, without nodes"),
     ("docs/guides/station.md", "tamga registry pack", "as above"),
@@ -217,9 +265,8 @@ fn run_by_stories(page: &str, text: &str) -> Vec<Step> {
 fn a_story_runs_every_command_of_the_manual() {
     let mut missing = Vec::new();
     let mut excused = Vec::new();
-    for path in pages() {
-        let page = path.strip_prefix(Path::new(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap().display().to_string();
-        let text = std::fs::read_to_string(&path).unwrap();
+    for page in pages() {
+        let text = std::fs::read_to_string(repository().join(&page)).unwrap();
         let run = run_by_stories(&page, &text);
         for step in steps(&page, &text, "") {
             let names_one = step.command.split_whitespace().any(|word| matches!(word, "tamga" | "tamga-node"));
@@ -259,7 +306,7 @@ fn a_wrong_command_is_named_with_its_page_and_line() {
 
 /// Returns the `node.toml` of `docs/guides/operations.md` as written, and with its commented-out keys enabled.
 fn configuration() -> [String; 2] {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/operations.md");
+    let page = repository().join("docs/guides/operations.md");
     let page = std::fs::read_to_string(page).unwrap();
     let file = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
     let shown = |line: &str| {
@@ -284,7 +331,7 @@ fn the_configuration_of_the_manual_states_the_defaults() {
 /// Each open page has a live stream, and behind a proxy all of them come from one address.
 #[test]
 fn a_proxy_may_have_all_connections_of_a_node() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/publishing.md");
+    let page = repository().join("docs/guides/publishing.md");
     let page = std::fs::read_to_string(page).unwrap();
     let changes: toml::Table = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap().parse().unwrap();
     let mut file: toml::Table = configuration()[0].parse().unwrap();

@@ -5,7 +5,7 @@
 use tamga_tests::page::{Reader, Step};
 
 /// Wraps a command that is not on any page as a step.
-fn besides(command: String) -> Step {
+fn extra_step(command: String) -> Step {
     Step { place: "the test".to_owned(), command, code: 0, prints: Vec::new() }
 }
 
@@ -19,42 +19,42 @@ async fn organisations_found_an_election_as_the_ceremony_says() {
     reader.set("XDG_CONFIG_HOME", &desk);
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
     let definition = "tamga election copy example-small --day today --out founding/election";
-    reader.does(&besides(definition.to_owned())).await.unwrap();
+    reader.run_step(&extra_step(definition.to_owned())).await.unwrap();
     for (id, name) in ALL {
-        reader.writes("--node 3", &format!("--node {id}"));
-        reader.writes("node-3", &format!("node-{id}"));
-        reader.writes("observers", name);
-        reader.does(&besides(format!("mkdir -p '{desk}/{name}' && cd '{desk}/{name}'"))).await.unwrap();
-        reader.follows(PAGE, "1. Keys and cards (each organisation)").await;
+        reader.substitute("--node 3", &format!("--node {id}"));
+        reader.substitute("node-3", &format!("node-{id}"));
+        reader.substitute("observers", name);
+        reader.run_step(&extra_step(format!("mkdir -p '{desk}/{name}' && cd '{desk}/{name}'"))).await.unwrap();
+        reader.follow(PAGE, "1. Keys and cards (each organisation)").await;
         // The card is handed to all others.
         let handed = "mv founding/*.json ../founding && rmdir founding && ln -s ../founding founding";
-        reader.does(&besides(handed.to_owned())).await.unwrap();
+        reader.run_step(&extra_step(handed.to_owned())).await.unwrap();
     }
-    let drafted = reader.follows(PAGE, "2. The draft (the commission)").await.remove(0).out;
+    let drafted = reader.follow(PAGE, "2. The draft (the commission)").await.remove(0).out;
     let id = drafted.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
-    reader.writes("DIGEST", id.unwrap_or_else(|| panic!("{drafted}")));
+    reader.substitute("DIGEST", id.unwrap_or_else(|| panic!("{drafted}")));
     for (_, name) in ALL {
-        reader.does(&besides(format!("cd '{desk}/{name}'"))).await.unwrap();
-        reader.follows(PAGE, "3. Reading and signing (each organisation, without a network)").await;
+        reader.run_step(&extra_step(format!("cd '{desk}/{name}'"))).await.unwrap();
+        reader.follow(PAGE, "3. Reading and signing (each organisation, without a network)").await;
     }
     for step in reader.steps(PAGE, "4. The genesis record") {
         if !step.command.starts_with("tamga-node run") {
-            reader.does(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
         }
     }
     // The operator's page has the same steps, in the node's own folder.
     const OPERATIONS: &str = "docs/guides/operations.md";
     let node = format!("'{desk}/observers/node'");
     reader
-        .does(&besides(format!("cp '{desk}'/founding/{{genesis.cbor,*.json}} {node} && mkdir new && cd new")))
+        .run_step(&extra_step(format!("cp '{desk}'/founding/{{genesis.cbor,*.json}} {node} && mkdir new && cd new")))
         .await
         .unwrap();
     for step in reader.steps(OPERATIONS, "Set up a node") {
         if step.command.starts_with("tamga-node join") {
-            reader.does(&besides(format!("cd {node}"))).await.unwrap();
+            reader.run_step(&extra_step(format!("cd {node}"))).await.unwrap();
         }
         if step.command.starts_with("tamga-node init") || step.command.starts_with("tamga-node join") {
-            reader.does(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
         }
     }
 }
@@ -63,13 +63,13 @@ async fn organisations_found_an_election_as_the_ceremony_says() {
 #[tokio::test]
 async fn a_table_gets_a_mapping_and_is_checked() {
     let mut reader = Reader::new();
-    reader.brings("client/data");
+    reader.copy_from_repository("client/data");
     reader.set("EDITOR", "cp client/data/mappings/sample-utf8.toml");
-    reader.does(&besides("cp client/data/samples/protocols-utf8.csv table.csv".to_owned())).await.unwrap();
+    reader.run_step(&extra_step("cp client/data/samples/protocols-utf8.csv table.csv".to_owned())).await.unwrap();
     let steps = reader.steps("docs/guides/check-protocols.md", "Checking tables of protocols");
     for mut step in steps.into_iter().take_while(|step| !step.command.starts_with("cd ")) {
         // The sample contains errors.
         step.code = i32::from(step.command.contains("protocols check"));
-        reader.does(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+        reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
     }
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use tamga_tests::faults::needs;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{Ran, run, tamga};
+use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpListener;
@@ -102,13 +102,13 @@ struct Story {
 }
 
 impl Story {
-    async fn tamga(&self, arguments: &[&str]) -> Ran {
+    async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
         let genesis = self.rehearsal.world.trust.election_id().to_string();
         let arguments: Vec<&str> = arguments.iter().copied().chain(["--genesis", &genesis, "--json"]).collect();
         run(tamga(), &arguments).await
     }
 
-    async fn update(&self, source: &str) -> Ran {
+    async fn update(&self, source: &str) -> ProgramOutput {
         self.tamga(&["mirror", source, self.mirror.to_str().unwrap()]).await
     }
 
@@ -326,31 +326,31 @@ async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     // As the gazette prints it.
     let digest = story.rehearsal.world.trust.election_id().to_string().to_uppercase();
     let groups: Vec<&str> = (0..digest.len()).step_by(4).map(|at| &digest[at..at + 4]).collect();
-    reader.writes("DIGEST", &groups.join(" "));
-    reader.writes("URL", &format!("https://{}", story.rehearsal.public(1)));
-    reader.writes("LEAF", &day.hand_protocols[0].to_string());
-    reader.writes("RECORD", &day.identifications[0].0.signed.id().to_string());
+    reader.substitute("DIGEST", &groups.join(" "));
+    reader.substitute("URL", &format!("https://{}", story.rehearsal.public(1)));
+    reader.substitute("LEAF", &day.hand_protocols[0].to_string());
+    reader.substitute("RECORD", &day.identifications[0].0.signed.id().to_string());
     for part in ["Name the election", "A file", "The whole ledger", "For a court", "Other people's tools"] {
-        reader.follows("docs/guides/verify.md", part).await;
+        reader.follow("docs/guides/verify.md", part).await;
     }
-    reader.follows("docs/reference/audit.md", "").await;
-    reader.follows("docs/reference/exports.md", "").await;
+    reader.follow("docs/reference/audit.md", "").await;
+    reader.follow("docs/reference/exports.md", "").await;
     // Run one round of a command that normally continues until it is stopped.
     let nodes = [("https://ONE:PORT", 1), ("https://TWO:PORT", 2), ("https://MIRROR:PORT", 3)];
     for (word, id) in nodes {
-        reader.writes(word, &format!("https://{}", story.rehearsal.public(id)));
+        reader.substitute(word, &format!("https://{}", story.rehearsal.public(id)));
     }
-    reader.writes("https://HOST/alarm", "http://127.0.0.1:9/alarm");
-    reader.writes("--state", "--once --state");
-    reader.follows("docs/guides/verify.md", "Watch the nodes").await;
-    reader.writes("HOST:PORT", &story.rehearsal.public(1).to_string());
-    reader.writes("--every 10", "");
-    reader.writes("/srv/tamga", "published");
-    reader.follows("docs/guides/publishing.md", "A static mirror").await;
-    reader.writes("4711", &day.hand_protocols[0].to_string());
+    reader.substitute("https://HOST/alarm", "http://127.0.0.1:9/alarm");
+    reader.substitute("--state", "--once --state");
+    reader.follow("docs/guides/verify.md", "Watch the nodes").await;
+    reader.substitute("HOST:PORT", &story.rehearsal.public(1).to_string());
+    reader.substitute("--every 10", "");
+    reader.substitute("/srv/tamga", "published");
+    reader.follow("docs/guides/publishing.md", "A static mirror").await;
+    reader.substitute("4711", &day.hand_protocols[0].to_string());
     let steps = reader.steps("docs/reference/api.md", "HTTP and gRPC");
     // `/events` has no end.
     for step in steps.iter().filter(|step| !step.command.contains("/events")) {
-        reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"));
+        reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"));
     }
 }

@@ -37,7 +37,7 @@ async fn race(world: Arc<World>, voter: Voter, clients: [DeviceClient; 2]) -> Ra
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_voter_at_two_stations_through_two_nodes_at_once_is_admitted_exactly_once() {
-    let rehearsal = Rehearsal::open(Plan { voters: 40, ..Plan::of(3) }).await;
+    let rehearsal = Rehearsal::open(Plan { voters: 40, ..Plan::with_nodes(3) }).await;
     let voters: Vec<Voter> = (1..=4).flat_map(|station| rehearsal.world.voters_of(station)).collect();
     let clients: Vec<DeviceClient> = rehearsal.ids().map(|id| rehearsal.client_alone(id)).collect();
     let races = voters.iter().enumerate().map(|(number, voter)| {

@@ -43,23 +43,23 @@ async fn a_reader_says_page_and_line_of_a_command_that_does_something_else() {
     let places: Vec<&str> = steps.iter().map(|step| step.place.as_str()).collect();
     assert_eq!(places, ["page:7", "page:8", "page:11", "page:13", "page:14", "page:23", "page:24"]);
     let mut reader = Reader::new();
-    reader.writes("WORD", "example-small");
+    reader.substitute("WORD", "example-small");
     for step in &steps[..6] {
-        reader.does(step).await.unwrap();
+        reader.run_step(step).await.unwrap();
     }
-    let fault = reader.does(&steps[6]).await.unwrap_err();
+    let fault = reader.run_step(&steps[6]).await.unwrap_err();
     assert!(fault.starts_with("page:24: tamga verify") && fault.contains("ended with 2, not 0"), "{fault}");
     let mut other = steps[4].clone();
     other.prints = vec!["example-large".to_owned()];
-    let fault = reader.does(&other).await.unwrap_err();
+    let fault = reader.run_step(&other).await.unwrap_err();
     assert!(fault.contains("does not print \"example-large\""), "{fault}");
 }
 
 #[tokio::test]
 async fn tables_of_protocols_are_checked() {
     let mut reader = Reader::new();
-    reader.brings("client/data");
-    reader.follows("docs/guides/check-protocols.md", "Try it").await;
+    reader.copy_from_repository("client/data");
+    reader.follow("docs/guides/check-protocols.md", "Try it").await;
 }
 
 #[tokio::test]
@@ -70,11 +70,11 @@ async fn somebody_tests_an_auditor_with_planted_errors() {
         return needs::skipped("planted errors", "it needs a Python with blake3 and cryptography: set TAMGA_PYTHON");
     }
     let mut reader = Reader::new();
-    reader.has_program(&tamga_planted());
-    reader.brings("tests/checker/tamga_check");
+    reader.add_program(&tamga_planted());
+    reader.copy_from_repository("tests/checker/tamga_check");
     reader.set("CHECKER", reader.desk().join("tests/checker").to_str().unwrap());
-    reader.writes("python3", &python);
-    reader.follows("docs/guides/test-an-auditor.md", "").await;
+    reader.substitute("python3", &python);
+    reader.follow("docs/guides/test-an-auditor.md", "").await;
 }
 
 /// Goes from an empty folder to the first open station using only the page: at most 15 commands, 3 handwritten files,
@@ -83,7 +83,7 @@ async fn somebody_tests_an_auditor_with_planted_errors() {
 async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
     let page = "docs/guides/founding.md";
     let mut reader = Reader::new();
-    reader.has_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
+    reader.use_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
     let steps = reader.steps(page, "A rehearsal on one machine");
     let by_hand = steps.iter().filter(|step| step.command.contains("<<") || step.command.contains("$EDITOR")).count();
     let typed: usize = steps.iter().map(|step| step.command.matches("DIGEST").count()).sum();
@@ -91,18 +91,20 @@ async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
     let drafted = steps.iter().position(|step| step.command.starts_with("tamga ceremony draft")).unwrap();
     let mut printed = String::new();
     for step in &steps[..=drafted] {
-        printed = reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}")).out;
+        printed = reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}")).out;
         if step.command.contains("tamga-node init") {
             // Its ports are fixed, and another test may use them now.
-            ["cec", "university", "observers"].iter().for_each(|name| reader.rewrites(&format!("{name}/node.toml")));
+            ["cec", "university", "observers"]
+                .iter()
+                .for_each(|name| reader.substitute_in_file(&format!("{name}/node.toml")));
         }
     }
     // People read the id as sixteen groups of four digits.
     let id = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
-    reader.writes("DIGEST", &id.unwrap_or_else(|| panic!("{printed}")).to_uppercase());
+    reader.substitute("DIGEST", &id.unwrap_or_else(|| panic!("{printed}")).to_uppercase());
     for step in &steps[drafted + 1..] {
-        printed = reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}")).out;
+        printed = reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}")).out;
     }
     assert!(printed.contains("accepted"), "{printed}");
-    reader.stops_nodes().await;
+    reader.stop_nodes().await;
 }

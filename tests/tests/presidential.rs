@@ -11,7 +11,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::port::ReservedPort;
 use tamga_tests::http;
 use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::Ran;
+use tamga_tests::program::ProgramOutput;
 
 const PAGE: &str = "docs/guides/presidential-election.md";
 const ORGANISATIONS: [&str; 4] = ["cec", "university", "observers", "lawyers"];
@@ -62,9 +62,9 @@ struct Guide {
 }
 
 impl Guide {
-    async fn run_step(&mut self, step: &Step) -> Ran {
+    async fn run_step(&mut self, step: &Step) -> ProgramOutput {
         self.covered.insert(step.place.clone());
-        self.reader.does(step).await.unwrap_or_else(|fault| panic!("{fault}"))
+        self.reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"))
     }
 
     /// Runs the commands below a heading, and returns the last one's output.
@@ -77,12 +77,12 @@ impl Guide {
     }
 
     /// Runs a command that is not in the guide, and expects this exit code.
-    async fn expect(&mut self, code: i32, command: &str) -> Ran {
+    async fn expect(&mut self, code: i32, command: &str) -> ProgramOutput {
         let step = Step { place: "the test".to_owned(), command: command.to_owned(), code, prints: Vec::new() };
         self.run_step(&step).await
     }
 
-    async fn run(&mut self, command: &str) -> Ran {
+    async fn run(&mut self, command: &str) -> ProgramOutput {
         self.expect(0, command).await
     }
 
@@ -96,14 +96,14 @@ impl Guide {
         let port = ReservedPort::new().unwrap();
         let address = port.address();
         self.ports.push(port);
-        self.reader.writes(placeholder, &address.to_string());
+        self.reader.substitute(placeholder, &address.to_string());
         address
     }
 
     fn select_organisation(&mut self, index: usize) {
-        self.reader.writes("ORG", ORGANISATIONS[index]);
-        self.reader.writes("TITLE", ORGANISATIONS[index]);
-        self.reader.writes("NODE", &(index + 1).to_string());
+        self.reader.substitute("ORG", ORGANISATIONS[index]);
+        self.reader.substitute("TITLE", ORGANISATIONS[index]);
+        self.reader.substitute("NODE", &(index + 1).to_string());
     }
 
     /// All organisations run each command before any runs the next, because no node is ready until others have started.
@@ -124,9 +124,10 @@ impl Guide {
             false => ("--counts ", counts[4], voters - counts[4]),
         };
         let lines = [listed, local, visitors, voters, 0, voters, invalid, valid];
-        self.reader.writes("--counts COUNTS", &format!("{option}{}", counts.map(|count| count.to_string()).join(",")));
+        self.reader
+            .substitute("--counts COUNTS", &format!("{option}{}", counts.map(|count| count.to_string()).join(",")));
         let scanned = if number == 1001 { voters } else { 0 };
-        self.reader.writes("STATION", &number.to_string());
+        self.reader.substitute("STATION", &number.to_string());
         for (placeholder, figures) in [
             ("LISTED", &[listed][..]),
             ("LOCAL", &[local]),
@@ -135,7 +136,7 @@ impl Guide {
             ("SCANNED", &[scanned]),
             ("LINES", &lines),
         ] {
-            self.reader.writes(placeholder, &figures.iter().map(usize::to_string).collect::<Vec<_>>().join(","));
+            self.reader.substitute(placeholder, &figures.iter().map(usize::to_string).collect::<Vec<_>>().join(","));
         }
     }
 
@@ -169,17 +170,17 @@ async fn choose_closing_ms() -> u64 {
 async fn define(guide: &mut Guide, closes_ms: u64) {
     for (value, format) in [("2027-01-24T23:00:00", "%FT%T"), ("2027-01-24", "%F"), ("\"20:00\"", "\"%R\"")] {
         let time = guide.format_time(closes_ms, format).await;
-        guide.reader.writes(value, &time);
+        guide.reader.substitute(value, &time);
     }
     let second_day = guide.format_time(closes_ms + 14 * DAY_MS, "%F").await;
-    guide.reader.writes("2027-02-07", &second_day);
-    guide.reader.writes("\"08:00\"", "\"00:00\"");
-    guide.reader.writes("+03:00", "+06:00");
+    guide.reader.substitute("2027-02-07", &second_day);
+    guide.reader.substitute("\"08:00\"", "\"00:00\"");
+    guide.reader.substitute("+03:00", "+06:00");
 
     let page = std::fs::read_to_string(format!("{}/../{PAGE}", env!("CARGO_MANIFEST_DIR"))).unwrap();
     let head = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
     std::fs::write(guide.reader.desk().join("head.toml"), head).unwrap();
-    guide.reader.rewrites("head.toml");
+    guide.reader.substitute_in_file("head.toml");
     // Most commands wait for a checkpoint, so a shorter interval speeds up the test.
     let editor = r#"
         sed -n -e 's/^checkpoint_interval_ms.*/checkpoint_interval_ms = 100/' -e '/^\[rules\]/,$p' "$1" > tail.toml
@@ -192,25 +193,25 @@ async fn define(guide: &mut Guide, closes_ms: u64) {
     let shown = guide.follow("1. Define the election").await;
     let district = shown.lines().find(|line| line.contains("Алайская")).unwrap_or_else(|| panic!("{shown}"));
     let number = district.split(|letter: char| !letter.is_ascii_digit()).find(|digits| !digits.is_empty());
-    guide.reader.writes("TERRITORY", number.unwrap());
+    guide.reader.substitute("TERRITORY", number.unwrap());
 }
 
 /// Founds a round, and returns the text that its founders signed.
 async fn found(guide: &mut Guide, round: &str) -> String {
-    guide.reader.writes("ROUND", round);
+    guide.reader.substitute("ROUND", round);
     for index in 0..ORGANISATIONS.len() {
         guide.select_organisation(index);
         guide.assign_address("HOST:7000");
         guide.assign_address("127.0.0.1:9000");
         let public = guide.assign_address("0.0.0.0:8443");
-        guide.reader.writes(&format!("NODE_{}", index + 1), &public.to_string());
+        guide.reader.substitute(&format!("NODE_{}", index + 1), &public.to_string());
         guide.follow("Each organisation creates a node").await;
         // `init` allows plain HTTP on a loopback address, which a real node does not have.
         guide.run("sed -i 's/^plaintext = true/plaintext = false/' ORG/ROUND/node.toml").await;
     }
     let draft = guide.follow("The commission drafts").await;
     let id = draft.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
-    guide.reader.writes("DIGEST", id.unwrap_or_else(|| panic!("{draft}")));
+    guide.reader.substitute("DIGEST", id.unwrap_or_else(|| panic!("{draft}")));
     let unsigned = guide.expect(2, "tamga ceremony merge ROUND").await.err;
     assert!(ORGANISATIONS.iter().all(|name| unsigned.contains(name)), "{unsigned}");
     guide.follow_as_each_organisation("Each organisation reads and signs").await;
@@ -267,11 +268,11 @@ impl Device {
 async fn vote(guide: &mut Guide) {
     guide.assign_address("0.0.0.0:7443");
     let started = guide.follow("The registry starts its service").await;
-    guide.reader.writes("REGISTRY", started.split_whitespace().find(|word| word.contains('#')).unwrap());
+    guide.reader.substitute("REGISTRY", started.split_whitespace().find(|word| word.contains('#')).unwrap());
     for station in &STATIONS {
         guide.select_station(station);
         let address = guide.assign_address("7100");
-        guide.reader.writes("7100", &address.port().to_string());
+        guide.reader.substitute("7100", &address.port().to_string());
         guide.follow("Each station opens").await;
         let token = guide.run("cat STATION/ROUND/device.token").await.out.trim().to_owned();
         let device = Device { address, token };
@@ -313,7 +314,7 @@ async fn establish_result(guide: &mut Guide) {
     release.command = format!("{first} & {second} && wait $!");
     guide.run_step(&release).await;
     let complaint = submitted_id(&guide.follow("An organisation complains").await);
-    guide.reader.writes("RECORD", &complaint);
+    guide.reader.substitute("RECORD", &complaint);
     guide.follow("The territorial commission decides").await;
     guide.follow("Tables, results and audit").await;
 
@@ -328,11 +329,11 @@ async fn establish_result(guide: &mut Guide) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     let guide = &mut Guide::default();
-    guide.reader.has_program(&tamga_tests::program::tamga_node());
+    guide.reader.add_program(&tamga_tests::program::tamga_node());
     guide.reader.set("XDG_CONFIG_HOME", guide.reader.desk().join("config").to_str().unwrap());
     guide.reader.set("XDG_CACHE_HOME", guide.reader.desk().join("cache").to_str().unwrap());
     guide.reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
-    guide.reader.writes("ROUND", "round-1");
+    guide.reader.substitute("ROUND", "round-1");
 
     let closes_ms = choose_closing_ms().await;
     define(guide, closes_ms).await;
@@ -359,5 +360,5 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     let mut skipped = guide.reader.steps(PAGE, "");
     skipped.retain(|step| !guide.covered.contains(&step.place));
     assert!(skipped.is_empty(), "these commands of the guide have not run: {skipped:#?}");
-    guide.reader.stops_nodes().await;
+    guide.reader.stop_nodes().await;
 }

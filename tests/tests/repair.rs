@@ -7,7 +7,7 @@ use crate::catchup_kill::PurgesEarly;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{self, Ran};
+use tamga_tests::program::{self, ProgramOutput};
 use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::{Plan, Rehearsal, Voter};
 
@@ -92,7 +92,7 @@ fn config(rehearsal: &Rehearsal, id: u32) -> PathBuf {
     rehearsal.data(id).parent().unwrap().join("node.toml")
 }
 
-async fn repair(rehearsal: &Rehearsal, id: u32, more: &[&str]) -> Ran {
+async fn repair(rehearsal: &Rehearsal, id: u32, more: &[&str]) -> ProgramOutput {
     let config = config(rehearsal, id);
     let arguments = [&["repair", "--config", config.to_str().unwrap()], more].concat();
     program::run(program::tamga_node(), &arguments).await
@@ -130,7 +130,7 @@ async fn admit_some(rehearsal: &Rehearsal, from: u32, count: u32) -> u64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_kind_of_rot_is_repaired_from_the_running_nodes() {
-    let plan = Plan { voters: 400, ..Plan::of(4) };
+    let plan = Plan { voters: 400, ..Plan::with_nodes(4) };
     let mut rehearsal = Rehearsal::open(plan).await;
     // A full tile is on disk.
     let mut voter = 0;
@@ -140,7 +140,7 @@ async fn each_kind_of_rot_is_repaired_from_the_running_nodes() {
     }
     // The first is repaired with the commands of the manual.
     let mut reader = Reader::new();
-    reader.writes("node.toml", config(&rehearsal, VICTIM).to_str().unwrap());
+    reader.substitute("node.toml", config(&rehearsal, VICTIM).to_str().unwrap());
     let mut page = reader.steps("docs/guides/operations.md", "A disk is damaged");
     page[0].code = 1;
     for damage in &DAMAGES {
@@ -169,7 +169,7 @@ async fn each_kind_of_rot_is_repaired_from_the_running_nodes() {
             assert!(done["quarantine"].is_string(), "{what}: the damaged file is kept: {done:#}");
         }
         for step in std::mem::take(&mut page) {
-            reader.does(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
         }
         assert!(repair(&rehearsal, VICTIM, &[]).await.ended_with(0).out.contains("nothing is damaged"), "{what}");
         rejoins(&mut rehearsal, &mut voter).await;
@@ -193,7 +193,7 @@ async fn rejoins(rehearsal: &mut Rehearsal, voter: &mut u32) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_could_vote_twice_is_told_to_take_a_new_id() {
-    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     rehearsal.agreed(rehearsal.ids()).await;
     rehearsal.node_mut(VICTIM).kill().await;
     let log = rehearsal.data(VICTIM).join("raft/wal/0000000000000001.wal");
@@ -213,7 +213,7 @@ async fn a_node_that_could_vote_twice_is_told_to_take_a_new_id() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_running_node_is_not_repaired_and_without_peers_nothing_is_made_up() {
-    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     rehearsal.agreed(rehearsal.ids()).await;
     let refused = repair(&rehearsal, VICTIM, &[]).await.ended_with(1);
     assert!(refused.err.contains("stop the node first"), "{refused:?}");
@@ -244,7 +244,7 @@ async fn assert_needs_new_id(rehearsal: &mut Rehearsal, cause: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn repair_and_run_agree_on_folders_that_need_a_new_id() {
-    let mut rehearsal = Rehearsal::open_on(Plan::of(3), Arc::new(PurgesEarly)).await;
+    let mut rehearsal = Rehearsal::open_on(Plan::with_nodes(3), Arc::new(PurgesEarly)).await;
     let data = rehearsal.data(VICTIM);
     let mut voter = 0;
     // The first snapshot allows the log to be purged; the second shows that it was.
@@ -279,7 +279,7 @@ async fn repair_and_run_agree_on_folders_that_need_a_new_id() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_restored_from_a_backup_stops_for_good() {
-    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let data = rehearsal.data(VICTIM);
     let backup = rehearsal.folder().join("backup");
     rehearsal.agreed(rehearsal.ids()).await;

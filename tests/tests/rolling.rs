@@ -21,7 +21,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::entropy::OsEntropy;
 use tamga_tests::copy::Copy;
-use tamga_tests::load::Acknowledged;
+use tamga_tests::load::AcknowledgedRecord;
 use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::world::{STATIONS, Voter, World};
 use tamga_tests::{Plan, Rehearsal, program};
@@ -31,12 +31,12 @@ use tokio::task::JoinSet;
 const SOME: usize = 60;
 
 /// The transport that a station uses.
-enum Line {
+enum StationTransport {
     Calls(DeviceClient),
     Stream(SubmitStream),
 }
 
-impl Line {
+impl StationTransport {
     async fn submit(&self, record: &Submission) -> Result<Answered, DeviceError> {
         match self {
             Self::Calls(client) => client.submit(record).await,
@@ -49,7 +49,7 @@ impl Line {
 struct Stations {
     answered: Arc<AtomicUsize>,
     failed: Arc<Mutex<Vec<String>>>,
-    promises: Arc<Mutex<Vec<Acknowledged>>>,
+    promises: Arc<Mutex<Vec<AcknowledgedRecord>>>,
     stop: Arc<AtomicBool>,
     tasks: JoinSet<()>,
 }
@@ -71,7 +71,11 @@ impl Stations {
             let dial = Arc::new(TcpDial);
             let client =
                 DeviceClient::new(trust, &endpoints, DeviceOptions::default(), dial, Arc::new(OsEntropy)).unwrap();
-            let line = if station % 2 == 1 { Line::Stream(client.stream(0)) } else { Line::Calls(client) };
+            let line = if station % 2 == 1 {
+                StationTransport::Stream(client.stream(0))
+            } else {
+                StationTransport::Calls(client)
+            };
             let world = Arc::clone(&rehearsal.world);
             let answered = Arc::clone(&stations.answered);
             let failed = Arc::clone(&stations.failed);
@@ -84,7 +88,7 @@ impl Stations {
                     }
                     match line.submit(&world.identification(station, voter)).await {
                         Ok(Answered { outcome: Outcome::Promised { promise, .. }, node, .. }) => {
-                            promises.lock().unwrap().push(Acknowledged { promise, node });
+                            promises.lock().unwrap().push(AcknowledgedRecord { promise, node });
                         }
                         Ok(Answered { outcome: Outcome::Refused { refusal, .. }, node, .. }) => {
                             failed.lock().unwrap().push(format!("node {node} refused: {}", refusal.code));
@@ -107,7 +111,7 @@ impl Stations {
         .await;
     }
 
-    async fn end(mut self) -> Vec<Acknowledged> {
+    async fn end(mut self) -> Vec<AcknowledgedRecord> {
         self.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.tasks.join_next().await {
             ended.unwrap();
@@ -145,7 +149,7 @@ async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) -> b
 
 /// Checks that every promised record is in every ledger once, with the promised verdict, and that no voter was admitted
 /// twice.
-async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged]) {
+async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[AcknowledgedRecord]) {
     for one in acknowledged.iter().filter(|one| one.promise.judged.is_none()) {
         let receipt = rehearsal.client(1).receipt(&one.promise.record, GENEROUS).await;
         assert!(receipt.is_ok(), "{one:?}: {receipt:?}");
@@ -166,7 +170,7 @@ async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_fails_no_request() {
-    let mut rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     rehearsal.keep_addresses();
     let stations = Stations::begin(&rehearsal);
     // Restart the current leader twice, and every node at least once.
@@ -193,7 +197,7 @@ async fn software(rehearsal: &Rehearsal, told_by: u32) -> Vec<Option<String>> {
 }
 
 /// Waits until a node has written a new file of its on-disk index.
-async fn has_shelved_anew(rehearsal: &Rehearsal, id: u32) {
+async fn wait_for_new_index_file(rehearsal: &Rehearsal, id: u32) {
     let shelf = || -> BTreeSet<String> {
         let files = std::fs::read_dir(rehearsal.node(id).data.join("state")).into_iter().flatten().flatten();
         let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
@@ -225,7 +229,7 @@ impl Upgrade<'_> {
         node.configure(|config| config.tuning.save_entries = Some(4)).unwrap();
         restarted(rehearsal, stations, id).await;
         if new {
-            has_shelved_anew(rehearsal, id).await;
+            wait_for_new_index_file(rehearsal, id).await;
         }
         let expected: Vec<bool> = rehearsal.ids().map(|id| self.upgraded.contains(&id)).collect();
         until("versions as they are", async || {
@@ -264,7 +268,7 @@ async fn a_rolling_upgrade_fails_no_request_and_every_node_sees_who_runs_what() 
     let after = program::tamga_node();
     let before = std::env::var_os("TAMGA_NODE_BEFORE").map_or_else(|| after.clone(), PathBuf::from);
     // 0c3142f only knows version 1 of the rules.
-    let mut rehearsal = Rehearsal::open_with(Plan { rules: 1, ..Plan::of(3) }, &before).await;
+    let mut rehearsal = Rehearsal::open_with(Plan { rules: 1, ..Plan::with_nodes(3) }, &before).await;
     rehearsal.keep_addresses();
     let stations = Stations::begin(&rehearsal);
     let mut upgrade = Upgrade { before: &before, after: &after, upgraded: BTreeSet::new() };

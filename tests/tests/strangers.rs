@@ -80,11 +80,11 @@ fn bad_submissions(world: &World) -> Vec<(&'static str, &'static str, Vec<u8>)> 
     let stranger = SigningKey::from_bytes(&random_bytes(&OsEntropy));
     let other = Scribe::new(tamga_ledger::ids::ElectionId([9; 32]), Arc::new(OsEntropy));
     let opening = TotalOpening { basis: 0, constituency: 1, counts: vec![1; 5], blinding: Digest([0; 32]) };
-    let opening = world.scribe.write(Scope::Constituency(1), &[&world.commission], &opening).unwrap();
+    let opening = world.record_builder.write(Scope::Constituency(1), &[&world.commission], &opening).unwrap();
     let mut truncated = bytes.clone();
     truncated.pop();
     vec![
-        ("a stranger's key", "unknown-key", world.scribe.identification(&stranger, &facts).unwrap().to_bytes()),
+        ("a stranger's key", "unknown-key", world.record_builder.identification(&stranger, &facts).unwrap().to_bytes()),
         ("a flipped bit in a signature", "bad-signature", change(&|other| other.signed.signatures[0].0[5] ^= 1)),
         ("a flipped bit in the signed bytes", "bad-signature", header_bit(&good)),
         ("another election", "wrong-election", other.identification(&device, &facts).unwrap().to_bytes()),
@@ -167,7 +167,7 @@ fn oversized(good: &Submission) -> Vec<u8> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_no_record_is_refused_by_its_own_code_and_not_logged() {
-    let rehearsal = Rehearsal::open(Plan { embargoed: true, ..Plan::of(3) }).await;
+    let rehearsal = Rehearsal::open(Plan { embargoed: true, ..Plan::with_nodes(3) }).await;
     let before = size(&rehearsal).await;
     let promise_key = |node: u32| rehearsal.world.trust.node(node).map(|node| node.keys.promise_key);
     let mut texts: BTreeMap<&str, String> = BTreeMap::new();
@@ -210,14 +210,14 @@ async fn what_is_no_record_is_refused_by_its_own_code_and_not_logged() {
 /// A correctly signed identification that breaks the rules is recorded as rejected, with its leaf and reason.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn identifications_without_a_sound_attestation_are_recorded_as_refused() {
-    let rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let world = Arc::clone(&rehearsal.world);
     let voter = |number| Voter { home: 1, number };
     let device = world.keys.device(1);
     let with = |number, change: &dyn Fn(&mut IdentificationFacts)| {
         let mut facts = world.facts(1, voter(number));
         change(&mut facts);
-        world.scribe.identification(&device, &facts).unwrap()
+        world.record_builder.identification(&device, &facts).unwrap()
     };
     let missing = {
         let facts = IdentificationFacts { attestation: None, ..world.facts(1, voter(1)) };
@@ -363,7 +363,7 @@ async fn ask_for_vote(channel: Channel, message: Vec<u8>) -> Result<Bytes, tonic
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_nodes_with_their_own_certificates_are_nodes() {
-    let rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let before = size(&rehearsal).await;
     let trust = &rehearsal.world.trust;
     let pins = Pins::of(trust);
@@ -418,7 +418,7 @@ async fn only_nodes_with_their_own_certificates_are_nodes() {
 /// A node that is configured with keys that are not its own does not start, and says which key is wrong.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_keys_of_another_does_not_start() {
-    let rehearsal = Rehearsal::start(Plan::of(3)).await;
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
     let folder = rehearsal.folder();
     let file = folder.join("node-2").join("node.toml");
     let config = Config::load(&OsDisk, &file).unwrap();
@@ -470,7 +470,7 @@ async fn throw(address: SocketAddr, bytes: &[u8]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_on_every_port_does_no_harm() {
-    let rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let before = size(&rehearsal).await;
     let noise: [u8; 4_096] = random_bytes(&OsEntropy);
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

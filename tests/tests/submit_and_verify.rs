@@ -19,7 +19,7 @@ use tamga_ledger::tally::tally;
 use tamga_ledger::tree::TreeHead;
 use tamga_tests::copy::Copy;
 use tamga_tests::day::visits;
-use tamga_tests::program::{Ran, run, tamga, tamga_node};
+use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
 use tamga_tests::station::{Closing, Sums};
 use tamga_tests::world::STATIONS;
 use tamga_tests::{Plan, Rehearsal, http};
@@ -43,7 +43,7 @@ impl Story {
 
     async fn seal(&mut self, seal: Seal) {
         let world = Arc::clone(&self.rehearsal.world);
-        self.submit(world.scribe.seal(&world.commission, &seal).unwrap()).await;
+        self.submit(world.record_builder.seal(&world.commission, &seal).unwrap()).await;
     }
 
     async fn vote(&mut self) {
@@ -98,7 +98,7 @@ impl Story {
         format!("http://{}", self.rehearsal.public(node))
     }
 
-    async fn tamga(&self, arguments: &[&str]) -> Ran {
+    async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
         let genesis = self.rehearsal.world.trust.election_id().to_string();
         let arguments: Vec<&str> = arguments.iter().copied().chain(["--genesis", &genesis, "--json"]).collect();
         run(tamga(), &arguments).await

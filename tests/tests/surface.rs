@@ -10,28 +10,28 @@ use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use tamga_tests::copy::{BUNDLE, Copy, Hashing, KeyedBlake3, Sha256, root_of, tile_path};
+use tamga_tests::copy::{BUNDLE, Copy, KeyedBlake3, Sha256, TreeHasher, root_of, tile_path};
 use tamga_tests::load::Load;
 use tamga_tests::{Plan, Rehearsal, http};
 use tlog_tiles::{TileHashReader, TileReader};
 
 /// Adapts keyed BLAKE3 to `ct-merkle`, by using its leaf or node prefix to select the key.
 #[derive(Default, Clone)]
-struct Prefixed(Vec<u8>);
+struct PrefixedBlake3(Vec<u8>);
 
-impl OutputSizeUser for Prefixed {
+impl OutputSizeUser for PrefixedBlake3 {
     type OutputSize = U32;
 }
 
-impl HashMarker for Prefixed {}
+impl HashMarker for PrefixedBlake3 {}
 
-impl Update for Prefixed {
+impl Update for PrefixedBlake3 {
     fn update(&mut self, data: &[u8]) {
         self.0.extend_from_slice(data);
     }
 }
 
-impl FixedOutput for Prefixed {
+impl FixedOutput for PrefixedBlake3 {
     fn finalize_into(self, out: &mut Output<Self>) {
         let (context, input) = match self.0.split_first() {
             Some((0, entry)) => ("tamga 2025 leaf v1", entry),
@@ -67,7 +67,7 @@ impl TileReader for Tiles {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_served_is_what_other_implementations_compute() {
-    let rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     // More than one full tile, so that there are two levels.
     let load = Load::begin(&rehearsal);
     load.more(300).await;
@@ -87,7 +87,7 @@ async fn what_is_served_is_what_other_implementations_compute() {
 }
 
 /// Every tile of a tree of this size: full ones, and the partial one at each level's end.
-async fn tiles_are_the_trees<H: Hashing>(address: SocketAddr, prefix: &str, entries: &[Vec<u8>]) {
+async fn tiles_are_the_trees<H: TreeHasher>(address: SocketAddr, prefix: &str, entries: &[Vec<u8>]) {
     let mut level: Vec<[u8; 32]> = entries.iter().map(|entry| H::leaf(entry)).collect();
     for number in 0.. {
         for (tile, index) in level.chunks(BUNDLE as usize).zip(0..) {
@@ -113,7 +113,7 @@ async fn proofs_are_those_of_ct_merkle(address: SocketAddr, copy: &Copy) {
     let size = copy.size();
     let roots = copy.checkpoint.checkpoint().roots;
     let sha256 = ct_merkle::RootHash::<sha2::Sha256>::new((*roots.sha256.as_bytes()).into(), size);
-    let blake3 = ct_merkle::RootHash::<Prefixed>::new((*roots.blake3.as_bytes()).into(), size);
+    let blake3 = ct_merkle::RootHash::<PrefixedBlake3>::new((*roots.blake3.as_bytes()).into(), size);
     for leaf in [0, 1, 255, 256, size / 2, size - 1] {
         let proof = http::found(address, &format!("/api/v1/proofs/inclusion?leaf={leaf}&size={size}")).await.json();
         let entry = &copy.entries[leaf as usize];
@@ -131,7 +131,7 @@ async fn proofs_are_those_of_ct_merkle(address: SocketAddr, copy: &Copy) {
         let path = ct_merkle::ConsistencyProof::try_from_bytes(hashes(&proof["sha256"]["path"])).unwrap();
         sha256.verify_consistency(&old_sha256, &path).unwrap();
         let root = tamga_tests::copy::root::<KeyedBlake3>(old);
-        let old_blake3 = ct_merkle::RootHash::<Prefixed>::new(root.into(), from);
+        let old_blake3 = ct_merkle::RootHash::<PrefixedBlake3>::new(root.into(), from);
         let path = ct_merkle::ConsistencyProof::try_from_bytes(hashes(&proof["blake3"]["path"])).unwrap();
         blake3.verify_consistency(&old_blake3, &path).unwrap();
     }

@@ -11,15 +11,15 @@ use tamga_tests::{Plan, Rehearsal, Voter};
 const VICTIM: u32 = 5;
 
 /// One way to change a node's files, and the error that the node must report.
-struct Tampering {
+struct TamperCase {
     what: &'static str,
     file: &'static str,
     change: fn(&mut [u8]),
     says: &'static [&'static str],
 }
 
-const TAMPERINGS: [Tampering; 5] = [
-    Tampering {
+const TAMPERINGS: [TamperCase; 5] = [
+    TamperCase {
         what: "a byte in the middle of the entries",
         file: "ledger/entries/00000000.seg",
         change: |bytes| {
@@ -28,7 +28,7 @@ const TAMPERINGS: [Tampering; 5] = [
         },
         says: &["00000000.seg", "leaf"],
     },
-    Tampering {
+    TamperCase {
         what: "a signed byte of an entry, every checksum repaired",
         file: "ledger/entries/00000000.seg",
         change: |bytes| {
@@ -39,7 +39,7 @@ const TAMPERINGS: [Tampering; 5] = [
         },
         says: &["ledger entry"],
     },
-    Tampering {
+    TamperCase {
         what: "the time of an entry, which nobody signed, every checksum repaired",
         file: "ledger/entries/00000000.seg",
         change: |bytes| {
@@ -51,7 +51,7 @@ const TAMPERINGS: [Tampering; 5] = [
         },
         says: &["checkpoint"],
     },
-    Tampering {
+    TamperCase {
         what: "a byte of a confidential body",
         file: "ledger/confidential/1/00000000.seg",
         change: |bytes| {
@@ -60,7 +60,7 @@ const TAMPERINGS: [Tampering; 5] = [
         },
         says: &["confidential"],
     },
-    Tampering {
+    TamperCase {
         what: "the memory of what was cosigned",
         file: "cosigning",
         change: |bytes| bytes.iter_mut().for_each(|byte| *byte ^= 1),
@@ -123,7 +123,7 @@ fn find(data: &Path, file: &str) -> PathBuf {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tampered_node_halts_and_the_others_publish_without_it() {
-    let mut rehearsal = Rehearsal::open(Plan::of(5)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(5)).await;
     for number in 0..10 {
         rehearsal.admit(1, Voter { home: 1, number }).await;
     }
@@ -134,7 +134,7 @@ async fn a_tampered_node_halts_and_the_others_publish_without_it() {
 
     let others = 1..=4;
     for (tampering, number) in TAMPERINGS.into_iter().zip(10..) {
-        let Tampering { what, file, change, says } = tampering;
+        let TamperCase { what, file, change, says } = tampering;
         let path = find(&rehearsal.data(VICTIM), file);
         let good = std::fs::read(&path).unwrap();
         let mut forged = good.clone();

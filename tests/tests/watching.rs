@@ -48,7 +48,7 @@ fn urls(rehearsal: &Rehearsal) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
-    let rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     let (hook, posted) = webhook().await;
@@ -99,7 +99,7 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn people_see_who_shows_what_and_end_it_with_a_key() {
-    let rehearsal = Rehearsal::open(Plan::of(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let folder = tempfile::tempdir().unwrap();
     let screen = folder.path().join("screen");
     let state = folder.path().join("state");

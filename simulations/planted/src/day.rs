@@ -7,7 +7,7 @@ mod version_4;
 
 pub(crate) use version_4::Forgery;
 
-use crate::chance::Chance;
+use crate::random::RandomStream;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use tamga_ledger::commitment::{Commitment, generator};
 use tamga_ledger::entry::{Entry, Payload, Stub};
@@ -53,7 +53,7 @@ pub(crate) enum Lie {
 }
 
 /// The vote counts of both constituencies, by ballot position.
-type Papers = [[u64; 5]; 2];
+type BallotCounts = [[u64; 5]; 2];
 
 pub(crate) struct Day {
     pub(crate) world: World,
@@ -65,7 +65,7 @@ pub(crate) struct Day {
     lie: Option<Lie>,
     /// The station at which the lie is planted.
     liar: u32,
-    chance: Chance,
+    random: RandomStream,
 }
 
 const CANDIDATES: [(&str, &str, u8); 3] =
@@ -96,9 +96,9 @@ fn parts() -> Vec<DefinitionPart> {
 
 impl Day {
     /// Runs the whole day. It ends early if a lie makes it impossible to continue.
-    pub(crate) fn of(seed: &str, lie: Option<Lie>) -> Self {
+    pub(crate) fn run(seed: &str, lie: Option<Lie>) -> Self {
         let parts = parts();
-        let mut chance = Chance::of(seed, "day");
+        let mut random = RandomStream::new(seed, "day");
         let mut election = kit::version_2::election_under(3);
         election.title = Title {
             ky: "Каталары бар окуу шайлоосу".to_owned(),
@@ -106,13 +106,13 @@ impl Day {
             en: "An exercise with planted errors".to_owned(),
         };
         election.parts = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
-        election.decree.blake3 = Digest(chance.bytes());
+        election.decree.blake3 = Digest(random.bytes());
         election.cell_papers_min = 2;
         let genesis = kit::sign_genesis(&election);
         let trust = Trust::from_submission(genesis.clone(), None).unwrap();
-        let liar = 1 + Chance::of(seed, &format!("{lie:?}")).below(3) as u32;
+        let liar = 1 + RandomStream::new(seed, &format!("{lie:?}")).below(3) as u32;
         let world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
-        let mut day = Self { world, trust, published: Vec::new(), place: None, lie, liar, chance };
+        let mut day = Self { world, trust, published: Vec::new(), place: None, lie, liar, random };
         day.world.submit(&genesis);
         for part in &parts {
             day.accept(Scope::Election, &[&record_key(1)], part);
@@ -123,9 +123,9 @@ impl Day {
         }
         day.publish();
         day.change_policy();
-        let mut papers = day.vote();
-        day.close(&mut papers);
-        if day.count(&papers).is_some() {
+        let mut ballots = day.vote();
+        day.close(&mut ballots);
+        if day.count(&ballots).is_some() {
             day.publish();
         }
         day
@@ -136,7 +136,7 @@ impl Day {
     }
 
     /// Returns whether this lie is due now, and if so notes that the next leaf contains it.
-    fn lies(&mut self, lie: Lie) -> bool {
+    fn begin_lie(&mut self, lie: Lie) -> bool {
         let now = self.lie == Some(lie) && self.place.is_none();
         if now {
             self.place = Some(self.world.state.size().get());
@@ -155,7 +155,7 @@ impl Day {
         let scope = Scope::Unit(unit(station));
         let keys = [&keys[0], &keys[1]];
         if station == self.liar {
-            self.state(lie, scope, &keys, body, change);
+            self.append_or_falsify(lie, scope, &keys, body, change);
         } else {
             self.accept(scope, &keys, &body);
         }
@@ -163,7 +163,7 @@ impl Day {
 
     /// Appends a record, and returns whether it was falsified. If `lie` is due, `change` is applied and the record is
     /// recorded as accepted without flags, whatever the rules say.
-    fn state<B: Body>(
+    fn append_or_falsify<B: Body>(
         &mut self,
         lie: Lie,
         scope: Scope,
@@ -171,7 +171,7 @@ impl Day {
         mut body: B,
         change: impl FnOnce(&mut B),
     ) -> bool {
-        if !self.lies(lie) {
+        if !self.begin_lie(lie) {
             self.accept(scope, keys, &body);
             return false;
         }
@@ -216,7 +216,7 @@ impl Day {
         let lost = policy.lines().filter(|line| !line.starts_with("witness org3-a ")).map(|line| format!("{line}\n"));
         let body = Governance::PolicyEpoch { number: 1, policy: lost.collect() };
         if self.lie == Some(Lie::FewPolicySigners) {
-            self.state(Lie::FewPolicySigners, Scope::Election, &all[..2], body, |_| ());
+            self.append_or_falsify(Lie::FewPolicySigners, Scope::Election, &all[..2], body, |_| ());
         } else {
             self.accept(Scope::Election, &all, &body);
         }
@@ -229,21 +229,21 @@ impl Day {
     }
 
     /// Admits one voter per ballot. Then a voter from station 1 tries to vote again at station 4.
-    fn vote(&mut self) -> [Papers; 4] {
-        let papers = [1, 2, 3, 4].map(|station| self.papers(station));
-        for (station, papers) in (1..).zip(&papers) {
-            for (constituency, counts) in (1..).zip(papers) {
+    fn vote(&mut self) -> [BallotCounts; 4] {
+        let ballots = [1, 2, 3, 4].map(|station| self.draw_ballots(station));
+        for (station, ballots) in (1..).zip(&ballots) {
+            for (constituency, counts) in (1..).zip(ballots) {
                 // Remote voters are taken from further down the roll.
                 let home = if station < 4 { station } else { [1, 3][constituency as usize - 1] };
                 let first = if station < 4 { 0 } else { 15 };
                 for number in 0..counts.iter().sum::<u64>() as u32 {
-                    self.world.time_ms += 1_000 + self.chance.below(5_000);
+                    self.world.time_ms += 1_000 + self.random.below(5_000);
                     self.identify(station, home, kit::voter(home, first + number));
                 }
             }
         }
         let again = self.world.identification(4, 1, kit::voter(1, 0));
-        if self.lies(Lie::SecondAdmission) {
+        if self.begin_lie(Lie::SecondAdmission) {
             self.claim(&again, Verdict::Accepted(vec![]));
         } else {
             assert_eq!(self.world.submit(&again), Verdict::Refused(Refusal::AlreadyAdmitted));
@@ -251,7 +251,7 @@ impl Day {
         if self.lie == Some(Lie::Backdated) {
             self.admit_at_night();
         }
-        papers
+        ballots
     }
 
     /// An hour after the closing, the time is set back and a voter is admitted as if the polls were open.
@@ -260,7 +260,7 @@ impl Day {
         assert!(!self.world.identify(1, 1, kit::voter(1, 0)).is_accepted());
         self.publish();
         self.world.time_ms = daytime_ms;
-        self.lies(Lie::Backdated);
+        self.begin_lie(Lie::Backdated);
         assert_eq!(self.world.identify(self.liar, self.liar, kit::voter(self.liar, 28)), Verdict::Accepted(vec![]));
     }
 
@@ -292,15 +292,15 @@ impl Day {
         let submission = self.world.identification(station, home, voter);
         // Lies about voters are planted at this voter.
         let here = station == self.liar && voter == kit::voter(station, 1);
-        if here && self.lies(Lie::TurnedAway) {
+        if here && self.begin_lie(Lie::TurnedAway) {
             return self.claim(&submission, Verdict::Refused(Refusal::NotOnRoll));
         }
-        if here && self.lies(Lie::ForgedSignature) {
+        if here && self.begin_lie(Lie::ForgedSignature) {
             let mut forged = submission;
             forged.signed.signatures[0].0[9] ^= 1;
             return self.claim(&forged, Verdict::Accepted(vec![]));
         }
-        if here && self.lies(Lie::ForgedAttestation) {
+        if here && self.begin_lie(Lie::ForgedAttestation) {
             // Without the registry: the device attests its voter itself.
             let device = kit::device_key(station);
             let attested = AttestedVoter {
@@ -315,29 +315,29 @@ impl Day {
             let forged = self.world.identification_with(station, home, voter, 1, vec![by]);
             return self.claim(&forged, Verdict::Accepted(vec![]));
         }
-        if here && self.lies(Lie::SetBack) {
+        if here && self.begin_lie(Lie::SetBack) {
             let mut entry = self.entry(submission.signed.clone(), Verdict::Accepted(vec![]));
             entry.time_ms -= 60_000;
             return self.insert(&entry, &submission);
         }
-        if here && self.lies(Lie::Silenced) {
+        if here && self.begin_lie(Lie::Silenced) {
             return self.insert_stub(&submission);
         }
-        if here && self.lies(Lie::LeftOut) {
+        if here && self.begin_lie(Lie::LeftOut) {
             return;
         }
         assert_eq!(self.world.submit(&submission), Verdict::Accepted(vec![]));
-        if here && self.lies(Lie::Repeated) {
+        if here && self.begin_lie(Lie::Repeated) {
             self.claim(&submission, Verdict::Accepted(vec![]));
         }
-        if here && self.lies(Lie::Unreadable) {
+        if here && self.begin_lie(Lie::Unreadable) {
             let index = self.world.state.size().next_index().unwrap();
             let last = self.world.leaves.last().unwrap().clone();
             let entry = vec![0x87, 2];
             self.world.state.replay_unread(None, &entry);
             self.world.leaves.push(NewLeaf { index, entry, confidential: vec![], ..last });
         }
-        if here && self.lies(Lie::NobodyThere) {
+        if here && self.begin_lie(Lie::NobodyThere) {
             // The registry attests and the device identifies somebody who stayed at home.
             let absent = self.world.identification(station, home, kit::voter(station, 28));
             assert_eq!(self.world.submit(&absent), Verdict::Accepted(vec![]));
@@ -345,11 +345,11 @@ impl Day {
     }
 
     /// Draws a station's votes such that no seat has to be decided by lot.
-    fn papers(&mut self, station: u32) -> Papers {
+    fn draw_ballots(&mut self, station: u32) -> BallotCounts {
         let mut counts = || {
-            let third = self.chance.below(3);
-            let first = third + 1 + self.chance.below(3);
-            [first, 2 + self.chance.below(2), third, self.chance.below(2), self.chance.below(2)]
+            let third = self.random.below(3);
+            let first = third + 1 + self.random.below(3);
+            [first, 2 + self.random.below(2), third, self.random.below(2), self.random.below(2)]
         };
         match station {
             1 | 2 => [counts(), [0; 5]],
@@ -358,29 +358,29 @@ impl Day {
         }
     }
 
-    fn close(&mut self, papers: &mut [Papers; 4]) {
+    fn close(&mut self, ballots: &mut [BallotCounts; 4]) {
         // If a lie kept a voter out of the ledger, remove their ballot too, so that there is only one error.
         let admitted = self.world.state.unit(unit(self.liar)).unwrap().identified_local;
-        let own = &mut papers[self.liar as usize - 1][usize::from(self.liar == 3)];
+        let own = &mut ballots[self.liar as usize - 1][usize::from(self.liar == 3)];
         own[0] -= own.iter().sum::<u64>().saturating_sub(u64::from(admitted));
         if self.lie == Some(Lie::SwappedVotes) {
             // The swap affects both the machine count and the hand count.
             (own[0], own[1]) = (own[0] - 1, own[1] + 1);
         }
-        for (station, papers) in (1..).zip(papers.iter()) {
+        for (station, ballots) in (1..).zip(ballots.iter()) {
             if station == self.liar {
-                self.lies(Lie::SwappedVotes);
+                self.begin_lie(Lie::SwappedVotes);
             }
-            let mut body = BallotBatch { number: 1, cells: cells(station, 1, *papers), last: 1 };
+            let mut body = BallotBatch { number: 1, cells: cells(station, 1, *ballots), last: 1 };
             // Nobody from constituency 1 votes here: the cell is empty, and is only opened in a sum.
-            if station == 3 && self.lies(Lie::BelowZero) {
+            if station == 3 && self.begin_lie(Lie::BelowZero) {
                 body.cells[0].commitment = with_vote_moved(body.cells[0].commitment);
             }
             assert!(self.world.record(Scope::Unit(unit(station)), &[&kit::scanner_key(station)], &body).is_accepted());
         }
         self.world.time_ms = CLOSES_MS;
-        for (station, papers) in (1..).zip(papers.iter()) {
-            let scanned = papers.iter().flatten().sum::<u64>() as u32;
+        for (station, ballots) in (1..).zip(ballots.iter()) {
+            let scanned = ballots.iter().flatten().sum::<u64>() as u32;
             let state = self.world.state.unit(unit(station)).unwrap();
             let local = state.identified_local;
             let remote = state.identified_remote;
@@ -400,19 +400,19 @@ impl Day {
     }
 
     /// Records the seals, totals, protocols and winners. Returns `None` if a lie ended the day early.
-    fn count(&mut self, papers: &[Papers; 4]) -> Option<()> {
+    fn count(&mut self, ballots: &[BallotCounts; 4]) -> Option<()> {
         let seal = VotingSeal { seal: self.world.seal_of(Stage::Voting), units: vec![] };
         let other = |body: &mut VotingSeal| body.seal.admitted_root = Maybe(Some(Digest([5; 32])));
-        self.last(Lie::OtherAdmitted, seal, other)?;
+        self.seal(Lie::OtherAdmitted, seal, other)?;
         self.publish();
-        if self.lies(Lie::AdmittedUnseen) {
+        if self.begin_lie(Lie::AdmittedUnseen) {
             self.admit_unseen();
             self.publish();
             return None;
         }
         self.world.time_ms = EMBARGO_MS;
         let sum = |stations: &[usize], constituency: usize| -> [u64; 5] {
-            std::array::from_fn(|at| stations.iter().map(|station| papers[station - 1][constituency - 1][at]).sum())
+            std::array::from_fn(|at| stations.iter().map(|station| ballots[station - 1][constituency - 1][at]).sum())
         };
         for (station, home) in [(1, 1), (2, 1), (3, 2)] {
             let body = opening(home, sum(&[station as usize], home as usize), &[(station, 1)], Basis::Machine);
@@ -460,15 +460,21 @@ impl Day {
                 document: Digest([3; 32]),
             };
             let other = |body: &mut LegalAct| body.effect = ActEffect::Elect { positions: vec![2, 3] };
-            self.state(Lie::OtherElected, Scope::Constituency(constituency), &[&record_key(1)], body, other);
+            self.append_or_falsify(
+                Lie::OtherElected,
+                Scope::Constituency(constituency),
+                &[&record_key(1)],
+                body,
+                other,
+            );
         }
         let seal = self.world.seal_of(Stage::Results);
-        self.last(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
+        self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
     /// Appends a seal. A false seal ends the day, because nothing can build on it, and the result is then `None`.
-    fn last<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
-        if !self.state(lie, Scope::Election, &[&record_key(1)], seal, change) {
+    fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
+        if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {
             return Some(());
         }
         self.publish();

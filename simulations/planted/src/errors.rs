@@ -1,15 +1,15 @@
 //! Every error that can be planted, with the finding that an audit must report for it.
 //!
-//! The cheaters have keys. With [`Make::Lie`], all organisations sign the lie, and only the rules expose it. With
-//! [`Make::Files`], one server serves data that differs from what was signed, or that only its own keys have signed.
+//! The cheaters have keys. With [`Method::Lie`], all organisations sign the lie, and only the rules expose it. With
+//! [`Method::Files`], one server serves data that differs from what was signed, or that only its own keys have signed.
 
 mod version_4;
 
 pub use version_4::ERRORS_V4;
 
-use crate::chance::Chance;
 use crate::day::{Day, Lie};
-use crate::publish::{By, note};
+use crate::publish::{Signers, note};
+use crate::random::RandomStream;
 use tamga_ledger::audit::{Check, NotProven};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::note::{CosignerKey, KeyName, UnverifiedCheckpoint};
@@ -27,7 +27,7 @@ pub struct Error {
     pub said: &'static str,
     /// The outcome that an audit must reach.
     pub due: Due,
-    pub(crate) make: Make,
+    pub(crate) make: Method,
 }
 
 /// The expected outcome of auditing a ledger with a planted error.
@@ -40,14 +40,14 @@ pub enum Due {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Make {
+pub(crate) enum Method {
     Lie(Lie),
     /// Modifies the files of the honest copy, and returns the leaf that the audit must name, if any.
-    Files(fn(&Honest<'_>, &mut Chance, &mut Files) -> Option<u64>),
+    Files(fn(&HonestLedger<'_>, &mut RandomStream, &mut Files) -> Option<u64>),
 }
 
 /// The honest ledger, from which the modified copies are derived.
-pub(crate) struct Honest<'a> {
+pub(crate) struct HonestLedger<'a> {
     pub(crate) seed: &'a str,
     pub(crate) day: &'a Day,
     pub(crate) copy: &'a Copy,
@@ -59,17 +59,17 @@ const fn say(english: &'static str) -> &'static str {
 }
 
 const fn lie(name: &'static str, class: &'static str, lie: Lie, check: Check, said: &'static str) -> Error {
-    Error { name, class, said, due: Due::Found(check), make: Make::Lie(lie) }
+    Error { name, class, said, due: Due::Found(check), make: Method::Lie(lie) }
 }
 
-const fn unseen(name: &'static str, lie: Lie, why: NotProven, said: &'static str) -> Error {
-    Error { name, class: "beyond an audit", said, due: Due::Nothing(why), make: Make::Lie(lie) }
+const fn undetectable(name: &'static str, lie: Lie, why: NotProven, said: &'static str) -> Error {
+    Error { name, class: "beyond an audit", said, due: Due::Nothing(why), make: Method::Lie(lie) }
 }
 
-type Change = fn(&Honest<'_>, &mut Chance, &mut Files) -> Option<u64>;
+type Change = fn(&HonestLedger<'_>, &mut RandomStream, &mut Files) -> Option<u64>;
 
 const fn files(name: &'static str, class: &'static str, change: Change, check: Check, said: &'static str) -> Error {
-    Error { name, class, said, due: Due::Found(check), make: Make::Files(change) }
+    Error { name, class, said, due: Due::Found(check), make: Method::Files(change) }
 }
 
 /// All errors that can be planted under rules version 3, grouped by class.
@@ -311,13 +311,13 @@ pub static ERRORS: [Error; 38] = [
         Check::OtherElection,
         say("This is a ledger without faults, but of another election."),
     ),
-    unseen(
+    undetectable(
         "votes-exchanged",
         Lie::SwappedVotes,
         NotProven::Papers,
         say("In one station a vote was counted for the wrong candidate, by the machine and by hand."),
     ),
-    unseen(
+    undetectable(
         "votes-below-zero",
         Lie::BelowZero,
         NotProven::ClosedCells,
@@ -325,13 +325,13 @@ pub static ERRORS: [Error; 38] = [
             "In a total that is never opened alone, a machine has taken a vote from one candidate and given it to another.",
         ),
     ),
-    unseen(
+    undetectable(
         "nobody-there",
         Lie::NobodyThere,
         NotProven::Devices,
         say("The register and a device have identified somebody who stayed at home."),
     ),
-    unseen(
+    undetectable(
         "voter-left-out",
         Lie::LeftOut,
         NotProven::Collusion,
@@ -342,7 +342,7 @@ pub static ERRORS: [Error; 38] = [
         class: "beyond an audit",
         said: say("Below the latest state stands one more signature, of somebody whom nobody knows."),
         due: Due::Nothing(NotProven::Weightless),
-        make: Make::Files(line_added),
+        make: Method::Files(line_added),
     },
 ];
 
@@ -352,7 +352,7 @@ fn bundle(files: &Files, kind: &str) -> String {
 }
 
 /// Replaces the served entries with modified ones, but keeps the hashes of the true ones.
-fn shows(honest: &Honest<'_>, files: &mut Files, change: impl FnOnce(&mut Copy)) {
+fn serve_modified(honest: &HonestLedger<'_>, files: &mut Files, change: impl FnOnce(&mut Copy)) {
     let mut copy = honest.copy.clone();
     change(&mut copy);
     let changed = copy.files();
@@ -363,116 +363,116 @@ fn shows(honest: &Honest<'_>, files: &mut Files, change: impl FnOnce(&mut Copy))
 }
 
 /// Picks the leaf of a random voter's identification.
-fn voter(honest: &Honest<'_>, chance: &mut Chance) -> usize {
+fn voter(honest: &HonestLedger<'_>, random: &mut RandomStream) -> usize {
     let of_voters = |(_, body): &(usize, &Vec<u8>)| !body.is_empty();
     let leaves: Vec<usize> = honest.copy.bodies.iter().enumerate().filter(of_voters).map(|(leaf, _)| leaf).collect();
-    leaves[chance.below(leaves.len() as u64 - 1) as usize]
+    leaves[random.below(leaves.len() as u64 - 1) as usize]
 }
 
-fn entry_changed(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let leaf = voter(honest, chance);
+fn entry_changed(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, random);
     // Flip a bit of the signature, which is at the end of the entry.
-    shows(honest, files, |copy| *copy.entries[leaf].last_mut().unwrap() ^= 4);
+    serve_modified(honest, files, |copy| *copy.entries[leaf].last_mut().unwrap() ^= 4);
     Some(leaf as u64)
 }
 
-fn entries_swapped(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let leaf = voter(honest, chance);
-    shows(honest, files, |copy| {
+fn entries_swapped(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, random);
+    serve_modified(honest, files, |copy| {
         copy.entries.swap(leaf, leaf + 1);
         copy.bodies.swap(leaf, leaf + 1);
     });
     Some(leaf as u64)
 }
 
-fn voter_changed(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let leaf = voter(honest, chance);
-    shows(honest, files, |copy| copy.bodies[leaf][40] ^= 1);
+fn voter_changed(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, random);
+    serve_modified(honest, files, |copy| copy.bodies[leaf][40] ^= 1);
     Some(leaf as u64)
 }
 
-fn body_left_out(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let leaf = voter(honest, chance);
-    shows(honest, files, |copy| copy.bodies[leaf].clear());
+fn body_left_out(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, random);
+    serve_modified(honest, files, |copy| copy.bodies[leaf].clear());
     Some(leaf as u64)
 }
 
-fn entries_cut(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let leaf = voter(honest, chance);
+fn entries_cut(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, random);
     let before: usize = honest.copy.entries[..leaf].iter().map(|entry| entry.len() + 2).sum();
     let name = bundle(files, "entries");
     files.get_mut(&name)?.truncate(before + 20);
     Some(leaf as u64)
 }
 
-fn entries_more(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
+fn entries_more(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
     let name = bundle(files, "entries");
     let last = honest.copy.entries.last()?;
     files.get_mut(&name)?.extend([&(last.len() as u16).to_be_bytes()[..], last].concat());
     Some(honest.copy.entries.len() as u64)
 }
 
-fn genesis_changed(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
+fn genesis_changed(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
     let mut entry = Entry::from_bytes(&honest.copy.entries[0]).unwrap();
     entry.time_ms -= 3_600_000;
     files.insert("genesis".to_owned(), entry.to_bytes());
     Some(0)
 }
 
-fn tile_changed(_: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
+fn tile_changed(_: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
     let name = files.keys().find(|name| name.starts_with("tile/0/")).unwrap().clone();
     let tile = files.get_mut(&name)?;
-    let at = chance.below(tile.len() as u64) as usize;
+    let at = random.below(tile.len() as u64) as usize;
     tile[at] ^= 1;
     // The published root does not reveal which hash was changed, so the audit names no leaf.
     None
 }
 
 /// Picks the size of a random checkpoint other than the first and the last.
-fn earlier(honest: &Honest<'_>, chance: &mut Chance) -> u64 {
+fn pick_earlier_size(honest: &HonestLedger<'_>, random: &mut RandomStream) -> u64 {
     let sizes = &honest.day.published;
-    sizes[1 + chance.below(sizes.len() as u64 - 2) as usize]
+    sizes[1 + random.below(sizes.len() as u64 - 2) as usize]
 }
 
-fn checkpoint_gone(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let size = earlier(honest, chance);
+fn checkpoint_gone(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let size = pick_earlier_size(honest, random);
     files.remove(&format!("checkpoints/{size}"));
     Some(size - 1)
 }
 
 /// Returns the size of the second-to-last checkpoint, which adds no decision of the organisations.
-fn late(honest: &Honest<'_>) -> u64 {
+fn second_to_last_size(honest: &HonestLedger<'_>) -> u64 {
     honest.day.published[honest.day.published.len() - 2]
 }
 
-fn lost_key(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
-    let size = late(honest);
-    let signed = note(honest.day, &honest.copy.entries, size, By::LostKey);
+fn lost_key(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let size = second_to_last_size(honest);
+    let signed = note(honest.day, &honest.copy.entries, size, Signers::LostKey);
     files.insert(format!("checkpoints/{size}"), signed.into_bytes());
     Some(size - 1)
 }
 
-fn signature_borrowed(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let size = earlier(honest, chance);
+fn signature_borrowed(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let size = pick_earlier_size(honest, random);
     let line = |note: &str| note.lines().find(|line| line.contains("node2.example")).unwrap().to_owned();
     let (_, own) = honest.copy.archive.iter().find(|(other, _)| *other == size)?;
     files.insert(format!("checkpoints/{size}"), own.replace(&line(own), &line(&honest.copy.note)).into_bytes());
     Some(size - 1)
 }
 
-fn decision_hidden(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
+fn decision_hidden(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
     files.remove("history");
     honest.day.world.state.nodes().epochs().first().map(|epoch| epoch.leaf)
 }
 
-fn signed_alone(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
-    let leaf = voter(honest, chance);
+fn signed_alone(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let leaf = voter(honest, random);
     let mut copy = honest.copy.clone();
     let mut entry = Entry::from_bytes(&copy.entries[leaf]).unwrap();
     entry.verdict = Verdict::Refused(tamga_ledger::verdict::Refusal::NotOnRoll);
     copy.entries[leaf] = entry.to_bytes();
     copy.archive.iter_mut().filter(|(size, _)| *size > leaf as u64).for_each(|(size, signed)| {
-        *signed = note(honest.day, &copy.entries, *size, By::Commission);
+        *signed = note(honest.day, &copy.entries, *size, Signers::Commission);
     });
     copy.note.clone_from(&copy.archive.last()?.1);
     *files = copy.files();
@@ -481,34 +481,34 @@ fn signed_alone(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> 
 }
 
 /// Returns a checkpoint, signed by all organisations, for a ledger whose last entry differs from the honest one.
-fn other_end(honest: &Honest<'_>, size: u64) -> String {
+fn forked_checkpoint(honest: &HonestLedger<'_>, size: u64) -> String {
     let mut entries = honest.copy.entries[..size as usize].to_vec();
     let mut last = Entry::from_bytes(&entries[size as usize - 1]).unwrap();
     last.time_ms += 1;
     entries[size as usize - 1] = last.to_bytes();
-    note(honest.day, &entries, size, By::All)
+    note(honest.day, &entries, size, Signers::All)
 }
 
-fn two_roots(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
+fn two_roots(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
     let size = honest.copy.entries.len() as u64;
-    files.insert(format!("checkpoints/{size}"), other_end(honest, size).into_bytes());
+    files.insert(format!("checkpoints/{size}"), forked_checkpoint(honest, size).into_bytes());
     Some(size - 1)
 }
 
-fn other_past(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
-    let size = late(honest);
-    files.insert(format!("checkpoints/{size}"), other_end(honest, size).into_bytes());
+fn other_past(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    let size = second_to_last_size(honest);
+    files.insert(format!("checkpoints/{size}"), forked_checkpoint(honest, size).into_bytes());
     Some(size - 1)
 }
 
-fn other_election(honest: &Honest<'_>, _: &mut Chance, files: &mut Files) -> Option<u64> {
-    *files = crate::publish::published(&Day::of(&format!("{}, another one", honest.seed), None)).files();
+fn other_election(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
+    *files = crate::publish::build_copy(&Day::run(&format!("{}, another one", honest.seed), None)).files();
     None
 }
 
-fn line_added(honest: &Honest<'_>, chance: &mut Chance, files: &mut Files) -> Option<u64> {
+fn line_added(honest: &HonestLedger<'_>, random: &mut RandomStream, files: &mut Files) -> Option<u64> {
     let mut signed = UnverifiedCheckpoint::from_bytes(honest.copy.note.as_bytes()).unwrap();
-    let stranger = ed25519_dalek::SigningKey::from_bytes(&chance.bytes());
+    let stranger = ed25519_dalek::SigningKey::from_bytes(&random.bytes());
     let stranger = CosignerKey::new(KeyName::new("stranger.example").unwrap(), stranger).unwrap();
     signed.add(stranger.cosign(signed.note(), tamga_test_election::NOON_MS / 1_000).unwrap()).unwrap();
     files.insert("checkpoint".to_owned(), signed.note().to_string().into_bytes());

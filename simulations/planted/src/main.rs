@@ -28,7 +28,7 @@ fn main() -> ExitCode {
         eprintln!("{} exists already", folder.display());
         return ExitCode::from(2);
     }
-    let set = if rules == 4 { Set::version_4(&seed) } else { Set::of(&seed) };
+    let set = if rules == 4 { Set::version_4(&seed) } else { Set::from_seed(&seed) };
     if let Err(error) = set.write(&folder) {
         eprintln!("cannot write {}: {error}", folder.display());
         return ExitCode::from(2);

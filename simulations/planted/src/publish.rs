@@ -12,7 +12,7 @@ use tamga_test_election::{cosigner_key, log_key, standby_key};
 
 /// The signers of a checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum By {
+pub(crate) enum Signers {
     /// All organisations whose keys are valid at that size.
     All,
     /// Only the commission's node.
@@ -22,7 +22,7 @@ pub(crate) enum By {
 }
 
 /// Returns a signed checkpoint for the first `size` entries.
-pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String {
+pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: Signers) -> String {
     let mut frontier = TwinFrontier::new();
     for entry in &entries[..size as usize] {
         frontier.push_entry(entry).unwrap();
@@ -35,8 +35,8 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
     // The cosigners' clocks are correct, so they show the latest time of any entry.
     let readable = entries[..size as usize].iter().filter_map(|entry| Entry::from_bytes(entry).ok());
     let time_s = readable.map(|entry| entry.time_ms).max().unwrap() / 1_000 + 1;
-    let spare = size > day.published[0] && by != By::LostKey;
-    for number in 1..=if by == By::Commission { 1 } else { 3 } {
+    let spare = size > day.published[0] && by != Signers::LostKey;
+    for number in 1..=if by == Signers::Commission { 1 } else { 3 } {
         let (name, key) = match number {
             3 if spare => (standby_name(3), standby_key(3)),
             _ => (cosigner_name(number), cosigner_key(number)),
@@ -49,10 +49,10 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: By) -> String 
 }
 
 /// Returns a day's ledger as honest nodes would publish it.
-pub(crate) fn published(day: &Day) -> Copy {
+pub(crate) fn build_copy(day: &Day) -> Copy {
     let ledger = Copy::of(&day.world.leaves);
     let archive: Vec<_> =
-        day.published.iter().map(|size| (*size, note(day, &ledger.entries, *size, By::All))).collect();
+        day.published.iter().map(|size| (*size, note(day, &ledger.entries, *size, Signers::All))).collect();
     let steps = day.world.state.nodes().leaves().into_iter().map(|leaf| {
         let (_, note) = archive.iter().find(|(size, _)| *size > leaf).unwrap();
         receipt(&ledger.entries, leaf, note)

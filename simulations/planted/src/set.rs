@@ -1,9 +1,9 @@
 //! Builds the folder that auditors receive, and the answers that the organiser keeps.
 
-use crate::chance::Chance;
 use crate::day::{Day, Lie};
-use crate::errors::{Due, ERRORS, ERRORS_V4, Error, Honest, Make};
-use crate::publish::published;
+use crate::errors::{Due, ERRORS, ERRORS_V4, Error, HonestLedger, Method};
+use crate::publish::build_copy;
+use crate::random::RandomStream;
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use tamga_ledger::audit::{Check, Class};
@@ -19,12 +19,12 @@ pub struct Set {
     /// The files of the honest copy.
     pub honest: Files,
     /// The copies with errors, in the order in which they are numbered.
-    pub copies: Vec<Planted>,
+    pub copies: Vec<PlantedCopy>,
 }
 
 /// A copy of the ledger with one planted error.
 #[derive(Debug)]
-pub struct Planted {
+pub struct PlantedCopy {
     /// The error that was planted.
     pub error: &'static Error,
     /// The leaf that an audit must name or, for an undetectable error, the leaf that contains it.
@@ -36,8 +36,8 @@ pub struct Planted {
 impl Set {
     /// Builds the set for rules version 3. The seed determines every byte, including which copy has which error.
     #[must_use]
-    pub fn of(seed: &str) -> Self {
-        Self::with_errors(seed, Day::of(seed, None), &ERRORS)
+    pub fn from_seed(seed: &str) -> Self {
+        Self::with_errors(seed, Day::run(seed, None), &ERRORS)
     }
 
     /// Like [`from_seed`](Self::from_seed), for an election under rules version 4. Its errors are forgeries of hidden
@@ -48,25 +48,25 @@ impl Set {
     }
 
     fn with_errors(seed: &str, day: Day, errors: &'static [Error]) -> Self {
-        let copy = published(&day);
-        let honest = Honest { seed, day: &day, copy: &copy };
+        let copy = build_copy(&day);
+        let honest = HonestLedger { seed, day: &day, copy: &copy };
         let planted = |error: &'static Error| match error.make {
-            Make::Lie(lie) => {
+            Method::Lie(lie) => {
                 let day = match lie {
                     Lie::Version4(forgery) => Day::version_4(seed, Some(forgery)),
-                    _ => Day::of(seed, Some(lie)),
+                    _ => Day::run(seed, Some(lie)),
                 };
-                Planted { error, leaf: day.place, files: published(&day).files() }
+                PlantedCopy { error, leaf: day.place, files: build_copy(&day).files() }
             }
-            Make::Files(change) => {
+            Method::Files(change) => {
                 let mut files = copy.files();
-                let leaf = change(&honest, &mut Chance::of(seed, error.name), &mut files);
-                Planted { error, leaf, files }
+                let leaf = change(&honest, &mut RandomStream::new(seed, error.name), &mut files);
+                PlantedCopy { error, leaf, files }
             }
         };
-        let mut copies: Vec<Planted> = errors.iter().map(planted).collect();
-        let mut chance = Chance::of(seed, "numbers");
-        copies.sort_by_cached_key(|_| chance.bytes());
+        let mut copies: Vec<PlantedCopy> = errors.iter().map(planted).collect();
+        let mut random = RandomStream::new(seed, "numbers");
+        copies.sort_by_cached_key(|_| random.bytes());
         Self { seed: seed.to_owned(), genesis: day.trust.election_id().to_string(), honest: copy.files(), copies }
     }
 
@@ -74,7 +74,7 @@ impl Set {
     #[must_use]
     pub fn answers(&self) -> String {
         let mut text = format!("# seed: {}\nhonest\t-\t-\tverified\t-\n", self.seed);
-        for (number, Planted { error, leaf, .. }) in (1..).zip(&self.copies) {
+        for (number, PlantedCopy { error, leaf, .. }) in (1..).zip(&self.copies) {
             let finding = match error.due {
                 Due::Found(check) => check.number().to_string(),
                 Due::Nothing(_) => "-".to_owned(),
@@ -87,11 +87,11 @@ impl Set {
 
     /// Returns the text of the folder's README, in three languages.
     #[must_use]
-    pub fn words(&self) -> String {
-        Language::ALL.map(|language| self.words_in(language)).join("\n\n")
+    pub fn readme(&self) -> String {
+        Language::ALL.map(|language| self.readme_in(language)).join("\n\n")
     }
 
-    fn words_in(&self, language: Language) -> String {
+    fn readme_in(&self, language: Language) -> String {
         let mut text = [
             language.say("LEDGERS WITH PLANTED ERRORS"),
             "",
@@ -124,7 +124,7 @@ impl Set {
         let digest: String = Sha256::digest(&answers).iter().map(|byte| format!("{byte:02x}")).collect();
         std::fs::write(ledgers.join("answers.sha256"), format!("{digest}  answers.tsv\n"))?;
         std::fs::write(ledgers.join("genesis"), format!("{}\n", self.genesis))?;
-        std::fs::write(ledgers.join("README.txt"), self.words())?;
+        std::fs::write(ledgers.join("README.txt"), self.readme())?;
         std::fs::write(folder.join("answers.tsv"), answers)
     }
 }

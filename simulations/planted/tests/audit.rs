@@ -28,7 +28,7 @@ impl Source for Folder<'_> {
     }
 }
 
-fn audited(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError> {
+fn run_audit(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError> {
     let folder = Folder(files);
     let opened = Opened::open(&folder, genesis)?;
     Ok(audit(&opened, |_, _| {})?.report)
@@ -36,16 +36,16 @@ fn audited(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError> {
 
 #[test]
 fn every_planted_error_is_found_and_nothing_else() {
-    seeds().split_whitespace().for_each(|seed| is_found(&Set::of(seed)));
+    seeds().split_whitespace().for_each(|seed| assert_errors_are_found(&Set::from_seed(seed)));
 }
 
 #[test]
 fn every_forgery_of_version_4_is_found_and_nothing_else() {
     for seed in seeds().split_whitespace() {
         let set = Set::version_4(seed);
-        is_found(&set);
+        assert_errors_are_found(&set);
         for copy in &set.copies {
-            let report = audited(&copy.files, &set.genesis.parse().unwrap()).unwrap();
+            let report = run_audit(&copy.files, &set.genesis.parse().unwrap()).unwrap();
             assert_eq!((report.findings.len(), copy.leaf.is_some()), (1, true), "{}", copy.error.name);
         }
     }
@@ -56,13 +56,13 @@ fn seeds() -> String {
     std::env::var("TAMGA_PLANTED_SEEDS").unwrap_or_else(|_| "7".to_owned())
 }
 
-fn is_found(set: &Set) {
+fn assert_errors_are_found(set: &Set) {
     let genesis: ElectionId = set.genesis.parse().unwrap();
-    let honest = audited(&set.honest, &genesis).unwrap();
+    let honest = run_audit(&set.honest, &genesis).unwrap();
     assert!(honest.ok && honest.verdicts_not_rederived == 0, "{:#?}", honest.findings);
     let mut wrong = Vec::new();
     for copy in &set.copies {
-        let said = match audited(&copy.files, &genesis) {
+        let said = match run_audit(&copy.files, &genesis) {
             Ok(report) => report.findings.iter().map(|one| (one.check, one.leaf)).collect(),
             Err(error) => vec![(error.check().unwrap_or_else(|| panic!("{}: {error}", copy.error.name)), None)],
         };
@@ -88,7 +88,7 @@ fn is_found(set: &Set) {
 /// The independent Python checker in `tests/checker/` gives exactly the expected answers.
 #[test]
 fn the_independent_checker_finds_every_planted_error() {
-    assert_checker_gives_answers(&Set::of("7"));
+    assert_checker_gives_answers(&Set::from_seed("7"));
 }
 
 #[test]
@@ -122,7 +122,8 @@ fn first_columns(line: &str) -> String {
 
 /// Returns the table rows of `docs/guides/test-an-auditor.md` that start with an error's name.
 fn manual() -> BTreeMap<String, Vec<String>> {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides/test-an-auditor.md")).unwrap();
+    let page =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides/test-an-auditor.md")).unwrap();
     let cells = |line: &str| line.split('|').map(|cell| cell.trim().replace('`', "")).skip(1).collect::<Vec<_>>();
     let rows = page.lines().filter(|line| line.starts_with("| `")).map(cells);
     rows.map(|row| (row[0].clone(), row)).collect()
@@ -132,7 +133,9 @@ fn manual() -> BTreeMap<String, Vec<String>> {
 fn the_manual_lists_every_error() {
     let manual = manual();
     for error in ERRORS.iter().chain(&ERRORS_V4) {
-        let row = &manual.get(error.name).unwrap_or_else(|| panic!("docs/guides/test-an-auditor.md lacks {}", error.name))[1..];
+        let row = &manual
+            .get(error.name)
+            .unwrap_or_else(|| panic!("docs/guides/test-an-auditor.md lacks {}", error.name))[1..];
         match error.due {
             Due::Found(check) => assert_eq!(row[..2], [error.class, &check.number().to_string()], "{}", error.name),
             Due::Nothing(why) => {
@@ -149,7 +152,7 @@ fn the_page_of_a_node_finds_what_the_manual_says() {
         assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "node is not installed");
         return eprintln!("SKIPPED: no node");
     }
-    let set = Set::of("7");
+    let set = Set::from_seed("7");
     let folder = tempfile::tempdir().unwrap();
     let manual = manual();
     set.write(folder.path()).unwrap();

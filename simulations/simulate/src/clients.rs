@@ -13,11 +13,11 @@ use tamga_ledger::trust::Trust;
 use tamga_node::core::Answer;
 use tamga_node::testing::{TestElection, successor};
 
-use crate::chance::Chance;
-use crate::cluster::{Ask, Nodes, Told};
+use crate::cluster::{Ask, NodeReply, Nodes};
+use crate::environment::EPOCH_MS;
 use crate::model::Model;
 use crate::plan::{Load, Plan};
-use crate::seams::EPOCH_MS;
+use crate::random::SplitMix;
 use crate::trace::Trace;
 
 /// The number of stations in the election. Each has one device.
@@ -31,15 +31,15 @@ const BELIEVE_PERMILLE: u64 = 400;
 
 /// A record that a client wants to submit.
 #[derive(Debug, Clone)]
-struct Wish {
+struct ClientRecord {
     record: RecordId,
     bytes: Bytes,
-    what: What,
+    what: Purpose,
 }
 
 /// The purpose of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum What {
+enum Purpose {
     Preparation,
     Opening,
     Identification,
@@ -47,13 +47,13 @@ enum What {
 }
 
 #[derive(Debug)]
-enum Doing {
+enum Activity {
     /// The client is pausing.
     Idle { until_ms: u64 },
     /// The client is waiting for the answer to a submission.
-    Submitting { wish: Wish, number: u64, node: u32, since_ms: u64 },
+    Submitting { wish: ClientRecord, number: u64, node: u32, since_ms: u64 },
     /// The client will resubmit the record to a random node at `at_ms`.
-    Retrying { wish: Wish, at_ms: u64 },
+    Retrying { wish: ClientRecord, at_ms: u64 },
     /// The client is waiting for the answer to a read.
     Reading { number: u64, since_ms: u64 },
 }
@@ -63,13 +63,13 @@ enum Doing {
 pub struct Clients {
     election: Arc<TestElection>,
     trust: Arc<Trust>,
-    chance: Chance,
+    rng: SplitMix,
     load: Load,
-    doing: Vec<Doing>,
+    activities: Vec<Activity>,
     due: Vec<Bytes>,
     phases_due: Vec<u32>,
     /// The organisations' decisions that no client has submitted yet.
-    decisions: VecDeque<Wish>,
+    decisions: VecDeque<ClientRecord>,
     /// Nodes that join later, each mapped to the node that it replaces.
     newcomers: BTreeMap<u32, u32>,
     left: u32,
@@ -96,8 +96,8 @@ impl Clients {
             phases_due: (1..=STATIONS).rev().collect(),
             decisions: VecDeque::new(),
             newcomers: plan.newcomers().collect(),
-            chance: Chance::new(seed, "clients"),
-            doing: (0..load.clients.max(1)).map(|_| Doing::Idle { until_ms: 0 }).collect(),
+            rng: SplitMix::new(seed, "clients"),
+            activities: (0..load.clients.max(1)).map(|_| Activity::Idle { until_ms: 0 }).collect(),
             left: load.identifications,
             load,
             election,
@@ -113,7 +113,7 @@ impl Clients {
     /// Returns whether no client has an outstanding request and no decision is queued.
     #[must_use]
     pub fn are_idle(&self) -> bool {
-        self.decisions.is_empty() && self.doing.iter().all(|doing| matches!(doing, Doing::Idle { .. }))
+        self.decisions.is_empty() && self.activities.iter().all(|activity| matches!(activity, Activity::Idle { .. }))
     }
 
     /// Queues a decision of the organisations for the next idle client.
@@ -123,8 +123,8 @@ impl Clients {
     pub fn decide(&mut self, change: &Governance, model: &mut Model) -> RecordId {
         let bytes = self.election.decision(change);
         #[expect(clippy::expect_used, reason = "made the line before")]
-        let wish = self.wish(bytes, What::Decision).expect("it can be read");
-        model.made(wish.record, None);
+        let wish = self.wish(bytes, Purpose::Decision).expect("it can be read");
+        model.add_record(wish.record, None);
         self.decisions.push_back(wish.clone());
         wish.record
     }
@@ -132,28 +132,28 @@ impl Clients {
     /// Processes the nodes' answers, then runs each client's next action if it is due.
     pub fn step(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         self.answers.clear();
-        self.hear(now_ms, nodes, model, trace);
-        for client in 0..self.doing.len() {
-            match &self.doing[client] {
-                Doing::Idle { until_ms } if *until_ms <= now_ms => self.begin(client, now_ms, nodes, model, trace),
-                Doing::Retrying { wish, at_ms } if *at_ms <= now_ms => {
+        self.process_replies(now_ms, nodes, model, trace);
+        for client in 0..self.activities.len() {
+            match &self.activities[client] {
+                Activity::Idle { until_ms } if *until_ms <= now_ms => self.begin(client, now_ms, nodes, model, trace),
+                Activity::Retrying { wish, at_ms } if *at_ms <= now_ms => {
                     let wish = wish.clone();
                     self.submit(client, wish, now_ms, nodes, trace);
                 }
-                Doing::Submitting { wish, number, node, since_ms } if since_ms + PATIENCE_MS <= now_ms => {
+                Activity::Submitting { wish, number, node, since_ms } if since_ms + PATIENCE_MS <= now_ms => {
                     trace.note(format_args!("client {client} hears nothing of #{number} from n{node}"));
                     let wish = wish.clone();
                     self.submit(client, wish, now_ms, nodes, trace);
                 }
-                Doing::Reading { since_ms, .. } if since_ms + 2 * PATIENCE_MS <= now_ms => self.idle(client, now_ms),
+                Activity::Reading { since_ms, .. } if since_ms + 2 * PATIENCE_MS <= now_ms => self.idle(client, now_ms),
                 _ => {}
             }
         }
     }
 
     fn idle(&mut self, client: usize, now_ms: u64) {
-        let pause_ms = self.chance.between(0, self.load.pause_ms_max);
-        self.doing[client] = Doing::Idle { until_ms: now_ms + pause_ms };
+        let pause_ms = self.rng.between(0, self.load.pause_ms_max);
+        self.activities[client] = Activity::Idle { until_ms: now_ms + pause_ms };
     }
 
     fn begin(&mut self, client: usize, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
@@ -170,35 +170,41 @@ impl Clients {
         if self.quiet {
             return;
         }
-        match self.chance.between(0, 99) {
+        match self.rng.between(0, 99) {
             0..=64 if self.left > 0 => {
                 self.left -= 1;
-                let home = self.chance.between(1, u64::from(STATIONS));
-                let voter = self.chance.between(0, u64::from(self.load.voters) - 1);
-                let station = self.chance.between(1, u64::from(STATIONS)) as u32;
+                let home = self.rng.between(1, u64::from(STATIONS));
+                let voter = self.rng.between(0, u64::from(self.load.voters) - 1);
+                let station = self.rng.between(1, u64::from(STATIONS)) as u32;
                 let wish = self.identification(station, (home as u32, voter as u32), now_ms, model);
                 self.submit(client, wish, now_ms, nodes, trace);
             }
             65..=79 if !model.acknowledged().is_empty() => {
-                let (record, ..) = self.chance.pick(model.acknowledged()).clone();
+                let (record, ..) = self.rng.pick(model.acknowledged()).clone();
                 let Some(bytes) = self.made.get(&record).cloned() else { return self.idle(client, now_ms) };
-                self.submit(client, Wish { record, bytes, what: What::Identification }, now_ms, nodes, trace);
+                self.submit(
+                    client,
+                    ClientRecord { record, bytes, what: Purpose::Identification },
+                    now_ms,
+                    nodes,
+                    trace,
+                );
             }
             80..=99 if !model.acknowledged().is_empty() => self.read(client, now_ms, nodes, model, trace),
             _ => self.idle(client, now_ms),
         }
     }
 
-    fn wish(&mut self, bytes: Bytes, what: What) -> Option<Wish> {
+    fn wish(&mut self, bytes: Bytes, what: Purpose) -> Option<ClientRecord> {
         let record = Submission::from_bytes(&bytes).ok()?.signed.id();
         self.made.insert(record, bytes.clone());
-        Some(Wish { record, bytes, what })
+        Some(ClientRecord { record, bytes, what })
     }
 
     fn prepare(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         let (bytes, what) = match (self.due.pop(), self.phases_due.last()) {
-            (Some(bytes), _) => (bytes, What::Preparation),
-            (None, Some(station)) => (self.election.phase(*station, Phase::Open), What::Opening),
+            (Some(bytes), _) => (bytes, Purpose::Preparation),
+            (None, Some(station)) => (self.election.phase(*station, Phase::Open), Purpose::Opening),
             (None, None) => {
                 self.open = true;
                 trace.note("the polls are open");
@@ -206,7 +212,7 @@ impl Clients {
             }
         };
         if let Some(wish) = self.wish(bytes, what) {
-            model.made(wish.record, None);
+            model.add_record(wish.record, None);
             self.submit(0, wish, now_ms, nodes, trace);
         }
     }
@@ -215,11 +221,11 @@ impl Clients {
     ///
     /// # Panics
     /// Does not panic in practice: the record that it has just encoded always decodes.
-    fn identification(&mut self, station: u32, voter: (u32, u32), now_ms: u64, model: &mut Model) -> Wish {
+    fn identification(&mut self, station: u32, voter: (u32, u32), now_ms: u64, model: &mut Model) -> ClientRecord {
         let bytes = self.election.identification(station, voter.0, voter.1, EPOCH_MS + now_ms);
         #[expect(clippy::expect_used, reason = "made the line before")]
-        let wish = self.wish(bytes, What::Identification).expect("it can be read");
-        model.made(wish.record, Some(voter));
+        let wish = self.wish(bytes, Purpose::Identification).expect("it can be read");
+        model.add_record(wish.record, Some(voter));
         wish
     }
 
@@ -231,14 +237,14 @@ impl Clients {
 
     fn any_node(&mut self, nodes: &Nodes) -> u32 {
         let ids: Vec<u32> = nodes.keys().copied().collect();
-        *self.chance.pick(&ids)
+        *self.rng.pick(&ids)
     }
 
-    fn submit(&mut self, client: usize, wish: Wish, now_ms: u64, nodes: &Nodes, trace: &mut Trace) {
+    fn submit(&mut self, client: usize, wish: ClientRecord, now_ms: u64, nodes: &Nodes, trace: &mut Trace) {
         let node = self.any_node(nodes);
         let number = self.ask(node, Ask::Submit(wish.bytes.clone()), nodes);
         trace.note(format_args!("client {client} submits {} to n{node} as #{number}", wish.record));
-        self.doing[client] = Doing::Submitting { wish, number, node, since_ms: now_ms };
+        self.activities[client] = Activity::Submitting { wish, number, node, since_ms: now_ms };
     }
 
     fn read(&mut self, client: usize, now_ms: u64, nodes: &Nodes, model: &Model, trace: &mut Trace) {
@@ -246,7 +252,7 @@ impl Clients {
         let newest = model.acknowledged().iter().rev().take(READ_MAX).map(|(record, ..)| *record).collect();
         let number = self.ask(node, Ask::Read(newest), nodes);
         trace.note(format_args!("client {client} reads at n{node} as #{number}"));
-        self.doing[client] = Doing::Reading { number, since_ms: now_ms };
+        self.activities[client] = Activity::Reading { number, since_ms: now_ms };
     }
 
     /// Sends a request to a node if its process is running. Returns the number that will tag the answer.
@@ -264,21 +270,31 @@ impl Clients {
         &self.answers
     }
 
-    fn hear(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
+    fn process_replies(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         for (id, node) in nodes {
-            for (number, told) in node.take_told() {
-                match told {
-                    Told::Submitted(answer) => self.answered(*id, number, &answer, now_ms, model, trace),
-                    Told::Read(records, read) => self.was_read((*id, number, records), read, now_ms, model, trace),
+            for (number, reply) in node.take_replies() {
+                match reply {
+                    NodeReply::Submitted(answer) => self.handle_answer(*id, number, &answer, now_ms, model, trace),
+                    NodeReply::Read(records, read) => self.was_read((*id, number, records), read, now_ms, model, trace),
                 }
             }
         }
     }
 
-    fn answered(&mut self, node: u32, number: u64, answer: &Answer, now_ms: u64, model: &mut Model, trace: &mut Trace) {
+    fn handle_answer(
+        &mut self,
+        node: u32,
+        number: u64,
+        answer: &Answer,
+        now_ms: u64,
+        model: &mut Model,
+        trace: &mut Trace,
+    ) {
         // Every answer counts, even if its client has stopped waiting for it.
-        let client =
-            self.doing.iter().position(|doing| matches!(doing, Doing::Submitting { number: n, .. } if *n == number));
+        let client = self
+            .activities
+            .iter()
+            .position(|activity| matches!(activity, Activity::Submitting { number: n, .. } if *n == number));
         let mut again_ms = None;
         let mut has_verdict = false;
         match answer {
@@ -287,7 +303,7 @@ impl Clients {
                 match promise {
                     Ok(Promise { record, judged: Some(judged), .. }) => {
                         trace.node(node, format_args!("answers #{number}: {} {}", judged.leaf, judged.verdict));
-                        model.judged(record, &judged, node);
+                        model.note_verdict(record, &judged, node);
                         has_verdict = true;
                         if let Some(client) = client {
                             self.done(client, judged.verdict.is_accepted(), now_ms, trace);
@@ -296,7 +312,7 @@ impl Clients {
                     Ok(Promise { record, .. }) => {
                         trace.node(node, format_args!("answers #{number}: pending"));
                         model.pending(record, node);
-                        if client.is_some_and(|client| self.believes(client)) {
+                        if client.is_some_and(|client| self.relies_on_promise(client)) {
                             trace.note(format_args!("#{number} is left to the promise"));
                             self.idle(client.unwrap_or_default(), now_ms);
                         } else {
@@ -320,17 +336,16 @@ impl Clients {
         }
         self.answers.push((number, has_verdict));
         if let (Some(client), Some(again_ms)) = (client, again_ms)
-            && let Doing::Submitting { wish, .. } = &self.doing[client]
+            && let Activity::Submitting { wish, .. } = &self.activities[client]
         {
-            self.doing[client] = Doing::Retrying { wish: wish.clone(), at_ms: now_ms + again_ms };
+            self.activities[client] = Activity::Retrying { wish: wish.clone(), at_ms: now_ms + again_ms };
         }
     }
 
     /// Decides whether the client relies on a pending promise and never asks again. The node must keep it anyway.
-    fn believes(&mut self, client: usize) -> bool {
-        let identifies =
-            matches!(&self.doing[client], Doing::Submitting { wish, .. } if wish.what == What::Identification);
-        identifies && self.chance.permille(BELIEVE_PERMILLE)
+    fn relies_on_promise(&mut self, client: usize) -> bool {
+        let identifies = matches!(&self.activities[client], Activity::Submitting { wish, .. } if wish.what == Purpose::Identification);
+        identifies && self.rng.permille(BELIEVE_PERMILLE)
     }
 
     fn promise_key(&self, node: u32) -> Option<PublicKey> {
@@ -339,19 +354,19 @@ impl Clients {
     }
 
     fn done(&mut self, client: usize, accepted: bool, now_ms: u64, trace: &mut Trace) {
-        let what = match &self.doing[client] {
-            Doing::Submitting { wish, .. } => wish.what,
-            _ => What::Identification,
+        let what = match &self.activities[client] {
+            Activity::Submitting { wish, .. } => wish.what,
+            _ => Purpose::Identification,
         };
         match what {
-            What::Opening if accepted => {
+            Purpose::Opening if accepted => {
                 self.phases_due.pop();
             }
             // A wrong clock can cause this, for example. A refused opening is retried with a new record.
-            What::Opening | What::Preparation if !accepted => trace.note("part of the preparation was refused"),
+            Purpose::Opening | Purpose::Preparation if !accepted => trace.note("part of the preparation was refused"),
             _ => {}
         }
-        self.doing[client] = Doing::Idle { until_ms: now_ms };
+        self.activities[client] = Activity::Idle { until_ms: now_ms };
         if self.open {
             self.idle(client, now_ms);
         }
@@ -375,8 +390,10 @@ impl Clients {
             }
             Err(why) => trace.node(node, format_args!("cannot read #{number}: {why}")),
         }
-        let client =
-            self.doing.iter().position(|doing| matches!(doing, Doing::Reading { number: n, .. } if *n == number));
+        let client = self
+            .activities
+            .iter()
+            .position(|activity| matches!(activity, Activity::Reading { number: n, .. } if *n == number));
         if let Some(client) = client {
             self.idle(client, now_ms);
         }

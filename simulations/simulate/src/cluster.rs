@@ -20,11 +20,14 @@ use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::SimDisk;
 use tokio::sync::Notify;
 
-use crate::chance::Chance;
+use crate::environment::{DiskBound, SimBlocking, SimClock, SimTime};
 use crate::firewall::{Firewall, FirewalledDialer};
 use crate::network::{Mischief, PORT, SimDialer, host_name, serve};
 use crate::plan::Plan;
-use crate::seams::{DiskBound, SimBlocking, SimClock, SimTime};
+use crate::random::SplitMix;
+
+#[doc(hidden)]
+pub use crate::compat::cluster::{Ended, Told};
 
 /// A client's request to a node.
 #[derive(Debug, Clone)]
@@ -37,7 +40,7 @@ pub enum Ask {
 
 /// A node's answer to a request.
 #[derive(Debug, Clone)]
-pub enum Told {
+pub enum NodeReply {
     /// The answer to a submission.
     Submitted(Answer),
     /// The answer to a read, with the number of records requested. On success it holds the tree size at the barrier and
@@ -53,12 +56,12 @@ pub struct Process {
     /// The running core.
     pub core: Option<Arc<Core>>,
     /// The reason why the process failed to start or had to stop.
-    pub ended: Option<Ended>,
+    pub ended: Option<ProcessExit>,
 }
 
 /// The way in which a process ended by itself.
 #[derive(Debug, Clone)]
-pub enum Ended {
+pub enum ProcessExit {
     /// It failed to start.
     NotStarted(String),
     /// It stopped with a fatal error.
@@ -79,9 +82,9 @@ struct Inner {
     mischief: Mischief,
     dials: Arc<AtomicU64>,
     process: Mutex<Process>,
-    asked: Mutex<VecDeque<(u64, Ask)>>,
+    requests: Mutex<VecDeque<(u64, Ask)>>,
     ask: Notify,
-    told: Mutex<Vec<(u64, Told)>>,
+    replies: Mutex<Vec<(u64, NodeReply)>>,
     genesis: Submission,
     keys: NodeSecrets,
     members: Vec<Member>,
@@ -107,7 +110,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
         // A node that joins later knows itself and the initial nodes.
         let others = (1..=election.nodes()).filter(|other| *other != id);
         let members = others.chain([id]).map(member).collect();
-        let stream = |purpose: &str| Chance::new(seed, &format!("{purpose} {id}"));
+        let stream = |purpose: &str| SplitMix::new(seed, &format!("{purpose} {id}"));
         let inner = Inner {
             id,
             disk: SimDisk::new(stream("disk").any()),
@@ -118,9 +121,9 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
             mischief: Mischief::new(stream("mischief")),
             dials: Arc::default(),
             process: Mutex::default(),
-            asked: Mutex::default(),
+            requests: Mutex::default(),
             ask: Notify::new(),
-            told: Mutex::default(),
+            replies: Mutex::default(),
             genesis: election.genesis().clone(),
             keys,
             members,
@@ -138,15 +141,15 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
 /// Most simulations purge the log early, so a node that was away for long must catch up from its peers' ledgers. Plans
 /// with only half-dead nodes keep the default timeouts.
 fn tuning(plan: &Plan) -> Tuning {
-    let mut chance = Chance::new(plan.seed, "tuning");
+    let mut rng = SplitMix::new(plan.seed, "tuning");
     let usual = Tuning::default();
-    let short = chance.permille(600);
+    let short = rng.permille(600);
     let or = |short_value, usual_value| if short { short_value } else { usual_value };
     let small = Tuning {
-        save_entries: or(chance.between(5, 30), usual.save_entries),
-        compact_entries: or(chance.between(5, 30), usual.compact_entries),
+        save_entries: or(rng.between(5, 30), usual.save_entries),
+        compact_entries: or(rng.between(5, 30), usual.compact_entries),
         compact_bytes: or(16 << 10, usual.compact_bytes),
-        log_entries_kept: or(chance.between(0, 20), usual.log_entries_kept),
+        log_entries_kept: or(rng.between(0, 20), usual.log_entries_kept),
         raft_segment_bytes: 32 << 10,
         disk_reserve_bytes: 128 << 10,
         index: Index::Memory,
@@ -226,20 +229,20 @@ impl Node {
 
     /// Queues a request. Its answer, if one ever comes, is tagged with `number`.
     pub fn ask(&self, number: u64, ask: Ask) {
-        lock(&self.0.asked).push_back((number, ask));
+        lock(&self.0.requests).push_back((number, ask));
         self.0.ask.notify_one();
     }
 
     /// Takes the answers that have arrived since the last call.
     #[must_use]
-    pub fn take_told(&self) -> Vec<(u64, Told)> {
-        std::mem::take(&mut *lock(&self.0.told))
+    pub fn take_replies(&self) -> Vec<(u64, NodeReply)> {
+        std::mem::take(&mut *lock(&self.0.replies))
     }
 
     /// Clears the state of a process that has died. Its outstanding requests are never answered.
     pub fn forget(&self) {
-        lock(&self.0.asked).clear();
-        lock(&self.0.told).clear();
+        lock(&self.0.requests).clear();
+        lock(&self.0.replies).clear();
         let mut process = self.process();
         (process.core, process.ended) = (None, None);
     }
@@ -256,7 +259,7 @@ impl Node {
         };
         let inner = &self.0;
         let entropy = SeededEntropy::new(inner.seed ^ (u64::from(inner.id) << 48) ^ (incarnation << 32));
-        let seams = CoreSeams {
+        let deps = CoreSeams {
             disk: Arc::new(inner.disk.clone()),
             clock: Arc::new(inner.clock.clone()),
             entropy: Arc::new(entropy),
@@ -270,16 +273,16 @@ impl Node {
                 firewall: inner.firewall.clone(),
             }),
         };
-        let core = match Core::start(self.setup(), seams).await {
+        let core = match Core::start(self.setup(), deps).await {
             Ok(core) => core,
             Err(error) => {
-                self.process().ended = Some(Ended::NotStarted(error.to_string()));
+                self.process().ended = Some(ProcessExit::NotStarted(error.to_string()));
                 return std::future::pending().await;
             }
         };
         self.process().core = Some(Arc::clone(&core));
         tokio::spawn(serve(peer::router(&core), inner.mischief.clone(), core.nodes()));
-        self.obey(&core).await;
+        self.serve_requests(&core).await;
         // Like the product's `main`, shut down cleanly if that is still possible. The process then counts as ended.
         core.shutdown().await;
         std::future::pending().await
@@ -298,17 +301,17 @@ impl Node {
     }
 
     /// Serves client requests until the core reports a fatal error.
-    async fn obey(&self, core: &Arc<Core>) {
+    async fn serve_requests(&self, core: &Arc<Core>) {
         let mut fatal = core.watch_fatal();
         loop {
-            while let Some((number, ask)) = { lock(&self.0.asked).pop_front() } {
+            while let Some((number, ask)) = { lock(&self.0.requests).pop_front() } {
                 tokio::spawn(self.clone().answer(Arc::clone(core), number, ask));
             }
             tokio::select! {
                 biased;
                 reason = fatal.wait_for(Option::is_some) => {
                     let reason = reason.ok().and_then(|reason| reason.clone()).unwrap_or_default();
-                    self.process().ended = Some(Ended::Fatal(reason));
+                    self.process().ended = Some(ProcessExit::Fatal(reason));
                     return;
                 }
                 () = self.0.ask.notified() => {}
@@ -317,9 +320,9 @@ impl Node {
     }
 
     async fn answer(self, core: Arc<Core>, number: u64, ask: Ask) {
-        let told = match ask {
-            Ask::Submit(submission) => Told::Submitted(core.submit(submission, None).await),
-            Ask::Read(ids) => Told::Read(
+        let reply = match ask {
+            Ask::Submit(submission) => NodeReply::Submitted(core.submit(submission, None).await),
+            Ask::Read(ids) => NodeReply::Read(
                 ids.len(),
                 match core.read_barrier().await {
                     Ok(size) => {
@@ -330,6 +333,6 @@ impl Node {
                 },
             ),
         };
-        lock(&self.0.told).push((number, told));
+        lock(&self.0.replies).push((number, reply));
     }
 }

@@ -55,7 +55,7 @@ impl World<'_> {
             &format!("n{by} is added, for n{node}"),
             &Governance::NodeAdd { organisation, role, keys: successor(by, node) },
         );
-        self.bear(by);
+        self.start_newcomer(by);
         self.changes.push(Change { node, by: Some(by), until_ms: 0, stage: Stage::Adding(added) });
     }
 
@@ -66,13 +66,13 @@ impl World<'_> {
         self.changes.push(Change { node, by: None, until_ms, stage: Stage::Demoting(demoted) });
     }
 
-    fn decide(&mut self, words: &str, change: &Governance) -> RecordId {
-        self.trace.note(format_args!("decided: {words}"));
+    fn decide(&mut self, description: &str, change: &Governance) -> RecordId {
+        self.trace.note(format_args!("decided: {description}"));
         self.clients.decide(change, &mut self.model)
     }
 
     /// Advances each change by one stage if it is ready.
-    pub(crate) fn go_on_with_changes(&mut self) {
+    pub(crate) fn advance_changes(&mut self) {
         for at in 0..self.changes.len() {
             let Change { node, by, until_ms, stage } = self.changes[at];
             let joined = by.unwrap_or(node);
@@ -94,7 +94,7 @@ impl World<'_> {
                 // Raft may still need the old node's vote, so keep it running until then, as docs/guides/operations.md
                 // advises.
                 Stage::Removing(record) if self.model.is_judged(&record) && self.is_out(node) => {
-                    self.take_away(node);
+                    self.shut_down_removed(node);
                     Stage::Done
                 }
                 waiting => waiting,

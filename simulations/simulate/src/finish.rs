@@ -17,16 +17,16 @@ const CONVERGE_MS: u64 = 90_000;
 /// The time limit for serving one request on every node and publishing it, in ms.
 const SERVE_MS: u64 = 30_000;
 /// The interval between checks of the state, in ms.
-const LOOK_MS: u64 = 20;
+const POLL_MS: u64 = 20;
 /// The number of checks after which unanswered requests are sent again.
-const AGAIN_LOOKS: u64 = 50;
+const RETRY_POLLS: u64 = 50;
 
 impl World<'_> {
     /// Waits for the cluster to converge, then checks that every node serves a submission and a read.
     pub(crate) fn finish(&mut self) -> Result<(), Failure> {
         self.wait(CONVERGE_MS, "converge", Self::has_converged, |_| ())?;
         self.trace.note("converged");
-        let mut wishes = self.last_wishes();
+        let mut wishes = self.create_final_records();
         // Like a real client, retry the requests that have no verdict yet.
         self.wait(SERVE_MS, "serve", |world| world.has_served(&world.last), |world| world.ask_again(&mut wishes))?;
         self.trace.note("served");
@@ -44,19 +44,19 @@ impl World<'_> {
         let end_ms = self.time.ms() + patience_ms;
         let mut looks = 0;
         while !done(self) {
-            self.take_damaged_away();
-            if looks % AGAIN_LOOKS == 0 {
+            self.shut_down_damaged();
+            if looks % RETRY_POLLS == 0 {
                 again(self);
             }
             looks += 1;
             if self.time.ms() >= end_ms {
-                let lacks: Vec<String> = self.lacks().collect();
+                let lacks: Vec<String> = self.unmet_conditions().collect();
                 let lacks = lacks.join("; ");
                 let statuses = self.statuses();
                 let why = format!("the cluster did not {what} in {patience_ms} ms: {lacks}: {statuses}");
                 return Err(self.failed("liveness", &why));
             }
-            for _ in 0..LOOK_MS {
+            for _ in 0..POLL_MS {
                 self.step()?;
             }
         }
@@ -65,7 +65,7 @@ impl World<'_> {
 
     /// Shuts down nodes that report a damaged ledger. A node that has read a corrupt byte is not ready until it is
     /// repaired, and the simulation does not run repairs.
-    fn take_damaged_away(&mut self) {
+    fn shut_down_damaged(&mut self) {
         let says = |node: &u32| self.nodes[node].core().is_some_and(|core| core.status().damaged.is_some());
         let found: Vec<u32> =
             self.alive().into_iter().filter(|node| self.damaged.contains(node) && says(node)).collect();
@@ -85,18 +85,18 @@ impl World<'_> {
 
     /// Returns whether all nodes are ready and have the same ledger, and every promised record is in it and published.
     fn has_converged(&self) -> bool {
-        self.lacks().next().is_none()
+        self.unmet_conditions().next().is_none()
     }
 
     /// Describes each condition for convergence that is not met yet.
-    fn lacks(&self) -> impl Iterator<Item = String> {
+    fn unmet_conditions(&self) -> impl Iterator<Item = String> {
         let clients = [
             (!self.clients.open).then(|| "stations are not open".to_owned()),
             (!self.device.is_idle()).then(|| "the device waits for a verdict".to_owned()),
             (!self.clients.are_idle()).then(|| "clients wait for answers".to_owned()),
         ];
         let changes = self.changes.iter().filter(|change| !change.is_done());
-        let nodes = self.alive().into_iter().filter(|node| !self.is_even(*node));
+        let nodes = self.alive().into_iter().filter(|node| !self.is_caught_up(*node));
         // A record may be lost if every node that promised it has a damaged disk or was removed.
         let gone = |node: &u32| self.damaged.contains(node) || self.removed.contains(node);
         let kept = move |known: &RecordKnown| known.pending.iter().any(|node| !gone(node));
@@ -110,7 +110,7 @@ impl World<'_> {
     }
 
     /// Returns whether a node is ready, has the full ledger, has published it, and has an empty outbox.
-    fn is_even(&self, node: u32) -> bool {
+    fn is_caught_up(&self, node: u32) -> bool {
         let size = self.seen.leaves.len() as u64;
         let seen = self.seen.nodes.get(&node).is_some_and(|node| node.running && node.size == size);
         seen && self.members_are_decided(node)
@@ -126,7 +126,7 @@ impl World<'_> {
     }
 
     /// Creates a new record for each node.
-    fn last_wishes(&mut self) -> Vec<(u32, RecordId, Bytes)> {
+    fn create_final_records(&mut self) -> Vec<(u32, RecordId, Bytes)> {
         let mut wishes = Vec::new();
         for node in self.alive() {
             let (record, bytes) = self.clients.last_wish(node, self.time.ms(), &mut self.model);

@@ -1,8 +1,8 @@
 //! Generates a plan from a seed, by swarm testing. Each seed switches each kind of fault on or off and chooses its
 //! frequency, so some simulations have a single kind of fault and others have all of them at once.
 
-use crate::chance::Chance;
-use crate::plan::{Direction, Fault, Load, NetworkPlan, Plan, Remains, Target, Timed};
+use crate::plan::{Direction, Fault, Load, NetworkPlan, Plan, Remains, Target, TimedFault};
+use crate::random::SplitMix;
 
 /// The minimum and maximum length of the fault phase, in ms.
 const FAULTS_MS: (u64, u64) = (6_000, 16_000);
@@ -13,15 +13,15 @@ const HALF_DEAD_MS: u64 = 15_000;
 /// Generates the plan for a seed.
 #[must_use]
 pub fn plan(seed: u64) -> Plan {
-    let mut chance = Chance::new(seed, "plan");
-    let nodes = *chance.pick(&[3, 3, 3, 5, 5]);
+    let mut rng = SplitMix::new(seed, "plan");
+    let nodes = *rng.pick(&[3, 3, 3, 5, 5]);
     if seed.is_multiple_of(HALF_DEAD_EVERY) {
-        return half_dead_plan(seed, nodes, &mut chance);
+        return half_dead_plan(seed, nodes, &mut rng);
     }
-    let faults_ms = chance.between(FAULTS_MS.0, FAULTS_MS.1);
-    let load = load(&mut chance);
-    let network = network(&mut chance);
-    let mut faults = Faults { nodes: (1..=nodes).collect(), until_ms: faults_ms, chance, all: Vec::new() };
+    let faults_ms = rng.between(FAULTS_MS.0, FAULTS_MS.1);
+    let load = load(&mut rng);
+    let network = network(&mut rng);
+    let mut faults = Faults { nodes: (1..=nodes).collect(), until_ms: faults_ms, rng, all: Vec::new() };
     faults.draw();
     let mut faults = faults.all;
     faults.sort_by_key(|timed| timed.at_ms);
@@ -29,62 +29,62 @@ pub fn plan(seed: u64) -> Plan {
 }
 
 /// Generates a plan in which a minority of nodes becomes half dead within two seconds and stays so until the end.
-fn half_dead_plan(seed: u64, nodes: u32, chance: &mut Chance) -> Plan {
+fn half_dead_plan(seed: u64, nodes: u32, rng: &mut SplitMix) -> Plan {
     let lasting_ms = HALF_DEAD_MS;
-    let target = *chance.pick(&[Target::Leader, Target::Leader, Target::Follower]);
-    let mut faults = vec![sick_node(chance, target, nodes, lasting_ms)];
-    if nodes >= 5 && chance.permille(500) {
-        faults.push(sick_node(chance, Target::Node(nodes), nodes, lasting_ms));
+    let target = *rng.pick(&[Target::Leader, Target::Leader, Target::Follower]);
+    let mut faults = vec![sick_node(rng, target, nodes, lasting_ms)];
+    if nodes >= 5 && rng.permille(500) {
+        faults.push(sick_node(rng, Target::Node(nodes), nodes, lasting_ms));
     }
-    if chance.permille(500) {
-        let node = Target::Node(chance.between(1, u64::from(nodes)) as u32);
-        faults.push(Fault::DeviceReachesOnly { node, requests_arrive: chance.permille(500), lasting_ms });
+    if rng.permille(500) {
+        let node = Target::Node(rng.between(1, u64::from(nodes)) as u32);
+        faults.push(Fault::DeviceReachesOnly { node, requests_arrive: rng.permille(500), lasting_ms });
     }
-    if chance.permille(250) {
-        faults.push(Fault::SlowSyncs { sync_ms: chance.between(10, 100), lasting_ms });
+    if rng.permille(250) {
+        faults.push(Fault::SlowSyncs { sync_ms: rng.between(10, 100), lasting_ms });
     }
-    let at_ms = chance.between(0, 2_000);
-    let faults = faults.into_iter().map(|fault| Timed { at_ms, fault }).collect();
-    let load = Load { calm_start: true, pause_ms_max: 800, ..load(chance) };
+    let at_ms = rng.between(0, 2_000);
+    let faults = faults.into_iter().map(|fault| TimedFault { at_ms, fault }).collect();
+    let load = Load { calm_start: true, pause_ms_max: 800, ..load(rng) };
     Plan { story: String::new(), seed, nodes, faults_ms: HALF_DEAD_MS, network: NetworkPlan::default(), load, faults }
 }
 
-fn sick_node(chance: &mut Chance, node: Target, nodes: u32, lasting_ms: u64) -> Fault {
-    if chance.permille(350) {
+fn sick_node(rng: &mut SplitMix, node: Target, nodes: u32, lasting_ms: u64) -> Fault {
+    if rng.permille(350) {
         return Fault::HungDisk { node, lasting_ms };
     }
-    let drops = *chance.pick(&[Direction::Inbound, Direction::Inbound, Direction::Outbound, Direction::Both]);
-    let spared = if chance.permille(300) { chance.between(1, u64::from(nodes) - 2) as u32 } else { 0 };
+    let drops = *rng.pick(&[Direction::Inbound, Direction::Inbound, Direction::Outbound, Direction::Both]);
+    let spared = if rng.permille(300) { rng.between(1, u64::from(nodes) - 2) as u32 } else { 0 };
     Fault::Firewall { node, drops, spared, lasting_ms }
 }
 
-fn load(chance: &mut Chance) -> Load {
+fn load(rng: &mut SplitMix) -> Load {
     Load {
-        clients: chance.between(2, 6) as u32,
-        voters: *chance.pick(&[3, 8, 20]),
-        identifications: chance.between(20, 80) as u32,
-        pause_ms_max: *chance.pick(&[50, 300, 800]),
-        calm_start: chance.permille(750),
+        clients: rng.between(2, 6) as u32,
+        voters: *rng.pick(&[3, 8, 20]),
+        identifications: rng.between(20, 80) as u32,
+        pause_ms_max: *rng.pick(&[50, 300, 800]),
+        calm_start: rng.permille(750),
     }
 }
 
-fn network(chance: &mut Chance) -> NetworkPlan {
-    let latency_ms_max = *chance.pick(&[3, 10, 10, 40]);
+fn network(rng: &mut SplitMix) -> NetworkPlan {
+    let latency_ms_max = *rng.pick(&[3, 10, 10, 40]);
     NetworkPlan {
         latency_ms_min: 1,
         latency_ms_max,
-        loss_per_million: *chance.pick(&[0, 0, 200, 2_000]),
-        twice_permille: *chance.pick(&[0, 20, 100]),
-        late_permille: *chance.pick(&[0, 20, 100]),
-        late_ms_max: *chance.pick(&[50, 400, 1_500]),
+        loss_per_million: *rng.pick(&[0, 0, 200, 2_000]),
+        twice_permille: *rng.pick(&[0, 20, 100]),
+        late_permille: *rng.pick(&[0, 20, 100]),
+        late_ms_max: *rng.pick(&[50, 400, 1_500]),
     }
 }
 
 struct Faults {
     nodes: Vec<u32>,
     until_ms: u64,
-    chance: Chance,
-    all: Vec<Timed>,
+    rng: SplitMix,
+    all: Vec<TimedFault>,
 }
 
 impl Faults {
@@ -102,15 +102,15 @@ impl Faults {
             Self::full_disks,
         ];
         for kind in kinds {
-            if self.chance.permille(500) {
+            if self.rng.permille(500) {
                 kind(self);
             }
         }
-        let damaged = self.chance.permille(250).then(|| self.damage());
-        if self.chance.permille(300) {
+        let damaged = self.rng.permille(250).then(|| self.damage());
+        if self.rng.permille(300) {
             self.membership(damaged);
         }
-        if self.chance.permille(300) {
+        if self.rng.permille(300) {
             self.half_dead();
         }
     }
@@ -119,8 +119,8 @@ impl Faults {
     fn half_dead(&mut self) {
         for _ in 0..self.times(2) {
             let node = Target::Node(self.one());
-            let lasting_ms = self.chance.between(500, 6_000);
-            let fault = sick_node(&mut self.chance, node, self.nodes.len() as u32, lasting_ms);
+            let lasting_ms = self.rng.between(500, 6_000);
+            let fault = sick_node(&mut self.rng, node, self.nodes.len() as u32, lasting_ms);
             self.at(fault);
         }
     }
@@ -129,50 +129,50 @@ impl Faults {
     /// temporary demotion.
     fn membership(&mut self, damaged: Option<u32>) {
         let count = self.times(2) as usize;
-        let mut leaving = self.chance.some_of(&self.nodes, count);
+        let mut leaving = self.rng.some_of(&self.nodes, count);
         if let Some(damaged) = damaged.filter(|node| !leaving.contains(node))
-            && self.chance.permille(700)
+            && self.rng.permille(700)
         {
             leaving[0] = damaged;
         }
         for (node, by) in leaving.into_iter().zip(self.nodes.len() as u32 + 1..) {
             self.at(Fault::Replace { node, by });
         }
-        if damaged.is_none() && self.chance.permille(400) {
+        if damaged.is_none() && self.rng.permille(400) {
             let node = self.one();
-            let lasting_ms = self.chance.between(100, 5_000);
+            let lasting_ms = self.rng.between(100, 5_000);
             self.at(Fault::Demote { node, lasting_ms });
         }
     }
 
     fn at(&mut self, fault: Fault) {
-        let at_ms = self.chance.between(0, self.until_ms);
-        self.all.push(Timed { at_ms, fault });
+        let at_ms = self.rng.between(0, self.until_ms);
+        self.all.push(TimedFault { at_ms, fault });
     }
 
     fn one(&mut self) -> u32 {
-        *self.chance.pick(&self.nodes)
+        *self.rng.pick(&self.nodes)
     }
 
     /// Picks a group of nodes: usually one, sometimes a few, and rarely all.
     fn group(&mut self) -> Vec<u32> {
         let all = self.nodes.len() as u64;
-        let count = match self.chance.between(0, 9) {
+        let count = match self.rng.between(0, 9) {
             0..=5 => 1,
-            6..=8 => self.chance.between(1, all),
+            6..=8 => self.rng.between(1, all),
             _ => all,
         };
-        self.chance.some_of(&self.nodes, count as usize)
+        self.rng.some_of(&self.nodes, count as usize)
     }
 
     fn times(&mut self, most: u64) -> u64 {
-        self.chance.skewed(1, most)
+        self.rng.between_skewed(1, most)
     }
 
     fn crashes(&mut self) {
         for _ in 0..self.times(10) {
             let nodes = self.group();
-            let down_ms = self.chance.skewed(1, 4_000);
+            let down_ms = self.rng.between_skewed(1, 4_000);
             self.at(Fault::Crash { nodes, down_ms });
         }
     }
@@ -180,17 +180,17 @@ impl Faults {
     fn power_losses(&mut self) {
         for _ in 0..self.times(8) {
             let nodes = self.group();
-            let down_ms = self.chance.skewed(1, 4_000);
+            let down_ms = self.rng.between_skewed(1, 4_000);
             let remains = self.remains();
             self.at(Fault::PowerLoss { nodes, down_ms, remains });
         }
     }
 
     fn sides(&mut self) -> (Vec<u32>, Vec<u32>) {
-        let count = self.chance.between(1, self.nodes.len() as u64 - 1) as usize;
-        let a = self.chance.some_of(&self.nodes, count);
+        let count = self.rng.between(1, self.nodes.len() as u64 - 1) as usize;
+        let a = self.rng.some_of(&self.nodes, count);
         let mut b: Vec<u32> = self.nodes.iter().copied().filter(|node| !a.contains(node)).collect();
-        if b.len() > 1 && self.chance.permille(400) {
+        if b.len() > 1 && self.rng.permille(400) {
             // Make the partition partial: one node reaches both sides.
             b.pop();
         }
@@ -199,8 +199,8 @@ impl Faults {
 
     fn partitions(&mut self) {
         for _ in 0..self.times(6) {
-            let ((a, b), lasting_ms) = (self.sides(), self.chance.skewed(50, 6_000));
-            if self.chance.permille(500) {
+            let ((a, b), lasting_ms) = (self.sides(), self.rng.between_skewed(50, 6_000));
+            if self.rng.permille(500) {
                 self.at(Fault::Partition { a, b, lasting_ms });
             } else {
                 self.at(Fault::OneWay { from: a, to: b, lasting_ms });
@@ -211,9 +211,9 @@ impl Faults {
     /// Adds a partition that repeatedly appears and heals.
     fn flapping(&mut self) {
         let (a, b) = self.sides();
-        let mut at_ms = self.chance.between(0, self.until_ms / 2);
-        let period_ms = self.chance.between(200, 1_500);
-        let one_way = self.chance.permille(500);
+        let mut at_ms = self.rng.between(0, self.until_ms / 2);
+        let period_ms = self.rng.between(200, 1_500);
+        let one_way = self.rng.permille(500);
         for _ in 0..self.times(12) {
             let lasting_ms = period_ms / 2;
             let a = a.clone();
@@ -223,25 +223,25 @@ impl Faults {
             } else {
                 Fault::Partition { a, b, lasting_ms }
             };
-            self.all.push(Timed { at_ms, fault });
+            self.all.push(TimedFault { at_ms, fault });
             at_ms += period_ms;
         }
     }
 
     fn slow_network(&mut self) {
         for _ in 0..self.times(3) {
-            let latency_ms_max = self.chance.between(50, 700);
-            let lasting_ms = self.chance.between(500, 4_000);
+            let latency_ms_max = self.rng.between(50, 700);
+            let lasting_ms = self.rng.between(500, 4_000);
             self.at(Fault::SlowNetwork { latency_ms_max, lasting_ms });
         }
     }
 
     fn clocks(&mut self) {
         for _ in 0..self.times(5) {
-            let size_ms = self.chance.skewed(10, 55_000) as i64;
-            let off_by_ms = if self.chance.permille(500) { size_ms } else { -size_ms };
+            let size_ms = self.rng.between_skewed(10, 55_000) as i64;
+            let off_by_ms = if self.rng.permille(500) { size_ms } else { -size_ms };
             let node = self.one();
-            let lasting_ms = self.chance.between(100, 6_000);
+            let lasting_ms = self.rng.between(100, 6_000);
             self.at(Fault::Clock { node, off_by_ms, lasting_ms });
         }
     }
@@ -249,21 +249,21 @@ impl Faults {
     fn slow_disks(&mut self) {
         for _ in 0..self.times(4) {
             let node = self.one();
-            let upto_ms = self.chance.skewed(5, 800);
-            let lasting_ms = self.chance.between(500, 5_000);
+            let upto_ms = self.rng.between_skewed(5, 800);
+            let lasting_ms = self.rng.between(500, 5_000);
             self.at(Fault::SlowDisk { node, upto_ms, lasting_ms });
         }
     }
 
     fn remains(&mut self) -> Remains {
-        *self.chance.pick(&[Remains::Nothing, Remains::Anything, Remains::Beginning])
+        *self.rng.pick(&[Remains::Nothing, Remains::Anything, Remains::Beginning])
     }
 
     fn power_cuts(&mut self) {
         for _ in 0..self.times(8) {
             let node = self.one();
-            let after_changes = self.chance.skewed(0, 200);
-            let down_ms = self.chance.skewed(1, 3_000);
+            let after_changes = self.rng.between_skewed(0, 200);
+            let down_ms = self.rng.between_skewed(1, 3_000);
             let remains = self.remains();
             self.at(Fault::PowerCut { node, after_changes, down_ms, remains });
         }
@@ -272,9 +272,9 @@ impl Faults {
     fn failing_disks(&mut self) {
         for _ in 0..self.times(3) {
             let node = self.one();
-            let writes_per_million = *self.chance.pick(&[0, 0, 5_000, 50_000]);
-            let syncs_per_million = *self.chance.pick(&[0, 5_000, 50_000, 500_000]);
-            let lasting_ms = self.chance.between(200, 3_000);
+            let writes_per_million = *self.rng.pick(&[0, 0, 5_000, 50_000]);
+            let syncs_per_million = *self.rng.pick(&[0, 5_000, 50_000, 500_000]);
+            let lasting_ms = self.rng.between(200, 3_000);
             self.at(Fault::FailingDisk { node, writes_per_million, syncs_per_million, lasting_ms });
         }
     }
@@ -282,8 +282,8 @@ impl Faults {
     fn full_disks(&mut self) {
         for _ in 0..self.times(2) {
             let node = self.one();
-            let spare_bytes = self.chance.skewed(0, 400_000);
-            let lasting_ms = self.chance.between(500, 5_000);
+            let spare_bytes = self.rng.between_skewed(0, 400_000);
+            let lasting_ms = self.rng.between(500, 5_000);
             self.at(Fault::FullDisk { node, spare_bytes, lasting_ms });
         }
     }
@@ -294,22 +294,21 @@ impl Faults {
     /// votes and acknowledgements, and no replica can detect that. Consensus assumes that a successful sync is durable.
     fn damage(&mut self) -> u32 {
         let node = self.one();
-        let folder = |chance: &mut Chance, of: &[&str]| (*chance.pick(of)).to_owned();
+        let folder = |rng: &mut SplitMix, of: &[&str]| (*rng.pick(of)).to_owned();
         for _ in 0..self.times(3) {
-            let fault = match self.chance.between(0, 9) {
+            let fault = match self.rng.between(0, 9) {
                 0..=4 => {
-                    let folder =
-                        folder(&mut self.chance, &["/data/raft", "/data/ledger", "/data/outbox", "/data/ledger"]);
-                    Fault::Rot { node, folder, bits: self.chance.skewed(1, 30) as u32 }
+                    let folder = folder(&mut self.rng, &["/data/raft", "/data/ledger", "/data/outbox", "/data/ledger"]);
+                    Fault::Rot { node, folder, bits: self.rng.between_skewed(1, 30) as u32 }
                 }
                 5..=8 => Fault::LyingDisk {
                     node,
-                    folder: folder(&mut self.chance, &["/data/ledger", "/data/outbox"]),
-                    lost_per_million: *self.chance.pick(&[0, 20_000, 200_000]),
-                    stray_per_million: *self.chance.pick(&[0, 20_000, 200_000]),
-                    lasting_ms: self.chance.between(200, 4_000),
+                    folder: folder(&mut self.rng, &["/data/ledger", "/data/outbox"]),
+                    lost_per_million: *self.rng.pick(&[0, 20_000, 200_000]),
+                    stray_per_million: *self.rng.pick(&[0, 20_000, 200_000]),
+                    lasting_ms: self.rng.between(200, 4_000),
                 },
-                _ if self.chance.permille(500) => Fault::Wipe { node },
+                _ if self.rng.permille(500) => Fault::Wipe { node },
                 _ => Fault::Destroy { node },
             };
             self.at(fault);

@@ -40,7 +40,7 @@ pub fn main<M: Machine + Send>(arguments: &Arguments, machine: M) -> ExitCode {
 
 fn dispatch<M: Machine + Send>(arguments: &Arguments, machine: M) -> Result<bool, Broken> {
     if let Some(count) = arguments.seeds {
-        return many(arguments, count);
+        return run_seeds(arguments, count);
     }
     if let Some(seed) = arguments.reduce {
         return reduce(arguments, generate::plan(seed));
@@ -50,11 +50,11 @@ fn dispatch<M: Machine + Send>(arguments: &Arguments, machine: M) -> Result<bool
         (None, Some(seed)) => generate::plan(seed),
         (None, None) => return Err("nothing to simulate: see --help".into()),
     };
-    one(arguments, &plan, machine)
+    run_plan(arguments, &plan, machine)
 }
 
 /// Simulates a plan in this process.
-fn one<M: Machine + Send>(arguments: &Arguments, plan: &Plan, machine: M) -> Result<bool, Broken> {
+fn run_plan<M: Machine + Send>(arguments: &Arguments, plan: &Plan, machine: M) -> Result<bool, Broken> {
     plant(arguments.bug.as_deref())?;
     if let Some(path) = &arguments.plan {
         std::fs::write(path, toml::to_string_pretty(plan)?)?;
@@ -72,11 +72,11 @@ fn one<M: Machine + Send>(arguments: &Arguments, plan: &Plan, machine: M) -> Res
     if let Some(path) = trace {
         println!("trace: {}", path.display());
     }
-    tell(plan.seed, &outcome, started.elapsed());
+    print_seed_result(plan.seed, &outcome, started.elapsed());
     Ok(outcome.failure.is_none())
 }
 
-fn tell(seed: u64, outcome: &Outcome, took: Duration) {
+fn print_seed_result(seed: u64, outcome: &Outcome, took: Duration) {
     let figures = outcome.figures;
     println!(
         "{} ms simulated in {} ms: {} leaves, {} acknowledged, {} reads, {} starts, term {}",
@@ -103,7 +103,7 @@ fn plant(bug: Option<&str>) -> Result<(), Broken> {
             && !crate::bugs::ALL.iter().any(|bug| bug.name == name)
         {
             let names: Vec<&str> = crate::bugs::ALL.iter().map(|bug| bug.name).collect();
-            return Err(format!("there is no bug {name}; there are {}", names.join(", ")).into());
+            return Err(format!("there is no bug {name}; the planted bugs are {}", names.join(", ")).into());
         }
         tamga_platform::planted::choose(bug);
         Ok(())
@@ -126,7 +126,7 @@ fn child(arguments: &Arguments, what: &[&str]) -> io::Result<Output> {
 }
 
 /// Simulates many seeds, each in its own process.
-fn many(arguments: &Arguments, count: u64) -> Result<bool, Broken> {
+fn run_seeds(arguments: &Arguments, count: u64) -> Result<bool, Broken> {
     let end = arguments.start.saturating_add(count);
     let next = AtomicU64::new(arguments.start);
     let failed = AtomicU64::new(0);
@@ -165,7 +165,7 @@ fn many(arguments: &Arguments, count: u64) -> Result<bool, Broken> {
     let failed = failed.into_inner();
     let seconds = bar.elapsed().as_secs_f64();
     let done = bar.position();
-    println!("{done} seeds in {seconds:.0} s ({:.0} a minute): {failed} failed", done as f64 / seconds * 60.0);
+    println!("{done} seeds in {seconds:.0} s ({:.0} per minute): {failed} failed", done as f64 / seconds * 60.0);
     Ok(failed == 0)
 }
 
@@ -192,7 +192,7 @@ fn simulate_seed(arguments: &Arguments, seed: u64, bar: &ProgressBar) -> Result<
 
 fn progress(count: u64) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(Some(count), ProgressDrawTarget::stderr());
-    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} seeds, {elapsed} gone, {eta} to go {msg}");
+    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} seeds, {elapsed} elapsed, {eta} left {msg}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
 }
@@ -226,7 +226,7 @@ fn reduce(arguments: &Arguments, plan: Plan) -> Result<bool, Broken> {
         size = size.div_ceil(2);
     }
     failure_of(arguments, &plan, &path)?;
-    println!("{} faults are left: {}", plan.faults.len(), path.display());
+    println!("{} faults remain: {}", plan.faults.len(), path.display());
     Ok(false)
 }
 

@@ -4,11 +4,21 @@
 //! randomness. Everything runs on one thread, and one seed determines every choice. All invariants are checked after
 //! every simulated millisecond. At the end all faults are healed, and the cluster must converge and serve requests.
 //!
+//! The `simulate` binary runs plans, because only it can replace the clocks that libraries see. The library also
+//! generates and checks them:
+//!
+//! ```
+//! let plan = tamga_simulate::generate::plan(1);
+//! plan.check()?;
+//! println!("{} nodes, {} faults", plan.nodes, plan.faults.len());
+//! # Ok::<(), tamga_simulate::plan::PlanError>(())
+//! ```
+//!
 //! | module | purpose |
 //! |---|---|
 //! | [`plan`], [`generate`] | the plan of a run, read from a scenario file or generated from a seed |
 //! | [`world`], `decisions`, `finish` | runs one simulation: startup, faults, membership changes and final checks |
-//! | [`cluster`], [`network`], [`seams`] | nodes, sockets, clocks and blocking work |
+//! | [`cluster`], [`network`], [`environment`] | nodes, sockets, clocks and blocking work |
 //! | [`clients`], [`model`] | the load, and the answers that clients received |
 //! | `half_dead`, `firewall` | faults that leave a node running: hung and slow disks, one-way connections |
 //! | `device`, `availability` | a polling device, and the check that it gets each verdict within ten seconds |
@@ -22,9 +32,9 @@
 
 pub mod arguments;
 pub mod bugs;
-pub mod chance;
 pub mod clients;
 pub mod cluster;
+pub mod environment;
 pub mod generate;
 pub mod harness;
 pub mod invariants;
@@ -34,13 +44,17 @@ pub mod model;
 pub mod network;
 pub mod observe;
 pub mod plan;
-pub mod seams;
+pub mod random;
 pub mod trace;
 pub mod world;
 
 mod availability;
+mod compat;
 mod decisions;
 mod device;
 mod finish;
 mod firewall;
 mod half_dead;
+
+#[doc(hidden)]
+pub use compat::{chance, seams};

@@ -34,12 +34,12 @@ pub struct Model {
 
 impl Model {
     /// Registers a newly created record.
-    pub fn made(&mut self, id: RecordId, voter: Option<Voter>) {
+    pub fn add_record(&mut self, id: RecordId, voter: Option<Voter>) {
         self.records.entry(id).or_default().voter = voter;
     }
 
     /// Notes that `node` promised a verdict. A verdict that differs from an earlier one counts as a contradiction.
-    pub fn judged(&mut self, id: RecordId, judged: &Judged, node: u32) {
+    pub fn note_verdict(&mut self, id: RecordId, judged: &Judged, node: u32) {
         let known = self.records.entry(id).or_default();
         match &known.judged {
             None => {

@@ -24,7 +24,7 @@ use tokio::sync::watch;
 use tower::ServiceExt as _;
 use turmoil::net::{TcpListener, TcpStream};
 
-use crate::chance::Chance;
+use crate::random::SplitMix;
 
 /// The port on which every node listens for its peers.
 pub const PORT: u16 = 7_000;
@@ -76,7 +76,7 @@ pub struct Mischief(Arc<Mutex<Inner>>);
 
 #[derive(Debug)]
 struct Inner {
-    chance: Chance,
+    rng: SplitMix,
     twice_permille: u64,
     late_permille: u64,
     late_ms_max: u64,
@@ -93,8 +93,8 @@ struct Fate {
 impl Mischief {
     /// Creates an instance that injects no faults yet.
     #[must_use]
-    pub fn new(chance: Chance) -> Self {
-        Self(Arc::new(Mutex::new(Inner { chance, twice_permille: 0, late_permille: 0, late_ms_max: 0 })))
+    pub fn new(rng: SplitMix) -> Self {
+        Self(Arc::new(Mutex::new(Inner { rng, twice_permille: 0, late_permille: 0, late_ms_max: 0 })))
     }
 
     /// Sets how many messages per thousand arrive twice, how many arrive late, and the maximum delay.
@@ -106,9 +106,9 @@ impl Mischief {
     fn fate(&self) -> Fate {
         let mut inner = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let Inner { twice_permille, late_permille, late_ms_max, .. } = *inner;
-        let late_ms = if inner.chance.permille(late_permille) { inner.chance.skewed(1, late_ms_max) } else { 0 };
-        let again = inner.chance.permille(twice_permille);
-        let again_ms = again.then(|| inner.chance.skewed(1, late_ms_max.max(500)));
+        let late_ms = if inner.rng.permille(late_permille) { inner.rng.between_skewed(1, late_ms_max) } else { 0 };
+        let again = inner.rng.permille(twice_permille);
+        let again_ms = again.then(|| inner.rng.between_skewed(1, late_ms_max.max(500)));
         Fate { late_ms, again_ms }
     }
 }

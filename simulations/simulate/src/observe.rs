@@ -13,6 +13,9 @@ use tamga_node::core::{Core, Published};
 use crate::cluster::{Node, Nodes};
 use crate::trace::Trace;
 
+#[doc(hidden)]
+pub use crate::compat::observe::Seen;
+
 /// The maximum number of bytes of entries to read at once.
 const READ_BYTES: usize = 4 << 20;
 
@@ -73,7 +76,7 @@ pub struct LeafSeen {
 
 /// The last observed state of all nodes, and the longest ledger that any of them has had.
 #[derive(Debug, Default)]
-pub struct Seen {
+pub struct ClusterObservation {
     /// The nodes, by id.
     pub nodes: BTreeMap<u32, NodeSeen>,
     /// Every leaf that any node has ever had.
@@ -82,14 +85,14 @@ pub struct Seen {
     pub leaves_new_from: usize,
 }
 
-impl Seen {
+impl ClusterObservation {
     /// Observes all nodes and returns whether anything changed.
-    pub fn look(&mut self, nodes: &Nodes, trace: &mut Trace) -> bool {
+    pub fn observe(&mut self, nodes: &Nodes, trace: &mut Trace) -> bool {
         self.leaves_new_from = self.leaves.len();
         let mut changed = false;
         for (id, node) in nodes {
             let seen = self.nodes.entry(*id).or_insert_with(|| NodeSeen { id: *id, ..NodeSeen::default() });
-            changed |= seen.look(node, trace);
+            changed |= seen.observe(node, trace);
             for (leaf, found) in &seen.new_leaves {
                 if *leaf == self.leaves.len() as u64 {
                     trace.note(format_args!("leaf {leaf} {} {}", found.record, found.verdict));
@@ -102,7 +105,7 @@ impl Seen {
 }
 
 impl NodeSeen {
-    fn look(&mut self, node: &Node, trace: &mut Trace) -> bool {
+    fn observe(&mut self, node: &Node, trace: &mut Trace) -> bool {
         self.changed_from = None;
         self.size_before = None;
         self.new_leaves.clear();
@@ -124,13 +127,13 @@ impl NodeSeen {
             self.published = None;
             changed = true;
         }
-        changed |= self.look_at_log(consensus, trace);
-        changed |= self.look_at_ledger(&core, trace);
-        changed |= self.look_at_checkpoints(&core, trace);
+        changed |= self.observe_log(consensus, trace);
+        changed |= self.observe_ledger(&core, trace);
+        changed |= self.observe_checkpoints(&core, trace);
         changed
     }
 
-    fn look_at_log(&mut self, consensus: &Consensus, trace: &mut Trace) -> bool {
+    fn observe_log(&mut self, consensus: &Consensus, trace: &mut Trace) -> bool {
         let version = consensus.log_version();
         if version == self.version && !self.restarted {
             return false;
@@ -143,7 +146,7 @@ impl NodeSeen {
                 trace.node(self.id, format_args!("ballot t{term} {leader}{}", if granted { " leads" } else { "" }));
             }
         }
-        self.look_at_entries(consensus, trace);
+        self.observe_entries(consensus, trace);
         let committed = consensus.log_committed();
         self.commit_moved = committed != self.committed || self.restarted;
         if self.commit_moved {
@@ -156,7 +159,7 @@ impl NodeSeen {
     }
 
     /// Updates our copy of the log. Logs change at their end, so this searches backwards for the last matching entry.
-    fn look_at_entries(&mut self, consensus: &Consensus, trace: &mut Trace) {
+    fn observe_entries(&mut self, consensus: &Consensus, trace: &mut Trace) {
         let range = consensus.log_range();
         if self.restarted || range.start < self.first {
             self.log.clear();
@@ -185,7 +188,7 @@ impl NodeSeen {
         }
     }
 
-    fn look_at_ledger(&mut self, core: &Core, trace: &mut Trace) -> bool {
+    fn observe_ledger(&mut self, core: &Core, trace: &mut Trace) -> bool {
         let size = core.store().size().get();
         if size == self.size && !self.restarted {
             return false;
@@ -208,7 +211,7 @@ impl NodeSeen {
         true
     }
 
-    fn look_at_checkpoints(&mut self, core: &Core, trace: &mut Trace) -> bool {
+    fn observe_checkpoints(&mut self, core: &Core, trace: &mut Trace) -> bool {
         let mut changed = false;
         let published = core.published();
         let now = published.borrow().clone();

@@ -4,6 +4,9 @@
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::plan::Timed;
+
 /// A complete description of one simulation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -25,7 +28,7 @@ pub struct Plan {
     pub load: Load,
     /// The faults, each with its start time.
     #[serde(default)]
-    pub faults: Vec<Timed>,
+    pub faults: Vec<TimedFault>,
 }
 
 /// The network conditions during the fault phase.
@@ -83,7 +86,7 @@ impl Default for Load {
 
 /// A fault and its start time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Timed {
+pub struct TimedFault {
     /// The time since the start of the fault phase, in ms.
     pub at_ms: u64,
     /// The fault to inject.
@@ -325,7 +328,7 @@ pub enum PlanError {
         source: std::io::Error,
     },
     /// The file is not a valid scenario.
-    #[error("{path} is no scenario: {source}")]
+    #[error("{path} is not a valid scenario: {source}")]
     Parse {
         /// The path of the file.
         path: std::path::PathBuf,
@@ -361,7 +364,7 @@ impl Plan {
         let mut used: Vec<u32> = (1..=self.nodes).collect();
         for (by, node) in self.newcomers() {
             if used.contains(&by) || !(1..=self.nodes).contains(&node) || by > NUMBER_MAX {
-                return Err(PlanError::Invalid(format!("node {by} cannot take the place of node {node}")));
+                return Err(PlanError::Invalid(format!("node {by} cannot replace node {node}")));
             }
             used.push(by);
         }

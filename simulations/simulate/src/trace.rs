@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
-use crate::seams::SimTime;
+use crate::environment::SimTime;
 
 /// Hashes a simulation's events, and optionally writes them to a file.
 #[derive(Debug)]

@@ -19,19 +19,19 @@ use tamga_platform::sim_disk::{Faults as DiskFaults, Injected, Loss};
 use turmoil::{Builder, Sim};
 
 use crate::availability::Availability;
-use crate::chance::Chance;
 use crate::clients::{Clients, STATIONS};
-use crate::cluster::{Ended, Nodes, nodes};
+use crate::cluster::{Nodes, ProcessExit, nodes};
 use crate::decisions::Change;
 use crate::device::Device;
+use crate::environment::{EPOCH_MS, SimTime};
 use crate::half_dead::HalfDead;
-use crate::invariants::{self, Invariant, Look};
+use crate::invariants::{self, Invariant, InvariantContext};
 use crate::machine::Machine;
 use crate::model::Model;
 use crate::network::host_name;
-use crate::observe::Seen;
+use crate::observe::ClusterObservation;
 use crate::plan::{Fault, Plan, Remains};
-use crate::seams::{EPOCH_MS, SimTime};
+use crate::random::SplitMix;
 use crate::trace::Trace;
 
 /// The simulated time that one step takes.
@@ -44,7 +44,7 @@ const START_SPREAD_MS: u64 = 300;
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
 /// The number of messages per thousand that restore a link after a random loss has broken it.
-const MEND_PERMILLE: u64 = 50;
+const REPAIR_PERMILLE: u64 = 50;
 
 /// The reason why a simulation failed.
 #[derive(Debug, Clone)]
@@ -110,7 +110,7 @@ pub(crate) struct World<'a> {
     pub(crate) half_dead: HalfDead,
     pub(crate) availability: Availability,
     pub(crate) model: Model,
-    pub(crate) seen: Seen,
+    pub(crate) seen: ClusterObservation,
     pub(crate) trace: Trace,
     trust: Arc<Trust>,
     /// The records of the final liveness check, each with the node that it is sent to.
@@ -142,7 +142,7 @@ pub(crate) struct World<'a> {
     pub(crate) removed: BTreeSet<u32>,
     /// All membership changes, including finished ones.
     pub(crate) changes: Vec<Change>,
-    chance: Chance,
+    rng: SplitMix,
 }
 
 /// Runs a plan on a new thread, so that no thread-local state is left over from an earlier simulation.
@@ -161,7 +161,7 @@ pub fn run<M: Machine + Send>(plan: &Plan, machine: M, trace: Option<&Path>) -> 
 }
 
 fn run_here(plan: &Plan, machine: &dyn Machine, trace: Option<&Path>) -> std::io::Result<Outcome> {
-    machine.seed(Chance::new(plan.seed, "libraries").any());
+    machine.seed(SplitMix::new(plan.seed, "libraries").any());
     machine.set_now(Duration::from_millis(EPOCH_MS));
     let time = SimTime::default();
     let trace = Trace::new(time.clone(), trace)?;
@@ -207,7 +207,7 @@ impl<'a> World<'a> {
             .min_message_latency(Duration::from_millis(plan.network.latency_ms_min))
             .max_message_latency(Duration::from_millis(plan.network.latency_ms_max))
             .tcp_capacity(4_096)
-            .repair_rate(MEND_PERMILLE as f64 / 1_000.0)
+            .repair_rate(REPAIR_PERMILLE as f64 / 1_000.0)
             .enable_random_order();
         Self {
             sim: builder.build(),
@@ -220,7 +220,7 @@ impl<'a> World<'a> {
             half_dead: HalfDead::default(),
             availability: Availability::default(),
             model: Model::default(),
-            seen: Seen::default(),
+            seen: ClusterObservation::default(),
             trace,
             trust,
             last: Vec::new(),
@@ -239,7 +239,7 @@ impl<'a> World<'a> {
             unborn: plan.newcomers().map(|(node, _)| node).collect(),
             removed: BTreeSet::new(),
             changes: Vec::new(),
-            chance: Chance::new(plan.seed, "world"),
+            rng: SplitMix::new(plan.seed, "world"),
         }
     }
 
@@ -256,7 +256,7 @@ impl<'a> World<'a> {
             if self.unborn.contains(&id) {
                 continue;
             }
-            let at_ms = self.chance.between(0, START_SPREAD_MS);
+            let at_ms = self.rng.between(0, START_SPREAD_MS);
             self.at(at_ms, Action::Start(id));
         }
         if self.plan.load.calm_start {
@@ -304,7 +304,7 @@ impl<'a> World<'a> {
             self.act(action);
         }
         self.end_half_dead_faults(now_ms);
-        self.go_on_with_changes();
+        self.advance_changes();
         self.clients.step(now_ms, &self.nodes, &mut self.model, &mut self.trace);
         self.check_availability()?;
         self.machine.set_now(Duration::from_millis(EPOCH_MS + now_ms));
@@ -312,16 +312,16 @@ impl<'a> World<'a> {
             return Err(self.failed("panic", &error.to_string()));
         }
         self.time.set(now_ms + 1);
-        self.seen.look(&self.nodes, &mut self.trace);
+        self.seen.observe(&self.nodes, &mut self.trace);
         self.watch_processes()?;
         self.check()
     }
 
     fn check(&mut self) -> Result<(), Failure> {
         let Self { seen, nodes, model, trust, damaged, wiped, newcomers, .. } = self;
-        let look = Look { seen, nodes, model, trust, damaged, wiped, newcomers };
+        let context = InvariantContext { seen, nodes, model, trust, damaged, wiped, newcomers };
         for invariant in &mut self.invariants {
-            if let Err(why) = invariant.check(look) {
+            if let Err(why) = invariant.check(context) {
                 return Err(Failure { what: invariant.name().to_owned(), why, at_ms: self.time.ms() });
             }
         }
@@ -346,7 +346,7 @@ impl<'a> World<'a> {
                 }
                 Some(until_ms) if *until_ms <= now_ms => {
                     self.crash(id, RESTART_MS, None);
-                    let refused = matches!(ended, Ended::NotStarted(_)) && self.damaged.contains(&id);
+                    let refused = matches!(ended, ProcessExit::NotStarted(_)) && self.damaged.contains(&id);
                     if refused || self.wiped.contains(&id) {
                         self.trace.node(id, "is lost, until somebody mends it");
                         self.lost.insert(id);
@@ -359,10 +359,10 @@ impl<'a> World<'a> {
     }
 
     /// Accepts the end of a process only if its disk is damaged, or has injected a fault since the process started.
-    fn excuse(&self, node: u32, ended: &Ended) -> Result<(), Failure> {
+    fn excuse(&self, node: u32, ended: &ProcessExit) -> Result<(), Failure> {
         let why = match ended {
-            Ended::NotStarted(why) => format!("n{node} did not start: {why}"),
-            Ended::Fatal(why) => format!("n{node} stopped for good: {why}"),
+            ProcessExit::NotStarted(why) => format!("n{node} did not start: {why}"),
+            ProcessExit::Fatal(why) => format!("n{node} stopped for good: {why}"),
         };
         let injected = self.nodes[&node].disk().injected();
         let excused = self.excuses.get(&node).is_some_and(|before| *before != injected);
@@ -505,7 +505,7 @@ impl<'a> World<'a> {
             self.ending.remove(&node);
             self.trace.node(node, "is down");
         }
-        let seed = self.chance.any();
+        let seed = self.rng.any();
         self.nodes[&node].disk().crash(match power {
             None => Loss::Nothing,
             Some(Remains::Nothing) => Loss::Everything,
@@ -529,13 +529,13 @@ impl<'a> World<'a> {
     }
 
     /// Starts a new node with an empty disk.
-    pub(crate) fn bear(&mut self, node: u32) {
+    pub(crate) fn start_newcomer(&mut self, node: u32) {
         self.unborn.remove(&node);
         self.start(node);
     }
 
     /// Permanently shuts down a node that the organisations have removed.
-    pub(crate) fn take_away(&mut self, node: u32) {
+    pub(crate) fn shut_down_removed(&mut self, node: u32) {
         self.crash(node, 0, None);
         self.removed.insert(node);
     }

@@ -1,6 +1,6 @@
 //! Attacks on hidden cells: subtracting published totals, and opening commitments whose blinding is weak or has leaked.
 
-use super::seen::{Seen, SeenCell, Statement};
+use super::knowledge::{AttackerKnowledge, CommittedCell, Statement};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::kinds::Basis;
@@ -8,7 +8,7 @@ use tamga_ledger::record::UnitId;
 
 /// A set of ballots that should be secret, but that the attack has exposed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Opened {
+pub struct ExposedBallots {
     /// The name of the technique that exposed the ballots.
     pub how: &'static str,
     /// Whether the counts are from the machine count or the hand count.
@@ -25,9 +25,9 @@ pub struct Opened {
 
 /// Returns every set of ballots below the secrecy minimum that the attack can open.
 #[must_use]
-pub fn opened(seen: &Seen) -> Vec<Opened> {
-    let mut found = differences(seen);
-    found.extend(seen.telling_lines.iter().map(|(unit, papers)| Opened {
+pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
+    let mut found = open_by_subtraction(seen);
+    found.extend(seen.disclosing_lines.iter().map(|(unit, papers)| ExposedBallots {
         how: "a line that discloses",
         basis: Basis::Hand,
         constituency: seen.home(*unit),
@@ -35,33 +35,38 @@ pub fn opened(seen: &Seen) -> Vec<Opened> {
         counts: Vec::new(),
         papers: *papers,
     }));
-    found.extend(without_blinding(seen));
-    found.extend(leaked_seeds(seen));
+    found.extend(open_unblinded(seen));
+    found.extend(open_with_leaked_seeds(seen));
     found
 }
 
 /// Looks for small sets in each published total: the total itself, the total minus another that it contains, and the
 /// total minus all single units that it contains.
-fn differences(seen: &Seen) -> Vec<Opened> {
+fn open_by_subtraction(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for whole in &seen.statements {
         let same = |other: &&Statement| (other.basis, other.constituency) == (whole.basis, whole.constituency);
         let inside = |other: &&Statement| other.units.is_subset(&whole.units) && other.units != whole.units;
         let parts: Vec<&Statement> = seen.statements.iter().filter(same).filter(inside).collect();
-        found.extend(small(seen, whole, &[], "published"));
-        found.extend(parts.iter().filter_map(|part| small(seen, whole, &[part], "one total less another")));
+        found.extend(subtract(seen, whole, &[], "published"));
+        found.extend(parts.iter().filter_map(|part| subtract(seen, whole, &[part], "one total less another")));
         let single: BTreeMap<_, _> =
             parts.iter().filter(|part| part.units.len() == 1).map(|part| (part.units.clone(), *part)).collect();
         let single: Vec<&Statement> = single.into_values().collect();
         if single.len() > 1 {
-            found.extend(small(seen, whole, &single, "a sum less its units"));
+            found.extend(subtract(seen, whole, &single, "a sum less its units"));
         }
     }
     found
 }
 
 /// Subtracts `parts` from `whole`, and returns the remainder if it has too few ballots to be shown.
-fn small(seen: &Seen, whole: &Statement, parts: &[&Statement], how: &'static str) -> Option<Opened> {
+fn subtract(
+    seen: &AttackerKnowledge,
+    whole: &Statement,
+    parts: &[&Statement],
+    how: &'static str,
+) -> Option<ExposedBallots> {
     let mut units = whole.units.clone();
     let mut counts = whole.counts.clone();
     for part in parts {
@@ -73,11 +78,18 @@ fn small(seen: &Seen, whole: &Statement, parts: &[&Statement], how: &'static str
     }
     let papers: u64 = counts.iter().sum();
     let hidden = papers > 0 && papers < seen.minimum && !units.is_empty();
-    hidden.then_some(Opened { how, basis: whole.basis, constituency: whole.constituency, units, counts, papers })
+    hidden.then_some(ExposedBallots {
+        how,
+        basis: whole.basis,
+        constituency: whole.constituency,
+        units,
+        counts,
+        papers,
+    })
 }
 
 /// Opens unblinded cells of one or two ballots, using a table of all such commitments.
-fn without_blinding(seen: &Seen) -> Vec<Opened> {
+fn open_unblinded(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let Ok(zero) = Blinding::from_canonical_bytes([0; 32]) else { return Vec::new() };
     let positions = seen.definition.constituencies().iter().map(|one| one.positions()).max().unwrap_or(0);
     let mut table: BTreeMap<[u8; 32], Vec<u64>> = BTreeMap::new();
@@ -94,20 +106,20 @@ fn without_blinding(seen: &Seen) -> Vec<Opened> {
         }
     }
     let cells = seen.cells.iter().flat_map(|(unit, cells)| cells.iter().map(move |cell| (unit, cell)));
-    let open = |(unit, cell): (&UnitId, &SeenCell)| {
+    let open = |(unit, cell): (&UnitId, &CommittedCell)| {
         let counts = table.get(&cell.commitment.to_bytes())?;
-        Some(of_cell("no blinding", *unit, cell, counts.clone()))
+        Some(claim_cell("no blinding", *unit, cell, counts.clone()))
     };
     cells.filter(|(_, cell)| cell.papers > 0).filter_map(open).collect()
 }
 
-fn of_cell(how: &'static str, unit: UnitId, cell: &SeenCell, counts: Vec<u64>) -> Opened {
+fn claim_cell(how: &'static str, unit: UnitId, cell: &CommittedCell, counts: Vec<u64>) -> ExposedBallots {
     let units = BTreeSet::from([unit]);
-    Opened { how, basis: cell.basis, constituency: cell.constituency, units, counts, papers: cell.papers }
+    ExposedBallots { how, basis: cell.basis, constituency: cell.constituency, units, counts, papers: cell.papers }
 }
 
 /// Searches for each unit's seed. It tries every 32-byte string in the unit's records, and a few obvious values.
-fn leaked_seeds(seen: &Seen) -> Vec<Opened> {
+fn open_with_leaked_seeds(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for (unit, cells) in &seen.cells {
         let mut candidates = seen.strings.get(unit).cloned().unwrap_or_default();
@@ -115,12 +127,12 @@ fn leaked_seeds(seen: &Seen) -> Vec<Opened> {
         candidates.insert([unit.station as u8; 32]);
         candidates.insert(seen.election.0);
         candidates.insert(*blake3::hash(&unit.station.to_be_bytes()).as_bytes());
-        let seed = candidates.into_iter().find(|seed| fits(seen, *unit, cells, seed));
+        let seed = candidates.into_iter().find(|seed| is_units_seed(seen, *unit, cells, seed));
         if let Some(seed) = seed {
             let hidden = cells.iter().filter(|cell| cell.papers > 0 && cell.papers < seen.minimum);
             found.extend(hidden.map(|cell| {
-                let counts = single_paper(seen, cell, &seed).unwrap_or_default();
-                of_cell("a seed that slipped out", *unit, cell, counts)
+                let counts = open_single_ballot(seen, cell, &seed).unwrap_or_default();
+                claim_cell("a seed that slipped out", *unit, cell, counts)
             }));
         }
     }
@@ -129,7 +141,7 @@ fn leaked_seeds(seen: &Seen) -> Vec<Opened> {
 
 /// Returns whether `seed` reproduces the blinding in the unit's published opening. If the unit has no opening, checks
 /// whether the seed opens a cell with a single ballot.
-fn fits(seen: &Seen, unit: UnitId, cells: &[SeenCell], seed: &[u8; 32]) -> bool {
+fn is_units_seed(seen: &AttackerKnowledge, unit: UnitId, cells: &[CommittedCell], seed: &[u8; 32]) -> bool {
     let own = seen.statements.iter().find(|one| {
         one.basis == Basis::Machine && one.blinding.is_some() && one.units.len() == 1 && one.units.contains(&unit)
     });
@@ -138,16 +150,16 @@ fn fits(seen: &Seen, unit: UnitId, cells: &[SeenCell], seed: &[u8; 32]) -> bool 
         let sum = batches.map(|cell| blinding(cell, seed)).reduce(|sum, one| sum.add(&one));
         return sum.map(|sum| sum.reveal()) == own.blinding;
     }
-    cells.iter().filter(|cell| cell.papers == 1).take(2).any(|cell| single_paper(seen, cell, seed).is_some())
+    cells.iter().filter(|cell| cell.papers == 1).take(2).any(|cell| open_single_ballot(seen, cell, seed).is_some())
 }
 
-fn blinding(cell: &SeenCell, seed: &[u8; 32]) -> Blinding {
+fn blinding(cell: &CommittedCell, seed: &[u8; 32]) -> Blinding {
     let purpose = if cell.basis == Basis::Machine { BlindingPurpose::BallotBatch } else { BlindingPurpose::Protocol };
     Blinding::derive(seed, cell.number, u16::try_from(cell.constituency).unwrap_or(0), purpose)
 }
 
 /// Opens a cell that has a single ballot. Returns `None` if the seed is wrong or the cell has another size.
-fn single_paper(seen: &Seen, cell: &SeenCell, seed: &[u8; 32]) -> Option<Vec<u64>> {
+fn open_single_ballot(seen: &AttackerKnowledge, cell: &CommittedCell, seed: &[u8; 32]) -> Option<Vec<u64>> {
     let positions = seen.definition.constituency(cell.constituency)?.positions();
     let blinding = blinding(cell, seed);
     let one = |place: usize| (0..positions).map(|other| u64::from(other == place)).collect::<Vec<u64>>();

@@ -15,36 +15,39 @@
 //! The attack does not try to break BLAKE3, ristretto255 or Ed25519, and uses neither timing nor social engineering.
 
 mod cells;
+mod knowledge;
 mod people;
 mod score;
-mod seen;
 mod shares;
 
-pub use cells::{Opened, opened};
-pub use people::{Named, named};
+pub use cells::{ExposedBallots, open_cells};
+pub use knowledge::{AdmittedVoter, AttackerKnowledge, Statement};
+pub use people::{NamedPerson, name_people};
 pub use score::{Report, Truth, score};
-pub use seen::{Identified, Seen, Statement};
 pub use shares::CapturedHolder;
+
+#[doc(hidden)]
+pub use crate::compat::attack::{Identified, Named, Opened, Seen, named, opened};
 
 /// The attack's results, before they are scored.
 #[derive(Debug, Default)]
 pub struct Claims {
     /// The sets of ballots below the secrecy minimum whose counts the attack has learned.
-    pub opened: Vec<Opened>,
+    pub opened: Vec<ExposedBallots>,
     /// The people whom the attack has found on a voter roll.
-    pub named: Vec<Named>,
+    pub named: Vec<NamedPerson>,
 }
 
 /// Runs the whole attack. `register` lists all personal numbers, which the attacker is assumed to know already.
 #[must_use]
-pub fn attack(seen: &Seen, register: &[String]) -> Claims {
+pub fn attack(seen: &AttackerKnowledge, register: &[String]) -> Claims {
     attack_with_holders(seen, register, &[])
 }
 
 /// Like [`attack`], for an attacker who also has everything that these holders know.
 #[must_use]
-pub fn attack_with_holders(seen: &Seen, register: &[String], holders: &[CapturedHolder]) -> Claims {
-    let mut opened = opened(seen);
+pub fn attack_with_holders(seen: &AttackerKnowledge, register: &[String], holders: &[CapturedHolder]) -> Claims {
+    let mut opened = open_cells(seen);
     opened.extend(shares::open_with_shares(seen, holders));
-    Claims { opened, named: named(seen, register) }
+    Claims { opened, named: name_people(seen, register) }
 }

@@ -1,14 +1,14 @@
 //! Attacks on anonymity: maps personal numbers to tags and roll leaves, using each hash that a faulty implementation
 //! might use instead of the keyed one.
 
-use super::seen::Seen;
+use super::knowledge::AttackerKnowledge;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
 use tamga_ledger::ids::{RollLeaf, Tag};
 
 /// A person whom the attacker has found on a voter roll.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Named {
+pub struct NamedPerson {
     /// The person's personal number.
     pub number: String,
     /// The station whose roll lists the person.
@@ -19,7 +19,7 @@ pub struct Named {
 
 /// Returns the people in `register` whom the attacker finds on a voter roll.
 #[must_use]
-pub fn named(seen: &Seen, register: &[String]) -> Vec<Named> {
+pub fn name_people(seen: &AttackerKnowledge, register: &[String]) -> Vec<NamedPerson> {
     let rolls = seen.rolls.iter().flat_map(|(station, leaves)| leaves.iter().map(move |leaf| (*leaf, *station)));
     let rolls: BTreeMap<RollLeaf, u32> = rolls.collect();
     let came = seen.identified.iter().filter_map(|one| Some(one.voter?.0.roll_leaf()));
@@ -27,7 +27,7 @@ pub fn named(seen: &Seen, register: &[String]) -> Vec<Named> {
     let guesses = Guesses::new(seen);
     let find = |number: &String| {
         let (leaf, station) = guesses.leaves(number).into_iter().find_map(|leaf| Some((leaf, *rolls.get(&leaf)?)))?;
-        Some(Named { number: number.clone(), station, stayed_at_home: !came.contains(&leaf) })
+        Some(NamedPerson { number: number.clone(), station, stayed_at_home: !came.contains(&leaf) })
     };
     register.iter().filter_map(find).collect()
 }
@@ -39,7 +39,7 @@ struct Guesses {
 }
 
 impl Guesses {
-    fn new(seen: &Seen) -> Self {
+    fn new(seen: &AttackerKnowledge) -> Self {
         let known = [[0; 32], [0xff; 32], seen.election.0];
         let keys = known.map(|key| TagKeys::new(seen.election, RegistryKey::new(key), CommissionKey::new(key)));
         Self { election: seen.election.0, keys: keys.into() }

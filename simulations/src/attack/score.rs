@@ -1,7 +1,7 @@
 //! Scores an attack against the true votes and against plain guessing.
 
 use super::Claims;
-use super::seen::{Identified, Seen, Statement};
+use super::knowledge::{AdmittedVoter, AttackerKnowledge, Statement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use tamga_ledger::ids::Tag;
@@ -62,7 +62,12 @@ impl fmt::Display for Report {
 
 /// Scores the attack's claims against the truth. `bytes` is the data that must not contain any voter tag.
 #[must_use]
-pub fn score<'b>(seen: &Seen, claims: &Claims, truth: &Truth, bytes: impl IntoIterator<Item = &'b [u8]>) -> Report {
+pub fn score<'b>(
+    seen: &AttackerKnowledge,
+    claims: &Claims,
+    truth: &Truth,
+    bytes: impl IntoIterator<Item = &'b [u8]>,
+) -> Report {
     let mut report = Report {
         voters: seen.identified.len() as u64,
         opened: claims.opened.len() as u64,
@@ -77,7 +82,7 @@ pub fn score<'b>(seen: &Seen, claims: &Claims, truth: &Truth, bytes: impl IntoIt
         report.by_guessing += u64::from(guess.published(voter, place) == Some((*constituency, *choice)));
         report.right += u64::from(guess.best(voter, place) == Some((*constituency, *choice)));
     }
-    let rightly = |one: &&super::Named| one.stayed_at_home && truth.stayed_at_home.contains(&one.number);
+    let rightly = |one: &&super::NamedPerson| one.stayed_at_home && truth.stayed_at_home.contains(&one.number);
     report.abstainers_named = claims.named.iter().filter(rightly).count() as u64;
     let tags: BTreeSet<[u8; 32]> = truth.tags.iter().map(|tag| tag.0).collect();
     let inside = |bytes: &[u8]| {
@@ -92,14 +97,14 @@ pub fn score<'b>(seen: &Seen, claims: &Claims, truth: &Truth, bytes: impl IntoIt
 
 /// Guesses a vote as the most frequent choice in the smallest set of ballots known to include it.
 struct Guess<'s> {
-    seen: &'s Seen,
+    seen: &'s AttackerKnowledge,
     by_unit: BTreeMap<(UnitId, u32), Vec<u64>>,
     elsewhere: BTreeMap<u32, &'s Statement>,
     opened: BTreeMap<(UnitId, u32), Vec<u64>>,
 }
 
 impl<'s> Guess<'s> {
-    fn new(seen: &'s Seen, claims: &Claims) -> Self {
+    fn new(seen: &'s AttackerKnowledge, claims: &Claims) -> Self {
         let mut by_unit = BTreeMap::new();
         let mut elsewhere = BTreeMap::new();
         // Machine counts come last and so take precedence. Under rules version 4, some ballots only have a hand count.
@@ -122,7 +127,7 @@ impl<'s> Guess<'s> {
     }
 
     /// Returns the constituency of the voter's ballot. For a remote voter, the attacker needs to know the home station.
-    fn constituency(&self, voter: &Identified) -> Option<u32> {
+    fn constituency(&self, voter: &AdmittedVoter) -> Option<u32> {
         if !voter.remote {
             return Some(self.seen.home(voter.unit));
         }
@@ -130,14 +135,14 @@ impl<'s> Guess<'s> {
         Some(station.constituency)
     }
 
-    fn published(&self, voter: &Identified, place: Option<u32>) -> Option<(u32, usize)> {
+    fn published(&self, voter: &AdmittedVoter, place: Option<u32>) -> Option<(u32, usize)> {
         let constituency = place?;
         let own = self.by_unit.get(&(voter.unit, constituency));
         let counts = own.or_else(|| self.elsewhere.get(&constituency).map(|one| &one.counts))?;
         Some((constituency, mode(counts)))
     }
 
-    fn best(&self, voter: &Identified, place: Option<u32>) -> Option<(u32, usize)> {
+    fn best(&self, voter: &AdmittedVoter, place: Option<u32>) -> Option<(u32, usize)> {
         let constituency = place?;
         let known = self.opened.get(&(voter.unit, constituency)).map(|counts| (constituency, mode(counts)));
         known.or_else(|| self.published(voter, place))

@@ -8,8 +8,8 @@
 //! | look for small or nearly equal numbers among the decrypted shares | a station's polynomials were not random |
 //! | interpolate the shares of each cell | the attacker has as many holders as the threshold |
 
-use super::cells::Opened;
-use super::seen::Seen;
+use super::cells::ExposedBallots;
+use super::knowledge::AttackerKnowledge;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::hidden::{HolderSecret, HolderSet, ProvenCell, ProvenCells, Sharing, SummedShare, interpolate};
 use tamga_ledger::ids::{KeyId, RecordId};
@@ -35,16 +35,16 @@ impl CapturedHolder {
 
 /// The records about shares that the attacker has read.
 #[derive(Debug, Default)]
-pub(super) struct SeenShares {
+pub(super) struct ShareRecords {
     holders: Option<HolderSet>,
     signing_keys: Vec<KeyId>,
-    proofs: Vec<SeenProof>,
+    proofs: Vec<ProofRecord>,
     /// The published sums, by constituency and holder.
     sums: BTreeMap<u32, BTreeMap<u8, SummedShare>>,
 }
 
 #[derive(Debug)]
-struct SeenProof {
+struct ProofRecord {
     unit: UnitId,
     proof: ProvenCells,
     /// The confidential body. It is empty unless the attacker has a node's disk.
@@ -59,7 +59,7 @@ struct Target<'s> {
     guessed: Vec<(u8, SummedShare)>,
 }
 
-impl SeenShares {
+impl ShareRecords {
     pub(super) fn read_holders(&mut self, id: RecordId, record: &Record) {
         let Ok(body) = Holders::from_bytes(&record.body) else { return };
         let keys: Vec<_> = body.holders.iter().map(|holder| holder.encryption_key).collect();
@@ -69,7 +69,7 @@ impl SeenShares {
 
     pub(super) fn read_proof(&mut self, unit: UnitId, body: &[u8], ciphertexts: &[u8]) {
         if let Ok(CellProof { proof, .. }) = CellProof::from_bytes(body) {
-            self.proofs.push(SeenProof { unit, proof, ciphertexts: ciphertexts.to_vec() });
+            self.proofs.push(ProofRecord { unit, proof, ciphertexts: ciphertexts.to_vec() });
         }
     }
 
@@ -99,7 +99,7 @@ impl SeenShares {
     /// Returns the cells of one proof, with the shares that `keys` decrypt and the guesses at the others.
     fn collect_shares<'s>(
         &self,
-        seen: &'s SeenProof,
+        seen: &'s ProofRecord,
         holders: &HolderSet,
         keys: &BTreeMap<u8, HolderSecret>,
     ) -> Vec<Target<'s>> {
@@ -130,7 +130,7 @@ impl SeenShares {
 
 impl Target<'_> {
     /// Tries to open the cell with the shares that are known. A guess counts only if it passes the public check.
-    fn open(&self, threshold: u8, minimum: u64) -> Option<Opened> {
+    fn open(&self, threshold: u8, minimum: u64) -> Option<ExposedBallots> {
         let sharing = self.cell.sharing();
         let mut shares: BTreeMap<u8, &SummedShare> =
             self.decrypted.iter().map(|(holder, share)| (*holder, share)).collect();
@@ -145,15 +145,15 @@ impl Target<'_> {
         Some(self.to_claim("enough shares", counts.as_slice().to_vec()))
     }
 
-    fn to_claim(&self, how: &'static str, counts: Vec<u64>) -> Opened {
+    fn to_claim(&self, how: &'static str, counts: Vec<u64>) -> ExposedBallots {
         let units = BTreeSet::from([self.unit]);
         let papers = self.cell.ballots.into();
-        Opened { how, basis: Basis::Hand, constituency: self.cell.constituency, units, counts, papers }
+        ExposedBallots { how, basis: Basis::Hand, constituency: self.cell.constituency, units, counts, papers }
     }
 }
 
 /// Returns every hidden cell that the shares give away.
-pub(super) fn open_with_shares(seen: &Seen, captured: &[CapturedHolder]) -> Vec<Opened> {
+pub(super) fn open_with_shares(seen: &AttackerKnowledge, captured: &[CapturedHolder]) -> Vec<ExposedBallots> {
     // Without any holder's help, the attack stays cheap enough to run at every checkpoint.
     let Some(holders) = seen.shares.holders.as_ref().filter(|_| !captured.is_empty()) else { return Vec::new() };
     let keys = find_share_keys(seen, holders, captured);
@@ -172,7 +172,11 @@ pub(super) fn open_with_shares(seen: &Seen, captured: &[CapturedHolder]) -> Vec<
 }
 
 /// Returns the share keys, by holder, whose seeds appear in the captured files or in any unit's records.
-fn find_share_keys(seen: &Seen, holders: &HolderSet, captured: &[CapturedHolder]) -> BTreeMap<u8, HolderSecret> {
+fn find_share_keys(
+    seen: &AttackerKnowledge,
+    holders: &HolderSet,
+    captured: &[CapturedHolder],
+) -> BTreeMap<u8, HolderSecret> {
     let files = captured.iter().flat_map(|holder| &holder.files);
     let in_files = files.flat_map(|file| file.windows(32)).filter_map(|window| <[u8; 32]>::try_from(window).ok());
     let seeds: BTreeSet<[u8; 32]> = in_files.chain(seen.strings.values().flatten().copied()).collect();

@@ -24,18 +24,18 @@ fn main() -> ExitCode {
     let verdict = OnceLock::new();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return failed(&console, &error),
+        Err(error) => return report_failure(&console, &error),
     };
     let code = runtime.block_on(async {
         let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
         else {
-            return failed(&console, &"signals cannot be caught, so nodes could be left behind");
+            return report_failure(&console, &"cannot install the signal handlers that stop the nodes");
         };
         // A signal drops the run's future, which kills every child process.
         tokio::select! {
             biased;
-            () = either(&mut interrupt, &mut terminate) => {
-                console.line("interrupted: nodes are stopped");
+            () = wait_for_either(&mut interrupt, &mut terminate) => {
+                console.line("interrupted: stopping the nodes");
                 match verdict.get() {
                     Some(true) => ExitCode::SUCCESS,
                     Some(false) => ExitCode::from(REFUTED),
@@ -45,7 +45,7 @@ fn main() -> ExitCode {
             done = run_election(&options, &console, &verdict) => match done {
                 Ok(true) => ExitCode::SUCCESS,
                 Ok(false) => ExitCode::from(REFUTED),
-                Err(error) => failed(&console, &error),
+                Err(error) => report_failure(&console, &error),
             },
         }
     });
@@ -54,14 +54,14 @@ fn main() -> ExitCode {
     code
 }
 
-async fn either(interrupt: &mut Signal, terminate: &mut Signal) {
+async fn wait_for_either(interrupt: &mut Signal, terminate: &mut Signal) {
     tokio::select! {
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
     }
 }
 
-fn failed(console: &Console, error: &dyn std::fmt::Display) -> ExitCode {
+fn report_failure(console: &Console, error: &dyn std::fmt::Display) -> ExitCode {
     console.line(&format!("election-day: {error}"));
     ExitCode::from(FAILED)
 }

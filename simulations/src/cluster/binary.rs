@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 #[non_exhaustive]
 pub enum BinaryError {
     /// The path of the running executable is unknown.
-    #[error("cannot find out where this program is: {0}")]
+    #[error("cannot locate the running executable: {0}")]
     Whereabouts(std::io::Error),
     /// The cargo build failed.
     #[error("building the program failed: {0}")]
@@ -45,17 +45,18 @@ pub fn program(asker: &str, package: &str, name: &str) -> Result<PathBuf, Binary
     let binary = folder.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
     if let Some(cargo) = std::env::var_os("CARGO") {
         // The package selection determines the libraries' features. A different one would recompile them all.
-        let selection = if test { &TESTS[..] } else { &["--package", package, "--package", asker] };
+        let selection = if test { &TEST_SELECTION[..] } else { &["--package", package, "--package", asker] };
         build(Path::new(&cargo), folder, selection, name)?;
     }
     if binary.is_file() { Ok(binary) } else { Err(BinaryError::Missing(binary)) }
 }
 
 /// The cargo arguments that give every library the features that it has in `cargo test --workspace`.
-const TESTS: [&str; 3] = ["--workspace", "--features", "tamga-platform/planted-bugs"];
+const TEST_SELECTION: [&str; 3] = ["--workspace", "--features", "tamga-platform/planted-bugs"];
 
 /// The prefixes of the environment variables that cargo sets for a program that it runs.
-const OURS: [&str; 5] = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_CRATE_", "CARGO_BIN_", "CARGO_PRIMARY_"];
+const CARGO_VARIABLE_PREFIXES: [&str; 5] =
+    ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_CRATE_", "CARGO_BIN_", "CARGO_PRIMARY_"];
 
 /// Builds the program `name` with cargo. This takes at most a second if nothing has changed.
 fn build(cargo: &Path, folder: &Path, selection: &[&str], name: &str) -> Result<(), BinaryError> {
@@ -70,10 +71,10 @@ fn build(cargo: &Path, folder: &Path, selection: &[&str], name: &str) -> Result<
     }
     // If cargo's variables were inherited, build scripts such as ring's would see a change and run again.
     for (name, _) in std::env::vars_os() {
-        if OURS.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+        if CARGO_VARIABLE_PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
             command.env_remove(name);
         }
     }
     let status = command.stdin(Stdio::null()).status().map_err(|error| BinaryError::Build(error.to_string()))?;
-    if status.success() { Ok(()) } else { Err(BinaryError::Build(format!("cargo ended with {status}"))) }
+    if status.success() { Ok(()) } else { Err(BinaryError::Build(format!("cargo failed with {status}"))) }
 }

@@ -34,7 +34,7 @@ const ORGANISATIONS: [(&str, &str, &str, &str); 7] = [
 
 /// The keys and records that the founding ceremony produces.
 #[derive(Debug)]
-pub struct Founded {
+pub struct FoundedElection {
     /// The root of trust that verifiers pin, derived from the genesis record.
     pub trust: Trust,
     /// The signed genesis record.
@@ -49,7 +49,7 @@ pub struct Founded {
     pub organisations: Vec<GeneratedOrganisation>,
 }
 
-impl Founded {
+impl FoundedElection {
     /// Returns the commission's record key.
     #[must_use]
     pub fn commission(&self) -> Option<&SigningKey> {
@@ -82,7 +82,7 @@ pub fn found(
     nodes: u32,
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
-) -> Result<Founded, FoundingError> {
+) -> Result<FoundedElection, FoundingError> {
     found_election(Blueprint::parliament(population.size(), schedule, 3)?, nodes, folder, entropy)
 }
 
@@ -95,7 +95,7 @@ pub fn found_election(
     nodes: u32,
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
-) -> Result<Founded, FoundingError> {
+) -> Result<FoundedElection, FoundingError> {
     let Blueprint { rules, parts, definition, genesis } = blueprint;
     let mut generated = Vec::new();
     let mut organisations = Vec::new();
@@ -115,7 +115,7 @@ pub fn found_election(
     let shares = shares.collect::<Result<Vec<_>, _>>()?;
     let genesis = draft.merge(&shares)?;
     let trust = Trust::from_submission(genesis.clone(), None)?;
-    Ok(Founded { trust, genesis, parts, definition, nodes: generated, organisations })
+    Ok(FoundedElection { trust, genesis, parts, definition, nodes: generated, organisations })
 }
 
 #[cfg(test)]

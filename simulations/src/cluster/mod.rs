@@ -15,7 +15,7 @@ mod probe;
 mod process;
 
 pub use binary::{BinaryError, node_binary, program};
-pub use founding::{Founded, FoundingError, found, found_election};
+pub use founding::{FoundedElection, FoundingError, found, found_election};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
 
@@ -28,6 +28,9 @@ use tamga_node::provision::{self, GeneratedNode, ProvisionError};
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::port::ReservedPort;
 use tokio::time::{Instant, sleep};
+
+#[doc(hidden)]
+pub use crate::compat::cluster::Founded;
 
 /// The time limit for the nodes to elect a leader and become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -54,7 +57,7 @@ pub enum ClusterError {
         source: std::io::Error,
     },
     /// A node exited unexpectedly.
-    #[error("node {node} ended by itself ({status}); the end of its log {log}:\n{tail}")]
+    #[error("node {node} exited unexpectedly ({status}); its log {log} ends with:\n{tail}")]
     Ended {
         /// The node's id.
         node: u32,
@@ -96,7 +99,7 @@ impl Cluster {
     ///
     /// # Errors
     /// Fails if a node cannot be started or does not become ready. No process is left running in that case.
-    pub async fn start(founded: &Founded, folder: &Path, binary: &Path) -> Result<Self, ClusterError> {
+    pub async fn start(founded: &FoundedElection, folder: &Path, binary: &Path) -> Result<Self, ClusterError> {
         Self::start_on(Arc::new(Loopback), founded, folder, binary).await
     }
 
@@ -106,7 +109,7 @@ impl Cluster {
     /// Same as [`start`](Self::start).
     pub async fn start_on(
         ground: Arc<dyn Ground>,
-        founded: &Founded,
+        founded: &FoundedElection,
         folder: &Path,
         binary: &Path,
     ) -> Result<Self, ClusterError> {
@@ -130,7 +133,9 @@ impl Cluster {
             config.limits.stream_submissions_max = 1_024;
             // All readers share one address, so the per-address rate limit is switched off.
             config.limits.cost_per_second = 0;
-            ground.prepare(id, &data, &mut config).map_err(io_error(format!("prepare the ground of node {id}")))?;
+            ground
+                .prepare(id, &data, &mut config)
+                .map_err(io_error(format!("prepare the environment of node {id}")))?;
             let file = folder.join("node.toml");
             provision::write_config(&OsDisk, &file, &config)?;
             cluster.nodes.push(NodeProcess::start(id, Arc::clone(&ground), binary, &file, &folder, port)?);

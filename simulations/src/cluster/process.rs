@@ -159,12 +159,12 @@ impl NodeProcess {
     pub fn check_alive(&mut self) -> Result<(), ClusterError> {
         match self.child.try_wait() {
             Ok(None) => Ok(()),
-            Ok(Some(status)) => Err(self.ended(status.to_string())),
-            Err(error) => Err(self.ended(error.to_string())),
+            Ok(Some(status)) => Err(self.exit_error(status.to_string())),
+            Err(error) => Err(self.exit_error(error.to_string())),
         }
     }
 
-    fn ended(&self, status: String) -> ClusterError {
+    fn exit_error(&self, status: String) -> ClusterError {
         let text = std::fs::read(&self.log).unwrap_or_default();
         let tail = String::from_utf8_lossy(text.get(text.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default());
         ClusterError::Ended { node: self.id, status, log: self.log.clone(), tail: tail.into_owned() }

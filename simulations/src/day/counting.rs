@@ -1,6 +1,6 @@
 //! The phases after the last voter: final reports, protocols, openings and seals.
 
-use super::crew::for_each;
+use super::tasks::for_each;
 use super::{Day, DayError, STATIONS_AT_ONCE};
 use crate::console::Console;
 use crate::truth::Truth;
@@ -69,7 +69,7 @@ impl Day {
         self.send_from(desk, "a machine protocol", &self.world.machine_protocol(desk)?).await?;
         self.measures.machine_protocols.count();
         if let Some(opening) = self.world.own_opening(desk)? {
-            self.send_from(desk, "an own opening", &opening).await?;
+            self.send_from(desk, "a station's opening", &opening).await?;
             self.measures.own_openings.count();
         }
         Ok(())
@@ -116,7 +116,7 @@ impl Day {
         let phase = console.phase("Results seal", 1);
         let head = self.head().await?;
         let world = &self.world;
-        let digest = Truth::of(world).tally().digest();
+        let digest = Truth::from_world(world).tally().digest();
         let seal = world.scribe.seal(&world.commission, &results_seal(&head, digest)).map_err(WorldError::from)?;
         let leaf = self.send("the Results seal", &seal).await?;
         phase.advance(1);

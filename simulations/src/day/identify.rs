@@ -42,18 +42,18 @@ impl Day {
     }
 
     fn desk_of(&self, visit: &Visit) -> Result<&Desk, DayError> {
-        Ok(self.world.desk(visit.station).ok_or(WorldError::Order("a visit to no station"))?)
+        Ok(self.world.desk(visit.station).ok_or(WorldError::Order("a visit to an unknown station"))?)
     }
 
     async fn attempt(&self, visit: &Visit, intended: Option<Instant>) -> Result<(Instant, RecordId, Judged), DayError> {
         let desk = self.desk_of(visit)?;
         let mut device = desk.device.lock().await;
-        self.ask(desk, &mut device, visit, intended).await
+        self.identify_voter(desk, &mut device, visit, intended).await
     }
 
     /// Submits a voter's identification and waits for the verdict. The device stays locked throughout, so that its
     /// sequence numbers arrive in order.
-    async fn ask(
+    async fn identify_voter(
         &self,
         desk: &Desk,
         device: &mut Device,
@@ -62,14 +62,14 @@ impl Day {
     ) -> Result<(Instant, RecordId, Judged), DayError> {
         let began = intended.unwrap_or_else(Instant::now);
         let submission: Submission = self.world.identification(desk, device, visit)?;
-        let judged = self.judged(desk, &submission).await?;
+        let judged = self.submit(desk, &submission).await?;
         self.measures.verdict.add(began.elapsed());
         Ok((began, submission.signed.id(), judged))
     }
 
-    async fn judged(&self, desk: &Desk, submission: &Submission) -> Result<Judged, DayError> {
+    async fn submit(&self, desk: &Desk, submission: &Submission) -> Result<Judged, DayError> {
         let device = self.nodes.device_of(desk.unit.station);
-        Ok(self.nodes.devices.judged("an identification", device, submission).await?)
+        Ok(self.nodes.devices.submit("an identification", device, submission).await?)
     }
 
     /// Cuts the power of a station's device and restarts it. It must recover its counter from its disk, and fetch the
@@ -83,7 +83,7 @@ impl Day {
             let station = desk.unit.station;
             let counter = device.counter;
             let found = used.identifications;
-            self.measures.problem(format!("the device of station {station} goes on from {found}, not from {counter}"));
+            self.measures.problem(format!("station {station}'s device resumed at {found} instead of {counter}"));
         }
         drop(device);
         let waiting = self.nodes.devices.deliver(number).await?;
@@ -110,7 +110,7 @@ impl Day {
                 }
             }
             _ => self.measures.problem(format!(
-                "a voter who came for the first time, to station {}, was turned away at leaf {}: {}",
+                "a voter's first attempt at station {} was rejected at leaf {}: {}",
                 visit.station, judged.leaf, judged.verdict
             )),
         }
@@ -126,7 +126,7 @@ impl Day {
                 counter.count();
             }
             _ => self.measures.problem(format!(
-                "{what} at station {} (leaf {}) should have been refused as {due}, but: {}",
+                "{what} at station {} (leaf {}) should have been rejected as {due}, but got: {}",
                 visit.station, judged.leaf, judged.verdict
             )),
         }
@@ -150,7 +150,7 @@ impl Day {
         let there_record = self.world.identification(there, &mut there_device, second)?;
         let began = intended.unwrap_or_else(Instant::now);
         let (here_judged, there_judged) =
-            tokio::try_join!(self.judged(here, &here_record), self.judged(there, &there_record),)?;
+            tokio::try_join!(self.submit(here, &here_record), self.submit(there, &there_record),)?;
         self.measures.verdict.add(began.elapsed());
         drop((here_device, there_device));
         let (winner, judged) = match (&here_judged.verdict, &there_judged.verdict) {
@@ -158,7 +158,7 @@ impl Day {
             (Verdict::Refused(Refusal::AlreadyAdmitted), Verdict::Accepted(_)) => (second, &there_judged),
             (here, there) => {
                 let text = format!("one voter at stations {} and {} at once", first.station, second.station);
-                self.measures.problem(format!("{text}: {here}; {there}: exactly one was to be admitted"));
+                self.measures.problem(format!("{text}: {here}; {there}: exactly one should have admitted the voter"));
                 return Ok(());
             }
         };
@@ -171,7 +171,7 @@ impl Day {
     /// Fetches and verifies a receipt in the background, and records the latency.
     fn time_receipt(&self, station: u32, record: RecordId, judged: Judged, began: Instant) {
         let day = self.clone();
-        self.aside.spawn(async move {
+        self.background.spawn(async move {
             match day.nodes.receipt(station as usize, &record, judged.leaf).await {
                 Ok(_) => day.measures.receipt.add(began.elapsed()),
                 Err(error) => day.measures.problem(format!("no receipt for leaf {}: {error}", judged.leaf)),

@@ -12,10 +12,10 @@
 //! | `tasks` | runs tasks with bounded concurrency |
 
 mod counting;
-mod crew;
 mod identify;
 mod proving;
 mod setup;
+mod tasks;
 mod version_4;
 mod voting;
 
@@ -26,7 +26,6 @@ use crate::holders::HolderError;
 use crate::measure::Measures;
 use crate::nodes::{Nodes, NodesError};
 use crate::world::{Desk, World, WorldError};
-use crew::for_each;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -34,6 +33,7 @@ use tamga_ledger::kinds::DefinitionPart;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeHead};
 use tamga_ledger::verdict::FlagCode;
+use tasks::for_each;
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 use tokio_util::task::TaskTracker;
@@ -87,7 +87,7 @@ pub struct Day {
     /// The highest leaf of any record other than an identification.
     last_leaf: Arc<AtomicU64>,
     /// The background tasks that fetch receipts.
-    aside: TaskTracker,
+    background: TaskTracker,
     /// Limits how many devices restart at the same time after a power cut.
     restarts: Arc<Semaphore>,
 }
@@ -103,7 +103,7 @@ impl Day {
             rate,
             next_office: Arc::default(),
             last_leaf: Arc::default(),
-            aside: TaskTracker::new(),
+            background: TaskTracker::new(),
             restarts: Arc::new(Semaphore::new(RESTARTS_AT_ONCE)),
         }
     }
@@ -176,7 +176,7 @@ impl Day {
         what: &'static str,
         submission: &Submission,
     ) -> Result<LeafIndex, DayError> {
-        let judged = self.nodes.accepted(what, device, submission).await?;
+        let judged = self.nodes.submit_expecting_acceptance(what, device, submission).await?;
         let leaf = judged.leaf;
         // A slow machine falls behind the compressed hours. No other flag is expected on an honest day.
         if judged.verdict.flags().iter().any(|flag| flag.code != FlagCode::OutsideHours.number()) {

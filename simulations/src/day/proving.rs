@@ -3,7 +3,7 @@
 //! All stations prove their hidden cells before any of them submits, so that the time to accept the proofs does not
 //! include proving them. In between, the records wait in files: the nation's would take about 200 MB of memory.
 
-use super::crew::for_each;
+use super::tasks::for_each;
 use super::{Day, DayError, STATIONS_AT_ONCE};
 use crate::console::Console;
 use crate::report::ProofFigures;

@@ -1,6 +1,6 @@
 //! The phases before election day: the definition, the keys and the voter roll.
 
-use super::crew::for_each;
+use super::tasks::for_each;
 use super::{Day, DayError};
 use crate::console::Console;
 use crate::keys::MEMBERS;

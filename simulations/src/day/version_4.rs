@@ -2,7 +2,7 @@
 //!
 //! The commission's holder tests its key and then stays away, so the totals are opened without the commission.
 
-use super::crew::for_each;
+use super::tasks::for_each;
 use super::{Day, DayError, STATIONS_AT_ONCE};
 use crate::console::Console;
 use crate::holders::{HolderError, HolderOffice};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 /// The expected vote totals for the whole election.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Expected {
+pub struct ExpectedTotals {
     /// The machine counts by constituency (index 0 is constituency 1) and ballot position.
     pub machine: Vec<Vec<u64>>,
     /// The hand counts by constituency and ballot position, with all ballots included.
@@ -16,7 +16,7 @@ pub struct Expected {
     pub remote: Vec<Vec<u64>>,
 }
 
-impl Expected {
+impl ExpectedTotals {
     /// Returns the total number of ballots in all constituencies.
     #[must_use]
     pub fn ballots(&self) -> u64 {
@@ -28,13 +28,17 @@ impl Population {
     /// Adds up every voter's ballot. A station's hand count may differ from its machine count only if it has at least
     /// `cell_papers_min` ballots.
     #[must_use]
-    pub fn expected(&self, cell_papers_min: u64) -> Expected {
+    pub fn expected(&self, cell_papers_min: u64) -> ExpectedTotals {
         self.expected_after_races(cell_papers_min, &BTreeMap::new())
     }
 
     /// Like [`expected`](Self::expected). `race_winners` has the station that admitted each voter who was identified at
     /// two at once. The seed does not determine that, and it matters where stations show their visitors' ballots.
-    pub(crate) fn expected_after_races(&self, cell_papers_min: u64, race_winners: &BTreeMap<Voter, u32>) -> Expected {
+    pub(crate) fn expected_after_races(
+        &self,
+        cell_papers_min: u64,
+        race_winners: &BTreeMap<Voter, u32>,
+    ) -> ExpectedTotals {
         let zeros = |constituency: u32| vec![0_u64; self.positions(constituency)];
         let mut remote: Vec<Vec<u64>> = (1..=self.constituencies.len() as u32).map(zeros).collect();
         let stations = 1..=if self.has_single_ballot { self.size.stations() } else { self.size.ordinary };
@@ -58,9 +62,9 @@ impl Population {
             let at = home_of(station) as usize - 1;
             add(&mut machine[at], counts);
             let shown = counts.iter().sum::<u64>() >= cell_papers_min;
-            add(&mut hand[at], &if shown { hand_count(&self.chance, station, counts) } else { counts.clone() });
+            add(&mut hand[at], &if shown { hand_count(&self.randomness, station, counts) } else { counts.clone() });
         }
-        Expected { machine, hand, own, remote }
+        ExpectedTotals { machine, hand, own, remote }
     }
 
     /// Returns every voter who turns out, for computing the root of the admitted voters.

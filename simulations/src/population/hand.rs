@@ -2,24 +2,24 @@
 //! quarter of the stations differ, by 2 votes at the median, 8 at p90, 27 at p99 and 85 at most. Of these differences,
 //! 28 % move votes between candidates.
 
-use crate::chance::{Chance, below};
+use crate::random::{Randomness, below};
 
 const DIFFERS_PER_MILLION: u64 = 250_000;
 const SWAP_PER_MILLION: u64 = 280_000;
 
 /// Derives a station's hand count from its machine count. The total number of ballots stays the same.
 #[must_use]
-pub fn hand_count(chance: &Chance, station: u32, machine: &[u64]) -> Vec<u64> {
+pub fn hand_count(randomness: &Randomness, station: u32, machine: &[u64]) -> Vec<u64> {
     let index = u64::from(station);
     let mut counts = machine.to_vec();
     let total: u64 = counts.iter().sum();
     let Some(invalid) = counts.len().checked_sub(1) else { return counts };
-    if total == 0 || !chance.happens("hand differs", index, DIFFERS_PER_MILLION) {
+    if total == 0 || !randomness.happens("hand differs", index, DIFFERS_PER_MILLION) {
         return counts;
     }
-    let pick = |purpose: &str| position_of(machine, below(chance.fact(purpose, index), total));
+    let pick = |purpose: &str| position_of(machine, below(randomness.fact(purpose, index), total));
     let from = pick("hand takes from");
-    let to = if chance.happens("hand swaps", index, SWAP_PER_MILLION) {
+    let to = if randomness.happens("hand swaps", index, SWAP_PER_MILLION) {
         // Move votes between two candidates, or between a candidate and "against all".
         if from == invalid { return counts } else { (from + 1) % invalid.max(1) }
     } else if from == invalid {
@@ -27,7 +27,7 @@ pub fn hand_count(chance: &Chance, station: u32, machine: &[u64]) -> Vec<u64> {
     } else {
         invalid
     };
-    let moved = size(chance, index).min(counts[from]);
+    let moved = size(randomness, index).min(counts[from]);
     counts[from] -= moved;
     counts[to] += moved;
     counts
@@ -44,9 +44,9 @@ fn position_of(counts: &[u64], mut at: u64) -> usize {
     0
 }
 
-fn size(chance: &Chance, index: u64) -> u64 {
-    let within = |low: u64, high: u64| low + below(chance.fact("hand size", index), high - low + 1);
-    match below(chance.fact("hand size class", index), 100) {
+fn size(randomness: &Randomness, index: u64) -> u64 {
+    let within = |low: u64, high: u64| low + below(randomness.fact("hand size", index), high - low + 1);
+    match below(randomness.fact("hand size class", index), 100) {
         0..50 => within(1, 2),
         50..90 => within(3, 8),
         90..99 => within(9, 27),
@@ -60,11 +60,11 @@ mod tests {
 
     #[test]
     fn a_quarter_of_the_stations_differ_and_no_paper_is_lost() {
-        let chance = Chance::new(3);
+        let randomness = Randomness::new(3);
         let machine = [200, 90, 40, 20, 12, 9];
         let mut sizes = Vec::new();
         for station in 1..=4_000 {
-            let hand = hand_count(&chance, station, &machine);
+            let hand = hand_count(&randomness, station, &machine);
             assert_eq!(hand.iter().sum::<u64>(), machine.iter().sum::<u64>());
             let moved: u64 = hand.iter().zip(machine).map(|(hand, machine)| hand.abs_diff(machine)).sum::<u64>() / 2;
             if moved > 0 {
@@ -75,6 +75,6 @@ mod tests {
         assert!((850..1_150).contains(&sizes.len()), "{}", sizes.len());
         assert_eq!(sizes[sizes.len() / 2], 2);
         assert!((5..=8).contains(&sizes[sizes.len() * 9 / 10]));
-        assert_eq!(hand_count(&chance, 1, &[0, 0, 0]), [0, 0, 0]);
+        assert_eq!(hand_count(&randomness, 1, &[0, 0, 0]), [0, 0, 0]);
     }
 }

@@ -16,17 +16,20 @@ mod hand;
 mod popularity;
 
 pub use events::{Event, Visit};
-pub use expected::Expected;
+pub use expected::ExpectedTotals;
 pub(crate) use expected::add;
 pub use hand::hand_count;
 
-use crate::chance::{Chance, Permutation, below};
 use crate::definition::{self, StationKind, kind_of};
+use crate::random::{Permutation, Randomness, below};
 use crate::scale::{REMOTE_2025, Size, VOTED_2025};
 use crate::schedule::{CURVE, HOURS, INTERVALS, cumulative};
 use popularity::Popularity;
 use tamga_ledger::definition::{Definition, VisitorCounts};
 use tamga_ledger::kinds::Constituency;
+
+#[doc(hidden)]
+pub use crate::compat::population::Expected;
 
 /// The number of ballots per million that are spoiled and reprinted.
 const SPOILED_PER_MILLION: u64 = 3_000;
@@ -38,7 +41,7 @@ pub struct Voter(pub u64);
 /// All voters of a simulated election.
 #[derive(Debug, Clone)]
 pub struct Population {
-    chance: Chance,
+    randomness: Randomness,
     size: Size,
     constituencies: Vec<Constituency>,
     /// Whether everybody gets the same ballot. Every station then serves every voter and shows all its counts.
@@ -64,19 +67,20 @@ impl Population {
         let mut population = Self::with_constituencies(seed, size, definition.constituencies().to_vec());
         population.has_single_ballot = definition.choices().visitor_counts == VisitorCounts::Joined;
         if definition.is_second_round() {
-            population.order = Permutation::new(&population.chance, "order of voters in the second round", size.roll);
+            population.order =
+                Permutation::new(&population.randomness, "order of voters in the second round", size.roll);
         }
         population
     }
 
     fn with_constituencies(seed: u64, size: Size, constituencies: Vec<Constituency>) -> Self {
-        let chance = Chance::new(seed);
-        let popularity = constituencies.iter().map(|one| Popularity::draw(&chance, one)).collect();
+        let randomness = Randomness::new(seed);
+        let popularity = constituencies.iter().map(|one| Popularity::draw(&randomness, one)).collect();
         Self {
-            chance,
+            randomness,
             size,
-            first_voter: station_rolls(&chance, &size),
-            order: Permutation::new(&chance, "order of voters", size.roll),
+            first_voter: station_rolls(&randomness, &size),
+            order: Permutation::new(&randomness, "order of voters", size.roll),
             cumulative: cumulative(&size),
             popularity,
             constituencies,
@@ -86,8 +90,8 @@ impl Population {
 
     /// Returns the seeded source of randomness.
     #[must_use]
-    pub const fn chance(&self) -> &Chance {
-        &self.chance
+    pub const fn randomness(&self) -> &Randomness {
+        &self.randomness
     }
 
     /// Returns the numbers of stations and voters.
@@ -142,19 +146,19 @@ impl Population {
     #[must_use]
     pub fn choice(&self, voter: Voter) -> usize {
         let popularity = self.popularity.get(self.home(voter) as usize - 1);
-        popularity.map_or(0, |popularity| popularity.pick(self.chance.fact("choice", voter.0)))
+        popularity.map_or(0, |popularity| popularity.pick(self.randomness.fact("choice", voter.0)))
     }
 
     /// Returns whether this voter spoils their first ballot and gets another.
     #[must_use]
     pub fn spoils(&self, voter: Voter) -> bool {
-        self.chance.happens("spoils", voter.0, SPOILED_PER_MILLION)
+        self.randomness.happens("spoils", voter.0, SPOILED_PER_MILLION)
     }
 
     /// Returns the code of the method by which the voter is identified.
     #[must_use]
     pub fn method(&self, voter: Voter) -> u8 {
-        match below(self.chance.fact("method", voter.0), 100) {
+        match below(self.randomness.fact("method", voter.0), 100) {
             0..70 => 1,
             70..90 => 2,
             90..97 => 3,
@@ -182,19 +186,19 @@ impl Population {
         let home = self.home_station(voter);
         let tail = place >= self.cumulative[HOURS - 1];
         if tail {
-            let station = self.nth(StationKind::Abroad, self.chance.fact("place abroad", voter.0));
+            let station = self.nth(StationKind::Abroad, self.randomness.fact("place abroad", voter.0));
             return Visit { voter, station, remote: true };
         }
-        if !self.chance.happens("remote", voter.0, remote_per_million()) {
+        if !self.randomness.happens("remote", voter.0, remote_per_million()) {
             return Visit { voter, station: home, remote: false };
         }
-        Visit { voter, station: self.remote_place(voter, self.chance.fact("place", voter.0)), remote: true }
+        Visit { voter, station: self.remote_place(voter, self.randomness.fact("place", voter.0)), remote: true }
     }
 
     /// Picks a station at which this voter votes remotely.
     fn remote_place(&self, voter: Voter, bits: u64) -> u32 {
         let home = self.home(voter);
-        let pick = self.chance.fact("which place", bits);
+        let pick = self.randomness.fact("which place", bits);
         match below(bits, 100) {
             0..60 => {
                 let station = self.nth(StationKind::Ordinary, pick);
@@ -233,8 +237,8 @@ const fn remote_per_million() -> u64 {
 }
 
 /// Returns the first voter of each ordinary station. Roll sizes range from a third to five thirds of the mean.
-fn station_rolls(chance: &Chance, size: &Size) -> Vec<u64> {
-    let mut draws = chance.stream("station sizes");
+fn station_rolls(randomness: &Randomness, size: &Size) -> Vec<u64> {
+    let mut draws = randomness.stream("station sizes");
     let weights: Vec<u64> = (0..size.ordinary).map(|_| 333 + draws.below(1_334)).collect();
     let total: u64 = weights.iter().sum();
     let mut first = vec![0];

@@ -1,7 +1,7 @@
 //! Models the probability of each ballot position. A few candidates get most of the votes, a few percent vote against
 //! all, and a few percent of the ballots are invalid.
 
-use crate::chance::{Chance, below};
+use crate::random::{Randomness, below};
 use tamga_ledger::kinds::Constituency;
 
 /// The number of votes against all, per thousand votes for candidates.
@@ -15,8 +15,8 @@ pub(super) struct Popularity(Vec<u64>);
 
 impl Popularity {
     /// Draws a constituency's weights. Candidates are ranked at random, and the weight falls with the rank.
-    pub(super) fn draw(chance: &Chance, constituency: &Constituency) -> Self {
-        let mut draws = chance.stream(&format!("popularity {}", constituency.number));
+    pub(super) fn draw(randomness: &Randomness, constituency: &Constituency) -> Self {
+        let mut draws = randomness.stream(&format!("popularity {}", constituency.number));
         let mut ranks: Vec<u64> = (0..constituency.candidates.len() as u64).collect();
         draws.shuffle(&mut ranks);
         let mut weights: Vec<u64> =

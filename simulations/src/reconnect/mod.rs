@@ -24,7 +24,7 @@ pub use report::Report;
 use crate::aftermath::{AftermathError, agreement, examine};
 use crate::console::Console;
 use crate::folder::Folder;
-use crate::recovery::{RecoveryError, Setting, Stage};
+use crate::recovery::{RecoveryError, TestBed, TestBedSettings};
 use crate::scale::{ORDINARY_MIN, Size};
 use clap::Parser;
 use std::path::PathBuf;
@@ -41,7 +41,7 @@ const ROLL_TO_SMALLEST: u64 = 4;
 /// measurement could not be run.
 #[derive(Debug, Clone, Parser)]
 #[command(version, long_about = None,
-    after_help = "Exit codes: 0 all is well, 1 something was lost, admitted twice or is not level, 2 could not be measured.")]
+    after_help = "Exit codes: 0 all checks passed; 1 a record was lost, a voter was admitted twice or the nodes disagree; 2 the measurement could not be run.")]
 pub struct Arguments {
     /// The number of devices that reconnect, one per station.
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=2_000))]
@@ -86,25 +86,26 @@ pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
     let ordinary = arguments.devices.max(ORDINARY_MIN);
     let roll = u64::from(ordinary) * u64::from(arguments.records.max(10)) * ROLL_TO_SMALLEST;
     let size = Size { ordinary, remote: 1, abroad: 1, roll, voting: roll / 2 };
-    let setting = Setting { seed: arguments.seed, ..Setting::default() };
-    let stage = Stage::open_with(&folder.path, size, setting).await?;
+    let settings = TestBedSettings { seed: arguments.seed, ..TestBedSettings::default() };
+    let test_bed = TestBed::open_with(&folder.path, size, settings).await?;
 
     let began = Instant::now();
-    let devices = spools::fill(&stage, arguments)?;
+    let devices = spools::fill(&test_bed, arguments)?;
     let kept_s = began.elapsed().as_secs_f64();
-    let storm = storm::let_loose(&stage, devices).await?;
-    let agreed = agreement(&stage.day.nodes, storm.last).await?;
+    let storm = storm::deliver_all(&test_bed, devices).await?;
+    let agreed = agreement(&test_bed.day.nodes, storm.last).await?;
     let level_s = storm.began.elapsed().as_secs_f64();
 
-    let rss_mib = stage.cluster.nodes.iter().filter_map(crate::cluster::NodeProcess::rss_mib_max).collect();
-    let url = stage.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
-    let trust = &stage.day.world.trust;
+    let rss_mib = test_bed.cluster.nodes.iter().filter_map(crate::cluster::NodeProcess::rss_mib_max).collect();
+    let url =
+        test_bed.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
+    let trust = &test_bed.day.world.trust;
     let copy = folder.path.join("copy");
     let examined = tokio::task::block_in_place(|| examine(&url, trust, &copy, &Console::default()))?;
     let units = || examined.state.units().values();
     let recorded = units().map(|unit| u64::from(unit.identified_offline)).sum();
     let admitted: u64 = units().map(UnitState::identified).sum();
-    stage.cluster.stop().await;
+    test_bed.cluster.stop().await;
 
     let mut problems = storm.problems;
     if !agreed.agree {

@@ -60,25 +60,25 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let build = if self.release { "release" } else { "debug" };
-        writeln!(f, "{} devices back at once, on {} cores, {build} build", self.devices, self.cores)?;
+        writeln!(f, "{} devices reconnected at once, on {} cores, {build} build", self.devices, self.cores)?;
         let rss = self.rss_mib.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         let per_s = self.kept as f64 / self.judged_s.max(0.001);
         let rows = [
-            ("kept without a line", format!("{} records of {} voters", self.kept, self.identified)),
-            ("every verdict after", format!("{:.1} s ({per_s:.0} records a second)", self.judged_s)),
-            ("every receipt after", format!("{:.1} s", self.delivered_s)),
-            ("level after", format!("{:.1} s", self.level_s)),
+            ("spooled offline", format!("{} records for {} voters", self.kept, self.identified)),
+            ("all verdicts after", format!("{:.1} s ({per_s:.0} records/s)", self.judged_s)),
+            ("all receipts after", format!("{:.1} s", self.delivered_s)),
+            ("all nodes agree after", format!("{:.1} s", self.level_s)),
             ("acknowledged, waiting, lost", format!("{}, {}, {}", self.acknowledged, self.waiting, self.lost)),
             (
-                "asked at two stations at once",
+                "tried two stations at once",
                 format!(
                     "{} voters, {} admitted, {} admitted twice",
                     self.asked_online, self.admitted_online, self.admitted_twice
                 ),
             ),
             ("second votes found", self.second_votes.to_string()),
-            ("devices that began again", self.attempts_failed.to_string()),
-            ("memory of the nodes", format!("{rss} MiB")),
+            ("delivery retries", self.attempts_failed.to_string()),
+            ("peak memory of each node", format!("{rss} MiB")),
         ];
         for (name, value) in rows {
             writeln!(f, "  {name:<30} {value}")?;

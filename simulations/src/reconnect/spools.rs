@@ -3,7 +3,7 @@
 
 use super::{Arguments, ReconnectError};
 use crate::population::Voter;
-use crate::recovery::{RecoveryError, Stage};
+use crate::recovery::{RecoveryError, TestBed};
 use crate::world::{Desk, World, WorldError};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use std::path::Path;
@@ -24,10 +24,10 @@ pub(super) struct Spool {
 }
 
 /// Opens one device for each of the first stations and fills its spool, using all cores.
-pub(super) fn fill(stage: &Stage, arguments: &Arguments) -> Result<Vec<Spool>, ReconnectError> {
+pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> Result<Vec<Spool>, ReconnectError> {
     let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
-    let trust = Arc::new(stage.day.world.trust.clone());
-    let endpoints = stage.cluster.endpoints();
+    let trust = Arc::new(test_bed.day.world.trust.clone());
+    let endpoints = test_bed.cluster.endpoints();
     let open = |station: u32| {
         // Each device has its own connections, as it would at a real station.
         let client =
@@ -39,22 +39,22 @@ pub(super) fn fill(stage: &Stage, arguments: &Arguments) -> Result<Vec<Spool>, R
     };
     let devices = (1..=arguments.devices).map(open).collect::<Result<Vec<_>, _>>()?;
     let fill = |(station, device)| {
-        let world = &stage.day.world;
+        let world = &test_bed.day.world;
         let desk = world.desk(station).ok_or(WorldError::Order("a device without a station"));
         let desk = desk.map_err(RecoveryError::from)?;
-        device_keeps(&device, &report(world, desk, Phase::OfflineStart)?)?;
+        spool_record(&device, &report(world, desk, Phase::OfflineStart)?)?;
         let mut last = Voter(0);
         for voter in world.population.roll(station).take(arguments.records as usize) {
             last = Voter(voter);
-            device_keeps(&device, &identification(world, desk, last)?)?;
+            spool_record(&device, &identification(world, desk, last)?)?;
         }
-        device_keeps(&device, &report(world, desk, Phase::OfflineEnd)?)?;
+        spool_record(&device, &report(world, desk, Phase::OfflineEnd)?)?;
         Ok(Spool { device, last })
     };
     tokio::task::block_in_place(|| devices.into_par_iter().map(fill).collect())
 }
 
-fn device_keeps(device: &Device, submission: &Submission) -> Result<(), ReconnectError> {
+fn spool_record(device: &Device, submission: &Submission) -> Result<(), ReconnectError> {
     device.keep(submission)?;
     Ok(())
 }

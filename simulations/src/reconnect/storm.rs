@@ -4,7 +4,7 @@
 use super::ReconnectError;
 use super::spools::Spool;
 use crate::population::{Visit, Voter};
-use crate::recovery::{RecoveryError, Stage};
+use crate::recovery::{RecoveryError, TestBed};
 use crate::world::WorldError;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,7 +25,7 @@ const VOTER_EVERY: Duration = Duration::from_millis(50);
 const PROBLEMS_MAX: usize = 10;
 
 /// The combined results of all devices' deliveries.
-pub(super) struct Storm {
+pub(super) struct StormResults {
     pub(super) began: Instant,
     pub(super) kept: u64,
     pub(super) judged_s: f64,
@@ -57,7 +57,7 @@ struct Delivery {
 }
 
 /// Has all devices deliver at once, and returns when their spools are empty.
-pub(super) async fn let_loose(stage: &Stage, spools: Vec<Spool>) -> Result<Storm, ReconnectError> {
+pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Result<StormResults, ReconnectError> {
     let voters: Vec<Voter> = spools.iter().map(|spool| spool.last).collect();
     let kept = spools.iter().map(|spool| spool.device.waiting().len() as u64).sum();
     let began = Instant::now();
@@ -66,9 +66,9 @@ pub(super) async fn let_loose(stage: &Stage, spools: Vec<Spool>) -> Result<Storm
     for spool in spools {
         devices.spawn(async move { deliver(&spool.device, began).await });
     }
-    let day = stage.day.clone();
+    let day = test_bed.day.clone();
     let ended = Arc::clone(&over);
-    let online = tokio::spawn(async move { twice_at_once(&day, &voters, &ended).await });
+    let online = tokio::spawn(async move { race_online_stations(&day, &voters, &ended).await });
     let mut all = Delivery::default();
     while let Some(one) = devices.join_next().await {
         let one = one?;
@@ -85,7 +85,7 @@ pub(super) async fn let_loose(stage: &Stage, spools: Vec<Spool>) -> Result<Storm
     let online = online.await??;
     all.problems.extend(online.problems);
     all.problems.truncate(PROBLEMS_MAX);
-    Ok(Storm {
+    Ok(StormResults {
         began,
         kept,
         judged_s: all.judged.unwrap_or_default().as_secs_f64(),
@@ -105,7 +105,7 @@ pub(super) async fn let_loose(stage: &Stage, spools: Vec<Spool>) -> Result<Storm
 async fn deliver(device: &Device, began: Instant) -> Delivery {
     let mut done = Delivery::default();
     loop {
-        let told = |delivered: &tamga_client::device::Delivered| {
+        let on_delivered = |delivered: &tamga_client::device::Delivered| {
             done.judged.get_or_insert_with(|| began.elapsed());
             done.acknowledged += 1;
             done.last = done.last.max(Some(delivered.judged.leaf));
@@ -114,7 +114,7 @@ async fn deliver(device: &Device, began: Instant) -> Delivery {
                 Err(problem) => done.problems.push(problem),
             }
         };
-        let tried = device.deliver(RECEIPT_WITHIN, told).await;
+        let tried = device.deliver(RECEIPT_WITHIN, on_delivered).await;
         done.waiting = device.waiting().len() as u64;
         done.delivered = began.elapsed();
         if done.waiting == 0 {
@@ -144,7 +144,7 @@ fn second_vote(judged: &Judged) -> Result<bool, String> {
 }
 
 #[derive(Default)]
-struct Online {
+struct OnlineRaces {
     asked: u64,
     admitted: u64,
     twice: u64,
@@ -153,8 +153,12 @@ struct Online {
 }
 
 /// Has voters who were identified offline try two online stations at once, while the spools are being delivered.
-async fn twice_at_once(day: &crate::day::Day, voters: &[Voter], over: &AtomicBool) -> Result<Online, ReconnectError> {
-    let mut found = Online::default();
+async fn race_online_stations(
+    day: &crate::day::Day,
+    voters: &[Voter],
+    over: &AtomicBool,
+) -> Result<OnlineRaces, ReconnectError> {
+    let mut found = OnlineRaces::default();
     let mut stations = day.world.desks.iter().rev().map(|desk| desk.unit.station);
     let (Some(one), Some(other)) = (stations.next(), stations.next()) else { return Ok(found) };
     for voter in voters.iter().rev() {
@@ -178,9 +182,9 @@ async fn twice_at_once(day: &crate::day::Day, voters: &[Voter], over: &AtomicBoo
 }
 
 async fn ask(day: &crate::day::Day, voter: Voter, station: u32) -> Result<Judged, RecoveryError> {
-    let desk = day.world.desk(station).ok_or(WorldError::Order("a visit to no station"))?;
+    let desk = day.world.desk(station).ok_or(WorldError::Order("a visit to an unknown station"))?;
     let mut device = desk.device.lock().await;
     let record = day.world.identification(desk, &mut device, &Visit { voter, station, remote: true })?;
-    let judged = day.nodes.devices.judged("an identification", day.nodes.device_of(station), &record).await;
+    let judged = day.nodes.devices.submit("an identification", day.nodes.device_of(station), &record).await;
     Ok(judged.map_err(crate::day::DayError::from)?)
 }

@@ -7,7 +7,7 @@
 //! judge every record in it, and build their ledgers.
 
 use super::report::Bulk;
-use super::stage::{Stage, bytes_below};
+use super::test_bed::{TestBed, folder_size};
 use super::{RecoveryError, io_error};
 use crate::scale::{ROLL_2025, Size};
 use async_trait::async_trait;
@@ -49,18 +49,18 @@ const WITHIN: Duration = Duration::from_secs(60);
 pub(super) const JUDGED_WITHIN: Duration = Duration::from_secs(3_600);
 
 /// A running cluster that has judged a bulk-loaded ledger, and the timings of that load.
-pub(super) struct Made {
-    pub(super) stage: Stage,
-    pub(super) made: Bulk,
+pub(super) struct BulkLedger {
+    pub(super) test_bed: TestBed,
+    pub(super) timings: Bulk,
 }
 
 /// Builds a ledger of at least `entries` entries, and leaves its nodes running.
-pub(super) async fn make(folder: &Path, entries: u64) -> Result<Made, RecoveryError> {
+pub(super) async fn make(folder: &Path, entries: u64) -> Result<BulkLedger, RecoveryError> {
     let voters = entries.saturating_add(super::in_use::VOTERS);
     let scale = (voters as f64 * SPARE / ROLL_2025 as f64).clamp(0.001, 1.0);
-    let mut stage = Stage::open(folder, Size::at(scale)?).await?;
+    let mut test_bed = TestBed::open(folder, Size::at(scale)?).await?;
     let mut listens = BTreeMap::new();
-    for node in &mut stage.cluster.nodes {
+    for node in &mut test_bed.cluster.nodes {
         let file = folder.join(format!("node-{}", node.id)).join("node.toml");
         let config = Config::load(&OsDisk, &file).map_err(|error| RecoveryError::Wrong(error.to_string()))?;
         listens.insert(node.id, config.listen.peer);
@@ -68,22 +68,22 @@ pub(super) async fn make(folder: &Path, entries: u64) -> Result<Made, RecoveryEr
         node.end().await;
     }
     let began = Instant::now();
-    let written = replicate(&stage, &listens, entries).await?;
+    let written = replicate(&test_bed, &listens, entries).await?;
     let log_s = began.elapsed().as_secs_f64();
 
     let began = Instant::now();
-    let ids: Vec<u32> = stage.cluster.nodes.iter().map(|node| node.id).collect();
-    for node in &mut stage.cluster.nodes {
+    let ids: Vec<u32> = test_bed.cluster.nodes.iter().map(|node| node.id).collect();
+    for node in &mut test_bed.cluster.nodes {
         shorten_log(&folder.join(format!("node-{}", node.id)).join("node.toml"))?;
         node.restart()?;
     }
-    ready(&mut stage, &ids).await?;
-    let all = |status: &super::stage::Status| status.applied_size >= written && status.published_size >= written;
-    stage.all(&ids, "a published checkpoint over everything", JUDGED_WITHIN, all).await?;
+    wait_until_ready(&mut test_bed, &ids).await?;
+    let all = |status: &super::test_bed::Status| status.applied_size >= written && status.published_size >= written;
+    test_bed.wait_for_status(&ids, "a checkpoint that covers all entries", JUDGED_WITHIN, all).await?;
     let judged_s = began.elapsed().as_secs_f64();
-    stage.all(&ids, "logs that are compacted", WITHIN, |status| status.log_purged > 0).await?;
-    let ledger_bytes = bytes_below(&folder.join("node-1/data/ledger"))?;
-    Ok(Made { stage, made: Bulk { entries: written, log_s, judged_s, ledger_bytes } })
+    test_bed.wait_for_status(&ids, "log compaction", WITHIN, |status| status.log_purged > 0).await?;
+    let ledger_bytes = folder_size(&folder.join("node-1/data/ledger"))?;
+    Ok(BulkLedger { test_bed, timings: Bulk { entries: written, log_s, judged_s, ledger_bytes } })
 }
 
 /// Configures a node to compact its Raft log early. There are so few bulk batches that by default all would be kept,
@@ -97,45 +97,53 @@ fn shorten_log(file: &Path) -> Result<(), RecoveryError> {
 }
 
 /// Waits until the nodes in `ids` are ready.
-pub(crate) async fn ready(stage: &mut Stage, ids: &[u32]) -> Result<(), RecoveryError> {
+pub(crate) async fn wait_until_ready(test_bed: &mut TestBed, ids: &[u32]) -> Result<(), RecoveryError> {
     let began = Instant::now();
-    for node in stage.cluster.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
+    for node in test_bed.cluster.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
         while let Err(last) = node.ready().await {
             node.check_alive()?;
             if began.elapsed() > JUDGED_WITHIN {
-                return Err(RecoveryError::Late { what: "a node's service", seconds: JUDGED_WITHIN.as_secs(), last });
+                return Err(RecoveryError::Late {
+                    what: "a node to become ready",
+                    seconds: JUDGED_WITHIN.as_secs(),
+                    last,
+                });
             }
-            sleep(super::stage::LOOK).await;
+            sleep(super::test_bed::POLL_INTERVAL).await;
         }
     }
     Ok(())
 }
 
 /// Commits batches of identifications, and returns the number of identifications written.
-async fn replicate(stage: &Stage, listens: &BTreeMap<u32, SocketAddr>, entries: u64) -> Result<u64, RecoveryError> {
+async fn replicate(
+    test_bed: &TestBed,
+    listens: &BTreeMap<u32, SocketAddr>,
+    entries: u64,
+) -> Result<u64, RecoveryError> {
     let mut replicas = Vec::new();
     for (node, address) in listens {
-        replicas.push(replica(stage, *node, *address).await?);
+        replicas.push(replica(test_bed, *node, *address).await?);
     }
-    let (leader, term) = leader_of(&replicas).await?;
-    let identity = stage.founded.nodes.iter().find(|node| u64::from(node.public.id) == leader.status().id.0);
+    let (leader, term) = wait_for_leader(&replicas).await?;
+    let identity = test_bed.founded.nodes.iter().find(|node| u64::from(node.public.id) == leader.status().id.0);
     let identity = identity.ok_or_else(|| RecoveryError::Wrong("the leader has no keys".to_owned()))?;
     let (batches, mut written) = mpsc::channel(BATCHES_WAITING);
-    let place = Proposer {
+    let proposer = Proposer {
         proposer: identity.public.id,
         term,
-        epoch: stage.founded.trust.election().cluster_epoch,
+        epoch: test_bed.founded.trust.election().cluster_epoch,
         key: identity.identity.secrets.batch.clone(),
     };
-    let day = stage.day.clone();
-    let writing = tokio::task::spawn_blocking(move || write(&day, &place, entries, &batches));
+    let day = test_bed.day.clone();
+    let writing = tokio::task::spawn_blocking(move || write(&day, &proposer, entries, &batches));
     while let Some(batch) = written.recv().await {
         // Propose one at a time, because a batch's number must match its position in the log.
         let accepted = leader.propose(batch).await;
         accepted.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
     }
     let written = writing.await.map_err(|error| RecoveryError::Wrong(error.to_string()))??;
-    followers_have(&replicas, &leader).await?;
+    wait_for_followers(&replicas, &leader).await?;
     for replica in &replicas {
         replica.shutdown().await;
     }
@@ -143,9 +151,9 @@ async fn replicate(stage: &Stage, listens: &BTreeMap<u32, SocketAddr>, entries: 
 }
 
 /// Starts a bare consensus replica in place of a node, on that node's log.
-async fn replica(stage: &Stage, node: u32, address: SocketAddr) -> Result<Consensus, RecoveryError> {
-    let folder = stage.folder.join(format!("node-{node}")).join("data/raft");
-    let cluster = ClusterId(stage.founded.trust.election_id().0);
+async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> Result<Consensus, RecoveryError> {
+    let folder = test_bed.folder.join(format!("node-{node}")).join("data/raft");
+    let cluster = ClusterId(test_bed.founded.trust.election_id().0);
     let config = ConsensusConfig {
         require_peer_identity: false,
         ..ConsensusConfig::new(NodeId(u64::from(node)), cluster, folder)
@@ -157,7 +165,7 @@ async fn replica(stage: &Stage, node: u32, address: SocketAddr) -> Result<Consen
         blocking: Arc::new(ThreadPool),
         dialer: Arc::new(TcpDialer),
     };
-    let started = Consensus::start(config, seams, Nothing::default()).await;
+    let started = Consensus::start(config, seams, DiscardingApplication::default()).await;
     let consensus = started.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
     let listener = TcpListener::bind(address).await.map_err(io_error(format!("listen on {address}")))?;
     let server = Server::builder().initial_stream_window_size(4 << 20).initial_connection_window_size(16 << 20);
@@ -172,7 +180,7 @@ async fn replica(stage: &Stage, node: u32, address: SocketAddr) -> Result<Consen
     Ok(consensus)
 }
 
-async fn leader_of(replicas: &[Consensus]) -> Result<(Consensus, u64), RecoveryError> {
+async fn wait_for_leader(replicas: &[Consensus]) -> Result<(Consensus, u64), RecoveryError> {
     let late = |last: String| RecoveryError::Late { what: "a leader", seconds: WITHIN.as_secs(), last };
     let found = timeout(WITHIN, async {
         loop {
@@ -183,13 +191,13 @@ async fn leader_of(replicas: &[Consensus]) -> Result<(Consensus, u64), RecoveryE
                     return (replica.clone(), status.term);
                 }
             }
-            sleep(super::stage::LOOK).await;
+            sleep(super::test_bed::POLL_INTERVAL).await;
         }
     });
-    found.await.map_err(|_| late("none leads".to_owned()))
+    found.await.map_err(|_| late("no node is the leader".to_owned()))
 }
 
-async fn followers_have(replicas: &[Consensus], leader: &Consensus) -> Result<(), RecoveryError> {
+async fn wait_for_followers(replicas: &[Consensus], leader: &Consensus) -> Result<(), RecoveryError> {
     let due = leader.status().last_log_index;
     for replica in replicas {
         let mut status = replica.watch_status();
@@ -203,12 +211,12 @@ async fn followers_have(replicas: &[Consensus], leader: &Consensus) -> Result<()
 
 /// A consensus application that discards all entries. The nodes judge them later, from the log.
 #[derive(Debug, Default)]
-struct Nothing {
+struct DiscardingApplication {
     applied: Option<LogPosition>,
 }
 
 #[async_trait]
-impl Application for Nothing {
+impl Application for DiscardingApplication {
     fn applied(&self) -> Option<LogPosition> {
         self.applied
     }
@@ -230,28 +238,28 @@ struct Proposer {
 /// Builds batches of identifications, station by station. This blocks and uses all cores.
 fn write(
     day: &crate::day::Day,
-    place: &Proposer,
+    proposer: &Proposer,
     entries: u64,
     batches: &mpsc::Sender<Bytes>,
 ) -> Result<u64, RecoveryError> {
     let mut written = 0;
     let mut number = 0;
-    let mut batch = Filling::default();
+    let mut batch = PendingBatch::default();
     let size = *day.world.population.size();
-    let mut send = |batch: Filling| {
+    let mut send = |batch: PendingBatch| {
         number += 1;
         // If the receiver is gone, it reports the reason itself.
-        let _ = batches.blocking_send(batch.sign(place, number, day));
+        let _ = batches.blocking_send(batch.sign(proposer, number, day));
     };
     for first in (1..=size.ordinary).step_by(STATIONS_TOGETHER as usize) {
         let stations = first..(first + STATIONS_TOGETHER).min(size.ordinary + 1);
         let items: Vec<Vec<Item>> =
-            stations.into_par_iter().map(|station| voters_of(day, station)).collect::<Result<_, _>>()?;
+            stations.into_par_iter().map(|station| identify_station(day, station)).collect::<Result<_, _>>()?;
         for item in items.into_iter().flatten() {
             if written == entries {
                 break;
             }
-            if !batch.has_room(&item) {
+            if !batch.can_fit(&item) {
                 send(std::mem::take(&mut batch));
             }
             batch.add(item);
@@ -260,13 +268,13 @@ fn write(
     }
     send(batch);
     if written < entries {
-        return Err(RecoveryError::Wrong(format!("the roll has voters for {written} entries only")));
+        return Err(RecoveryError::Wrong(format!("the roll only has enough voters for {written} entries")));
     }
     Ok(written)
 }
 
 /// Builds an identification for every voter on a station's roll, at that station.
-fn voters_of(day: &crate::day::Day, station: u32) -> Result<Vec<Item>, RecoveryError> {
+fn identify_station(day: &crate::day::Day, station: u32) -> Result<Vec<Item>, RecoveryError> {
     let world = &day.world;
     let Some(desk) = world.desk(station) else { return Ok(Vec::new()) };
     let mut device = desk.device.blocking_lock();
@@ -279,13 +287,13 @@ fn voters_of(day: &crate::day::Day, station: u32) -> Result<Vec<Item>, RecoveryE
 }
 
 #[derive(Default)]
-struct Filling {
+struct PendingBatch {
     items: Vec<Item>,
     bytes: usize,
 }
 
-impl Filling {
-    fn has_room(&self, item: &Item) -> bool {
+impl PendingBatch {
+    fn can_fit(&self, item: &Item) -> bool {
         self.items.len() < BATCH_ITEMS_MAX && self.bytes + item.0.len() <= BATCH_ITEM_BYTES_MAX
     }
 
@@ -294,18 +302,18 @@ impl Filling {
         self.items.push(item);
     }
 
-    fn sign(self, place: &Proposer, number: u64, day: &crate::day::Day) -> Bytes {
+    fn sign(self, proposer: &Proposer, number: u64, day: &crate::day::Day) -> Bytes {
         let batch = Batch {
             version: 1,
             election: *day.world.trust.election_id(),
-            epoch: place.epoch,
-            term: place.term,
+            epoch: proposer.epoch,
+            term: proposer.term,
             number,
             time_ms: SystemClock.now_ms(),
-            proposer: place.proposer,
+            proposer: proposer.proposer,
             cut: 0,
             items: self.items,
         };
-        Bytes::copy_from_slice(batch.sign(&place.key).bytes())
+        Bytes::copy_from_slice(batch.sign(&proposer.key).bytes())
     }
 }

@@ -5,9 +5,9 @@
 //! has the whole ledger and is ready.
 
 use super::RecoveryError;
-use super::bulk::ready;
+use super::bulk::wait_until_ready;
 use super::report::CatchUp;
-use super::stage::Stage;
+use super::test_bed::TestBed;
 use crate::cluster::node_binary;
 use crate::world::WorldError;
 use tamga_client::author::{node_add, node_set_role};
@@ -23,49 +23,51 @@ use tokio::time::Instant;
 const NEW: u32 = 4;
 
 /// Adds a node and measures the time that it takes to catch up.
-pub(super) async fn measure(mut stage: Stage) -> Result<CatchUp, RecoveryError> {
-    let organisation = stage.founded.organisations.first().ok_or(WorldError::Order("no organisations"))?;
+pub(super) async fn measure(mut test_bed: TestBed) -> Result<CatchUp, RecoveryError> {
+    let organisation = test_bed.founded.organisations.first().ok_or(WorldError::Order("no organisations"))?;
     let name = organisation.name.clone();
     let node =
         generate_node(&OsEntropy, NEW, &format!("{name}/node-{NEW}")).map_err(crate::cluster::ClusterError::from)?;
-    decide(&stage, &node_add(&name, NodeRole::Learner, node.public.clone())).await?;
+    decide(&test_bed, &node_add(&name, NodeRole::Learner, node.public.clone())).await?;
 
-    let entries = stage.status(1).await.map_err(RecoveryError::Wrong)?.applied_size;
-    let peers: Result<Vec<Peer>, RecoveryError> = stage
+    let entries = test_bed.status(1).await.map_err(RecoveryError::Wrong)?.applied_size;
+    let peers: Result<Vec<Peer>, RecoveryError> = test_bed
         .cluster
         .nodes
         .iter()
         .map(|node| Ok(Peer { id: node.id, address: node.config()?.listen.peer.to_string() }))
         .collect();
-    let folder = stage.folder.clone();
+    let folder = test_bed.folder.clone();
     let binary = tokio::task::block_in_place(node_binary)?;
     let began = Instant::now();
-    stage.cluster.join(&node, &folder, &binary, peers?)?;
-    ready(&mut stage, &[NEW]).await?;
-    let has_all = |status: &super::stage::Status| status.applied_size >= entries && !status.catching_up;
-    stage.all(&[NEW], "everything in the new node", super::bulk::JUDGED_WITHIN, has_all).await?;
+    test_bed.cluster.join(&node, &folder, &binary, peers?)?;
+    wait_until_ready(&mut test_bed, &[NEW]).await?;
+    let has_all = |status: &super::test_bed::Status| status.applied_size >= entries && !status.catching_up;
+    test_bed.wait_for_status(&[NEW], "the new node to catch up", super::bulk::JUDGED_WITHIN, has_all).await?;
     let seconds = began.elapsed().as_secs_f64();
-    let rss_mib_max = stage.cluster.nodes.last().and_then(crate::cluster::NodeProcess::rss_mib_max).unwrap_or(0);
+    let rss_mib_max = test_bed.cluster.nodes.last().and_then(crate::cluster::NodeProcess::rss_mib_max).unwrap_or(0);
     // Promote the node, to check that it can be a voting member and not only a copy.
-    decide(&stage, &node_set_role(NEW, NodeRole::Voter)).await?;
-    stage.cluster.stop().await;
+    decide(&test_bed, &node_set_role(NEW, NodeRole::Voter)).await?;
+    test_bed.cluster.stop().await;
     Ok(CatchUp { entries, seconds, entries_per_s: entries as f64 / seconds, rss_mib_max })
 }
 
 /// Submits a decision signed by all organisations, and requires it to be accepted.
-async fn decide(stage: &Stage, change: &tamga_ledger::kinds::Governance) -> Result<(), RecoveryError> {
-    let organisations = &stage.founded.organisations;
+async fn decide(test_bed: &TestBed, change: &tamga_ledger::kinds::Governance) -> Result<(), RecoveryError> {
+    let organisations = &test_bed.founded.organisations;
     let keys: Vec<_> = organisations.iter().map(|organisation| sign::public_key(&organisation.record)).collect();
-    let draft = stage.day.world.scribe.governance(&keys, change).map_err(WorldError::from)?;
+    let draft = test_bed.day.world.scribe.governance(&keys, change).map_err(WorldError::from)?;
     let shares = organisations.iter().map(|organisation| draft.share(&organisation.record));
     let shares = shares.collect::<Result<Vec<_>, _>>().map_err(WorldError::from)?;
     let record = draft.merge(&shares).map_err(WorldError::from)?;
     // The nodes have restarted since the day began, so their public ports have changed.
-    let clients = super::failover::clients(stage, &[1, 2, 3])?;
+    let clients = super::failover::clients(test_bed, &[1, 2, 3])?;
     let client = clients.first().ok_or_else(|| RecoveryError::Wrong("no node is left".to_owned()))?;
     let answered = client.submit_for_verdict(&record).await?;
     match answered.outcome {
-        Outcome::Promised { promise, .. } if promise.judged.as_ref().is_some_and(|told| told.verdict.is_accepted()) => {
+        Outcome::Promised { promise, .. }
+            if promise.judged.as_ref().is_some_and(|judged| judged.verdict.is_accepted()) =>
+        {
             Ok(())
         }
         other => Err(RecoveryError::Wrong(format!("a decision about nodes was not accepted: {other:?}"))),

@@ -6,7 +6,7 @@
 
 use super::RecoveryError;
 use super::report::Failover;
-use super::stage::{LOOK, Stage};
+use super::test_bed::{POLL_INTERVAL, TestBed};
 use crate::cluster::NodeProcess;
 use crate::scale::Size;
 use std::path::Path;
@@ -28,32 +28,34 @@ const WITHIN: Duration = Duration::from_secs(60);
 
 /// Measures failover `kills` times. If `silent` is set, the leader is suspended instead of killed.
 pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> Result<Failover, RecoveryError> {
-    let mut stage = Stage::open(folder, Size::at(SCALE)?).await?;
+    let mut test_bed = TestBed::open(folder, Size::at(SCALE)?).await?;
     let mut times_ms = Vec::new();
     let mut next = 0;
     for _ in 0..kills {
-        times_ms.push(once(&mut stage, &mut next, silent).await?.as_secs_f64() * 1_000.0);
+        times_ms.push(measure_once(&mut test_bed, &mut next, silent).await?.as_secs_f64() * 1_000.0);
     }
-    stage.cluster.stop().await;
-    Ok(Failover::of(times_ms))
+    test_bed.cluster.stop().await;
+    Ok(Failover::from_times(times_ms))
 }
 
-async fn once(stage: &mut Stage, next: &mut u64, silent: bool) -> Result<Duration, RecoveryError> {
-    let ids: Vec<u32> = stage.cluster.nodes.iter().map(|node| node.id).collect();
-    stage.all(&ids, "one leader", WITHIN, |status| status.leader.is_some() && !status.catching_up).await?;
-    let leads = async |node: u32| stage.status(node).await.is_ok_and(|status| status.role == "leader");
+async fn measure_once(test_bed: &mut TestBed, next: &mut u64, silent: bool) -> Result<Duration, RecoveryError> {
+    let ids: Vec<u32> = test_bed.cluster.nodes.iter().map(|node| node.id).collect();
+    test_bed
+        .wait_for_status(&ids, "one leader", WITHIN, |status| status.leader.is_some() && !status.catching_up)
+        .await?;
+    let leads = async |node: u32| test_bed.status(node).await.is_ok_and(|status| status.role == "leader");
     let mut leader = None;
     for id in &ids {
         if leads(*id).await {
             leader = Some(*id);
         }
     }
-    let leader = leader.ok_or_else(|| RecoveryError::Wrong("nobody says that it leads".to_owned()))?;
+    let leader = leader.ok_or_else(|| RecoveryError::Wrong("no node is the leader".to_owned()))?;
     let others: Vec<u32> = ids.iter().copied().filter(|id| *id != leader).collect();
-    let clients = clients(stage, &others)?;
+    let clients = clients(test_bed, &others)?;
     // Sign the records in advance, so that signing is not timed.
-    let records = records(stage, next, WITHIN.as_millis() as u64 / EVERY.as_millis() as u64 / 10).await?;
-    let node = node_of(stage, leader)?;
+    let records = records(test_bed, next, WITHIN.as_millis() as u64 / EVERY.as_millis() as u64 / 10).await?;
+    let node = node_of(test_bed, leader)?;
     // Start timing before the signal, so that the figure includes the kernel's work.
     let killed = Instant::now();
     if silent {
@@ -62,44 +64,48 @@ async fn once(stage: &mut Stage, next: &mut u64, silent: bool) -> Result<Duratio
         node.kill().await;
     }
     let took = first_verdict(clients, records, killed).await?;
-    let node = node_of(stage, leader)?;
+    let node = node_of(test_bed, leader)?;
     node.kill().await;
     node.restart()?;
     let began = Instant::now();
     while let Err(last) = node.ready().await {
         node.check_alive()?;
         if began.elapsed() > WITHIN {
-            return Err(RecoveryError::Late { what: "the killed node's service", seconds: WITHIN.as_secs(), last });
+            return Err(RecoveryError::Late {
+                what: "the killed node to become ready",
+                seconds: WITHIN.as_secs(),
+                last,
+            });
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(took)
 }
 
-fn node_of(stage: &mut Stage, id: u32) -> Result<&mut NodeProcess, RecoveryError> {
-    let node = stage.cluster.nodes.iter_mut().find(|node| node.id == id);
+fn node_of(test_bed: &mut TestBed, id: u32) -> Result<&mut NodeProcess, RecoveryError> {
+    let node = test_bed.cluster.nodes.iter_mut().find(|node| node.id == id);
     node.ok_or_else(|| RecoveryError::Wrong(format!("there is no node {id}")))
 }
 
-pub(crate) fn clients(stage: &Stage, nodes: &[u32]) -> Result<Vec<DeviceClient>, RecoveryError> {
+pub(crate) fn clients(test_bed: &TestBed, nodes: &[u32]) -> Result<Vec<DeviceClient>, RecoveryError> {
     let options = DeviceOptions { deadline: WITHIN, wait: Duration::from_secs(20), ..DeviceOptions::default() };
-    let trust = Arc::new(stage.founded.trust.clone());
+    let trust = Arc::new(test_bed.founded.trust.clone());
     let at = |id: &&NodeProcess| nodes.contains(&id.id);
     let client = |node: &NodeProcess| {
         let address = node.public_address().to_string();
         let endpoint = NodeEndpoint { node: node.id, address, transport: Transport::Tls };
         Ok(DeviceClient::new(Arc::clone(&trust), &[endpoint], options, Arc::new(TcpDial), Arc::new(OsEntropy))?)
     };
-    stage.cluster.nodes.iter().filter(at).map(client).collect()
+    test_bed.cluster.nodes.iter().filter(at).map(client).collect()
 }
 
 /// Builds identifications of voters at their home stations. After the last voter it starts over; those records are
 /// rejected, which is a verdict too.
-async fn records(stage: &Stage, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
+async fn records(test_bed: &TestBed, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
     let mut records = Vec::new();
-    let world = &stage.day.world;
+    let world = &test_bed.day.world;
     for _ in 0..count {
-        let visit = stage.visit(*next % world.population.size().roll);
+        let visit = test_bed.visit(*next % world.population.size().roll);
         *next += 1;
         let Some(desk) = world.desk(visit.station) else { continue };
         records.push(world.identification(desk, &mut *desk.device.lock().await, &visit)?);
@@ -112,7 +118,7 @@ async fn first_verdict(
     records: Vec<Submission>,
     killed: Instant,
 ) -> Result<Duration, RecoveryError> {
-    let (tell, mut told) = mpsc::unbounded_channel();
+    let (sender, mut receiver) = mpsc::unbounded_channel();
     let mut asking = JoinSet::new();
     let mut due = interval(EVERY);
     // Cycling resubmits lost records. A record has one verdict, however often it is submitted.
@@ -120,20 +126,20 @@ async fn first_verdict(
     let sending = async {
         for (client, record) in turns {
             due.tick().await;
-            let tell = tell.clone();
+            let sender = sender.clone();
             asking.spawn(async move {
                 let answer = client.submit(&record).await;
                 if let Ok(Outcome::Promised { promise, .. }) = answer.map(|answered| answered.outcome)
                     && promise.judged.is_some()
                 {
                     // The receiver is dropped after the first verdict.
-                    let _ = tell.send(Instant::now());
+                    let _ = sender.send(Instant::now());
                 }
             });
         }
         std::future::pending::<()>().await;
     };
-    let first = async { told.recv().await };
+    let first = async { receiver.recv().await };
     let waited = timeout(WITHIN, async {
         tokio::select! {
             first = first => first,

@@ -2,11 +2,11 @@
 
 use super::RecoveryError;
 use super::report::InUse;
-use super::stage::{Stage, get, median};
-use crate::aftermath::{Examined, examine};
+use super::test_bed::{TestBed, get, median};
+use crate::aftermath::{AuditedCopy, examine};
 use crate::cluster::NodeProcess;
 use crate::console::Console;
-use crate::speed::{Load, Nodes};
+use crate::speed::{Load, RunningCluster};
 use tokio::time::Instant;
 
 /// The number of records that a single client submits in the latency measurement.
@@ -18,35 +18,35 @@ pub(super) const VOTERS: u64 = ALONE + TOGETHER.1;
 const PROOFS: u64 = 1_000;
 
 /// Runs the measurements on a ledger that already contains the first `entries` voters.
-pub(super) async fn measure(stage: Stage, entries: u64) -> Result<(Stage, InUse), RecoveryError> {
-    let population = &stage.day.world.population;
+pub(super) async fn measure(test_bed: TestBed, entries: u64) -> Result<(TestBed, InUse), RecoveryError> {
+    let population = &test_bed.day.world.population;
     let voters = (1..=population.size().ordinary).flat_map(|station| population.roll(station));
     let written = usize::try_from(entries).unwrap_or(usize::MAX);
-    let mut coming: Vec<_> = voters.skip(written).map(|voter| stage.visit(voter)).collect();
-    coming.reverse();
-    let mut nodes = Nodes::over(stage, coming)?;
+    let mut remaining: Vec<_> = voters.skip(written).map(|voter| test_bed.visit(voter)).collect();
+    remaining.reverse();
+    let mut nodes = RunningCluster::from_test_bed(test_bed, remaining)?;
     nodes.prepare(ALONE).await?;
-    let alone = Load::InFlight(1).put_on(&nodes, ALONE).await?;
+    let alone = Load::InFlight(1).run_against(&nodes, ALONE).await?;
     nodes.prepare(TOGETHER.1).await?;
-    let together = Load::InFlight(TOGETHER.0).put_on(&nodes, TOGETHER.1).await?;
-    let stage = nodes.into_stage();
+    let together = Load::InFlight(TOGETHER.0).run_against(&nodes, TOGETHER.1).await?;
+    let test_bed = nodes.into_test_bed();
 
-    let proof_p50_ms = proofs(&stage, entries).await?;
-    let rss_mib_max = stage.cluster.nodes.iter().filter_map(NodeProcess::rss_mib_max).max().unwrap_or(0);
+    let proof_p50_ms = proofs(&test_bed, entries).await?;
+    let rss_mib_max = test_bed.cluster.nodes.iter().filter_map(NodeProcess::rss_mib_max).max().unwrap_or(0);
     let in_use = InUse {
         entries,
         verdict_p50_ms: alone.waited.p50,
         records_per_s: together.rate,
         proof_p50_ms,
         rss_mib_max,
-        audited_per_s: audit(&stage)?,
+        audited_per_s: audit(&test_bed)?,
     };
-    Ok((stage, in_use))
+    Ok((test_bed, in_use))
 }
 
 /// Returns the median latency of an inclusion proof, in ms.
-async fn proofs(stage: &Stage, entries: u64) -> Result<f64, RecoveryError> {
-    let node = stage.cluster.nodes.first().ok_or_else(|| RecoveryError::Wrong("no nodes".to_owned()))?;
+async fn proofs(test_bed: &TestBed, entries: u64) -> Result<f64, RecoveryError> {
+    let node = test_bed.cluster.nodes.first().ok_or_else(|| RecoveryError::Wrong("no nodes".to_owned()))?;
     let mut times = Vec::new();
     for number in 0..PROOFS {
         // Spread the requests over the ledger, with a step that is coprime to most sizes.
@@ -62,11 +62,12 @@ async fn proofs(stage: &Stage, entries: u64) -> Result<f64, RecoveryError> {
 }
 
 /// Audits a downloaded copy and returns the number of entries audited per second.
-fn audit(stage: &Stage) -> Result<f64, RecoveryError> {
-    let url = stage.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
-    let copy = stage.folder.join("copy");
-    let examined = tokio::task::block_in_place(|| examine(&url, &stage.day.world.trust, &copy, &Console::default()));
-    let Examined { report, .. } = examined.map_err(|error| RecoveryError::Wrong(error.to_string()))?;
+fn audit(test_bed: &TestBed) -> Result<f64, RecoveryError> {
+    let url =
+        test_bed.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
+    let copy = test_bed.folder.join("copy");
+    let examined = tokio::task::block_in_place(|| examine(&url, &test_bed.day.world.trust, &copy, &Console::default()));
+    let AuditedCopy { report, .. } = examined.map_err(|error| RecoveryError::Wrong(error.to_string()))?;
     std::fs::remove_dir_all(&copy).map_err(super::io_error("remove the copy"))?;
     if report.ok {
         Ok(report.entries as f64 / report.seconds)

@@ -15,13 +15,13 @@ mod failover;
 mod in_use;
 mod report;
 mod restart;
-mod stage;
+mod test_bed;
 
 pub use report::{Bulk, CatchUp, Failover, InUse, Report, Restart};
 
-pub(crate) use bulk::ready;
+pub(crate) use bulk::wait_until_ready;
 pub(crate) use failover::{clients, measure as measure_failover};
-pub(crate) use stage::{Setting, Stage};
+pub(crate) use test_bed::{TestBed, TestBedSettings};
 
 use crate::cluster::{BinaryError, ClusterError, FoundingError};
 use crate::day::DayError;
@@ -34,9 +34,9 @@ use tamga_client::device::DeviceError;
 
 /// Measures failover, restart, catch-up, use and audit with a large ledger. Builds and starts real nodes on loopback.
 ///
-/// Exit codes: 0 measured, 2 could not be measured.
+/// Exit codes: 0 success; 2 the measurement could not be run.
 #[derive(Debug, Clone, Parser)]
-#[command(version, long_about = None, after_help = "Exit codes: 0 measured, 2 could not be measured.")]
+#[command(version, long_about = None, after_help = "Exit codes: 0 success; 2 the measurement could not be run.")]
 pub struct Arguments {
     /// Kill the leader this many times; 0 skips the failover measurement.
     #[arg(long, value_name = "N", default_value_t = 50)]
@@ -84,7 +84,7 @@ pub enum RecoveryError {
     Io { what: String, source: std::io::Error },
     #[error("consensus: {0}")]
     Consensus(String),
-    #[error("{what} did not happen within {seconds} s: {last}")]
+    #[error("timed out after {seconds} s waiting for {what}: {last}")]
     Late { what: &'static str, seconds: u64, last: String },
     #[error("{0}")]
     Wrong(String),
@@ -119,13 +119,13 @@ pub(crate) async fn measure_ledger(
     restarts: u32,
     report: &mut Report,
 ) -> Result<(), RecoveryError> {
-    let made = bulk::make(&within(folder, "bulk")?, entries).await?;
-    report.bulk = Some(made.made.clone());
-    let (stage, restart) = restart::measure(made, restarts).await?;
+    let ledger = bulk::make(&within(folder, "bulk")?, entries).await?;
+    report.bulk = Some(ledger.timings.clone());
+    let (test_bed, restart) = restart::measure(ledger, restarts).await?;
     report.restart = Some(restart);
-    let (stage, in_use) = in_use::measure(stage, entries).await?;
+    let (test_bed, in_use) = in_use::measure(test_bed, entries).await?;
     report.in_use = Some(in_use);
-    report.catch_up = Some(catch_up::measure(stage).await?);
+    report.catch_up = Some(catch_up::measure(test_bed).await?);
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 //! The report of `recovery`, as a table or as JSON.
 
-use super::stage::median;
+use super::test_bed::median;
 use serde::Serialize;
 use std::fmt;
 
@@ -35,7 +35,7 @@ pub struct Failover {
 
 impl Failover {
     /// Summarises failover times, which are given in ms.
-    pub(crate) fn of(mut times_ms: Vec<f64>) -> Self {
+    pub(crate) fn from_times(mut times_ms: Vec<f64>) -> Self {
         let p50_ms = median(&mut times_ms);
         let min_ms = times_ms.first().copied().unwrap_or(0.0);
         let max_ms = times_ms.last().copied().unwrap_or(0.0);
@@ -125,15 +125,15 @@ impl fmt::Display for Report {
             let mib = ledger_bytes >> 20;
             writeln!(
                 f,
-                "made         {entries} entries: log in {log_s:.0} s, judged by three nodes at once and published in \
-                 {judged_s:.0} s, {mib} MiB a ledger"
+                "bulk load    {entries} entries: log written in {log_s:.0} s, judged by three nodes at once and published in \
+                 {judged_s:.0} s, {mib} MiB per ledger"
             )?;
         }
         if let Some(Restart { entries, restarts, after_end_p50_ms, after_kill_p50_ms, max_ms }) = &self.restart {
             writeln!(
                 f,
-                "restart      at {entries} entries, {restarts} times each: p50 {after_end_p50_ms:.0} ms after an orderly \
-                 end, {after_kill_p50_ms:.0} ms after SIGKILL, max {max_ms:.0} ms"
+                "restart      at {entries} entries, {restarts} times each: p50 {after_end_p50_ms:.0} ms after a clean \
+                 shutdown, {after_kill_p50_ms:.0} ms after SIGKILL, max {max_ms:.0} ms"
             )?;
         }
         if let Some(InUse { entries, verdict_p50_ms, records_per_s, proof_p50_ms, rss_mib_max, audited_per_s }) =

@@ -2,36 +2,36 @@
 //! a SIGKILL. The ledger has its full size, and the other nodes keep running.
 
 use super::RecoveryError;
-use super::bulk::{Made, ready};
+use super::bulk::{BulkLedger, wait_until_ready};
 use super::report::Restart;
-use super::stage::{Stage, median};
+use super::test_bed::{TestBed, median};
 use std::time::Instant;
 
 /// The id of the node that is restarted.
 const NODE: u32 = 2;
 
 /// Restarts one node `restarts` times after a clean shutdown, and as many times after a SIGKILL.
-pub(super) async fn measure(made: Made, restarts: u32) -> Result<(Stage, Restart), RecoveryError> {
-    let Made { mut stage, made } = made;
+pub(super) async fn measure(ledger: BulkLedger, restarts: u32) -> Result<(TestBed, Restart), RecoveryError> {
+    let BulkLedger { mut test_bed, timings } = ledger;
     let mut orderly = Vec::new();
     let mut killed = Vec::new();
     for _ in 0..restarts {
-        orderly.push(once(&mut stage, false).await?);
-        killed.push(once(&mut stage, true).await?);
+        orderly.push(measure_once(&mut test_bed, false).await?);
+        killed.push(measure_once(&mut test_bed, true).await?);
     }
     let max_ms = orderly.iter().chain(&killed).copied().fold(0.0, f64::max);
     let restart = Restart {
-        entries: made.entries,
+        entries: timings.entries,
         restarts,
         after_end_p50_ms: median(&mut orderly),
         after_kill_p50_ms: median(&mut killed),
         max_ms,
     };
-    Ok((stage, restart))
+    Ok((test_bed, restart))
 }
 
-async fn once(stage: &mut Stage, kill: bool) -> Result<f64, RecoveryError> {
-    let node = stage.cluster.nodes.iter_mut().find(|node| node.id == NODE);
+async fn measure_once(test_bed: &mut TestBed, kill: bool) -> Result<f64, RecoveryError> {
+    let node = test_bed.cluster.nodes.iter_mut().find(|node| node.id == NODE);
     let node = node.ok_or_else(|| RecoveryError::Wrong(format!("there is no node {NODE}")))?;
     if kill {
         node.kill().await;
@@ -41,6 +41,6 @@ async fn once(stage: &mut Stage, kill: bool) -> Result<f64, RecoveryError> {
     }
     let began = Instant::now();
     node.restart()?;
-    ready(stage, &[NODE]).await?;
+    wait_until_ready(test_bed, &[NODE]).await?;
     Ok(began.elapsed().as_secs_f64() * 1_000.0)
 }

@@ -1,6 +1,6 @@
 //! Runs three etcd members on loopback without TLS, as etcd's manual describes, and writes to them over gRPC.
 
-use super::load::Writes;
+use super::load::WriteTarget;
 use crate::recovery::{RecoveryError, io_error};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -68,14 +68,14 @@ pub(super) async fn version(program: &Path) -> Result<String, String> {
 
 /// A running etcd cluster. Dropping it kills the members.
 #[derive(Debug)]
-pub(super) struct Members {
+pub(super) struct EtcdCluster {
     folder: PathBuf,
     members: Vec<Child>,
     channels: Vec<Channel>,
     _ports: Vec<ReservedPort>,
 }
 
-impl Members {
+impl EtcdCluster {
     /// Starts a new cluster in `folder`, and waits until it accepts writes.
     pub(super) async fn start(program: &Path, folder: &Path) -> Result<Self, RecoveryError> {
         std::fs::create_dir(folder).map_err(io_error(format!("create {}", folder.display())))?;
@@ -129,7 +129,7 @@ impl Members {
                 return Ok(place);
             }
         }
-        Err(RecoveryError::Wrong("no member of etcd says that it leads".to_owned()))
+        Err(RecoveryError::Wrong("no etcd member is the leader".to_owned()))
     }
 
     /// Kills the leader, and returns the time until another member acknowledges a write.
@@ -189,7 +189,7 @@ where
     answered.map(tonic::Response::into_inner).map_err(|status| wrong(status.to_string()))
 }
 
-impl Writes for Members {
+impl WriteTarget for EtcdCluster {
     type Client = Channel;
 
     fn client(&self, number: usize) -> Channel {

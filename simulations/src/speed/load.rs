@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// A system whose write performance can be measured.
-pub(crate) trait Writes {
+pub(crate) trait WriteTarget {
     /// The handle through which one client writes. Clients may share connections.
     type Client: Clone + Send + Sync + 'static;
 
@@ -42,14 +42,14 @@ impl fmt::Display for Load {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::InFlight(clients) => write!(f, "{clients} in flight"),
-            Self::Offered(rate) => write!(f, "{rate} a second"),
+            Self::Offered(rate) => write!(f, "{rate} per second"),
         }
     }
 }
 
 /// The results of running one load.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Measured {
+pub(crate) struct LoadResult {
     pub(super) load: Load,
     /// The throughput, in records per second.
     pub(crate) rate: f64,
@@ -62,20 +62,20 @@ pub(crate) struct Measured {
 
 impl Load {
     /// Writes the first `writes` prepared records with this load pattern, and measures the result.
-    pub(crate) async fn put_on<W: Writes>(self, to: &W, writes: u64) -> Result<Measured, RecoveryError> {
-        let disk = written_to_disk(to.folder());
+    pub(crate) async fn run_against<W: WriteTarget>(self, to: &W, writes: u64) -> Result<LoadResult, RecoveryError> {
+        let disk = disk_bytes_written(to.folder());
         let latencies = Arc::new(Latencies::default());
-        let before = cpu_of(&to.processes())?;
+        let before = cpu_time(&to.processes())?;
         let began = Instant::now();
         match self {
-            Self::InFlight(clients) => closed(to, clients, writes, &latencies).await?,
-            Self::Offered(rate) => open(to, rate, writes, &latencies).await?,
+            Self::InFlight(clients) => run_closed_loop(to, clients, writes, &latencies).await?,
+            Self::Offered(rate) => run_open_loop(to, rate, writes, &latencies).await?,
         }
         let seconds = began.elapsed().as_secs_f64();
-        let cpu = cpu_of(&to.processes())? - before;
-        let disk = written_to_disk(to.folder()).zip(disk).map(|(after, before)| after - before);
+        let cpu = cpu_time(&to.processes())? - before;
+        let disk = disk_bytes_written(to.folder()).zip(disk).map(|(after, before)| after - before);
         let each = |sum: f64| sum / (to.processes().len().max(1) as f64) / writes as f64;
-        Ok(Measured {
+        Ok(LoadResult {
             load: self,
             rate: writes as f64 / seconds,
             waited: latencies.percentiles(),
@@ -87,7 +87,7 @@ impl Load {
 
 /// Returns the CPU usage of the busiest of these idle processes, as a percentage of one core.
 pub(super) async fn idle_percent(processes: &[u32], over: Duration) -> Result<f64, RecoveryError> {
-    let used = || processes.iter().map(|id| cpu_of(&[*id])).collect::<Result<Vec<_>, _>>();
+    let used = || processes.iter().map(|id| cpu_time(&[*id])).collect::<Result<Vec<_>, _>>();
     let before = used()?;
     let began = Instant::now();
     sleep(over).await;
@@ -96,17 +96,22 @@ pub(super) async fn idle_percent(processes: &[u32], over: Duration) -> Result<f6
 }
 
 /// Waits until the disk is quiet. After a start, logs write their first segments in the background.
-pub(super) async fn settled(folder: &Path) {
-    for _ in 0..LOOKS_MAX {
-        let before = written_to_disk(folder);
-        sleep(LOOK).await;
-        if written_to_disk(folder).zip(before).is_none_or(|(after, before)| after - before < QUIET_BYTES) {
+pub(super) async fn wait_until_quiet(folder: &Path) {
+    for _ in 0..POLLS_MAX {
+        let before = disk_bytes_written(folder);
+        sleep(POLL_INTERVAL).await;
+        if disk_bytes_written(folder).zip(before).is_none_or(|(after, before)| after - before < QUIET_BYTES) {
             break;
         }
     }
 }
 
-async fn closed<W: Writes>(to: &W, clients: u32, writes: u64, seen: &Arc<Latencies>) -> Result<(), RecoveryError> {
+async fn run_closed_loop<W: WriteTarget>(
+    to: &W,
+    clients: u32,
+    writes: u64,
+    seen: &Arc<Latencies>,
+) -> Result<(), RecoveryError> {
     let next = Arc::new(AtomicU64::new(0));
     let mut running = JoinSet::new();
     for number in 0..clients as usize {
@@ -125,11 +130,16 @@ async fn closed<W: Writes>(to: &W, clients: u32, writes: u64, seen: &Arc<Latenci
             }
         });
     }
-    all(running).await
+    join_clients(running).await
 }
 
 /// Submits records at a fixed rate. Latency is measured from each record's scheduled time, so it includes queueing.
-async fn open<W: Writes>(to: &W, rate: u32, writes: u64, seen: &Arc<Latencies>) -> Result<(), RecoveryError> {
+async fn run_open_loop<W: WriteTarget>(
+    to: &W,
+    rate: u32,
+    writes: u64,
+    seen: &Arc<Latencies>,
+) -> Result<(), RecoveryError> {
     let mut running = JoinSet::new();
     let began = Instant::now();
     for record in 0..writes {
@@ -143,10 +153,10 @@ async fn open<W: Writes>(to: &W, rate: u32, writes: u64, seen: &Arc<Latencies>) 
             Ok(())
         });
     }
-    all(running).await
+    join_clients(running).await
 }
 
-async fn all(mut running: JoinSet<Result<(), RecoveryError>>) -> Result<(), RecoveryError> {
+async fn join_clients(mut running: JoinSet<Result<(), RecoveryError>>) -> Result<(), RecoveryError> {
     while let Some(ended) = running.join_next().await {
         ended.map_err(|error| RecoveryError::Wrong(format!("a client ended early: {error}")))??;
     }
@@ -154,8 +164,8 @@ async fn all(mut running: JoinSet<Result<(), RecoveryError>>) -> Result<(), Reco
 }
 
 /// The interval between checks of whether the disk has become quiet after a start.
-const LOOK: Duration = Duration::from_millis(500);
-const LOOKS_MAX: usize = 40;
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const POLLS_MAX: usize = 40;
 /// The number of bytes that a quiet cluster may write between two checks.
 const QUIET_BYTES: u64 = 1 << 20;
 
@@ -166,7 +176,7 @@ const SECTOR_BYTES: u64 = 512;
 const TICKS_PER_SECOND: u64 = 100;
 
 /// Returns the total CPU time of these processes since they started. Linux only; see `proc_pid_stat(5)`.
-fn cpu_of(processes: &[u32]) -> Result<Duration, RecoveryError> {
+fn cpu_time(processes: &[u32]) -> Result<Duration, RecoveryError> {
     let mut ticks = 0;
     for id in processes {
         let file = format!("/proc/{id}/stat");
@@ -181,7 +191,7 @@ fn cpu_of(processes: &[u32]) -> Result<Duration, RecoveryError> {
 /// Returns the bytes that all processes have written to a folder's disk since boot; see Linux's
 /// `Documentation/admin-guide/iostats.rst`. The per-process figure in `/proc/PID/io` is too high, because it counts a
 /// whole group of pages for each byte written.
-fn written_to_disk(folder: &Path) -> Option<u64> {
+fn disk_bytes_written(folder: &Path) -> Option<u64> {
     let device = std::fs::metadata(folder).ok()?.dev();
     let major = rustix::fs::major(device).to_string();
     let minor = rustix::fs::minor(device).to_string();
@@ -198,7 +208,7 @@ mod tests {
     /// A fake server that handles one record at a time and takes 10 ms for each.
     struct Slow(Arc<tokio::sync::Mutex<Vec<u64>>>);
 
-    impl Writes for Slow {
+    impl WriteTarget for Slow {
         type Client = Arc<tokio::sync::Mutex<Vec<u64>>>;
 
         fn client(&self, _: usize) -> Self::Client {
@@ -224,12 +234,12 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn waiting_counts_from_the_moment_a_record_was_due() {
         let slow = Slow(Arc::default());
-        let open = Load::Offered(1_000).put_on(&slow, 100).await.unwrap();
+        let open = Load::Offered(1_000).run_against(&slow, 100).await.unwrap();
         // A record arrives every millisecond and takes ten, so the 50th waits about 450 ms. Timing only each record's
         // own write would report 10 ms.
         assert!((430.0..480.0).contains(&open.waited.p50), "{open:?}");
         assert!((99.0..101.0).contains(&open.rate), "{open:?}");
-        let closed = Load::InFlight(4).put_on(&slow, 100).await.unwrap();
+        let closed = Load::InFlight(4).run_against(&slow, 100).await.unwrap();
         assert!((39.0..41.0).contains(&closed.waited.p50), "{closed:?}");
         let mut taken = slow.0.lock().await.clone();
         taken.sort_unstable();

@@ -22,12 +22,12 @@ use crate::folder::Folder;
 use crate::recovery::{self, Failover, RecoveryError, io_error, measure_failover};
 use clap::Parser;
 pub(crate) use load::Load;
-use load::{Measured, Writes as _, idle_percent, settled};
+use load::{LoadResult, WriteTarget as _, idle_percent, wait_until_quiet};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-pub(crate) use tamga::Nodes;
+pub(crate) use tamga::RunningCluster;
 
 /// The number of Tamga nodes, which equals the number of etcd members.
 const NODES: u32 = 3;
@@ -41,7 +41,7 @@ const IDLE: Duration = Duration::from_secs(5);
 /// Starts three processes of each system on loopback, one system at a time, and writes as fast as possible or at a
 /// fixed rate.
 #[derive(Debug, Clone, Parser)]
-#[command(version, after_help = "Exit codes: 0 measured, 2 could not be measured.")]
+#[command(version, after_help = "Exit codes: 0 success; 2 the measurement could not be run.")]
 pub struct Arguments {
     /// Repeat each measurement this many times, and report the medians.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
@@ -102,36 +102,36 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
     let loads = arguments.loads();
     let records = loads.iter().map(|(_, writes)| writes).sum::<u64>() * u64::from(arguments.rounds);
     let console = Console::default();
-    let mut measured = Vec::<(&'static str, Measured)>::new();
+    let mut measured = Vec::<(&'static str, LoadResult)>::new();
     let mut idle = None;
     let beside = if arguments.alone { Err("not asked for".to_owned()) } else { etcd::version(&arguments.etcd).await };
-    let mut stage = tamga::Stopped::found(ground, nodes, &folder.path, records).await?;
+    let mut test_bed = tamga::StoppedCluster::found(ground, nodes, &folder.path, records).await?;
     for round in 0..arguments.rounds {
         if beside.is_ok() {
-            let members = etcd::Members::start(&arguments.etcd, &folder.path.join(format!("etcd-{round}"))).await?;
-            settled(&folder.path).await;
+            let members = etcd::EtcdCluster::start(&arguments.etcd, &folder.path.join(format!("etcd-{round}"))).await?;
+            wait_until_quiet(&folder.path).await;
             for (load, writes) in &loads {
                 console.line(&format!("etcd, {load}: {writes} records …"));
-                measured.push(("etcd", load.put_on(&members, *writes).await?));
+                measured.push(("etcd", load.run_against(&members, *writes).await?));
             }
             members.stop().await;
         }
-        let mut nodes = stage.start().await?;
-        settled(&folder.path).await;
+        let mut nodes = test_bed.start().await?;
+        wait_until_quiet(&folder.path).await;
         for (load, writes) in &loads {
             nodes.prepare(*writes).await?;
             console.line(&format!("tamga, {load}: {writes} records …"));
-            measured.push(("tamga", load.put_on(&nodes, *writes).await?));
+            measured.push(("tamga", load.run_against(&nodes, *writes).await?));
         }
         if round + 1 == arguments.rounds {
             console.line("tamga, idle …");
-            settled(&folder.path).await;
+            wait_until_quiet(&folder.path).await;
             let idle_percent = idle_percent(&nodes.processes(), IDLE).await?;
             nodes.stop_a_follower().await?;
             idle =
                 Some(Idle { idle_percent, one_stopped_percent: self::idle_percent(&nodes.processes(), IDLE).await? });
         }
-        stage = nodes.stop().await;
+        test_bed = nodes.stop().await;
     }
     let mut failover = BTreeMap::new();
     if arguments.kills > 0 {
@@ -157,9 +157,9 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
 async fn etcd_failover(arguments: &Arguments, folder: &Path) -> Result<Failover, RecoveryError> {
     let mut times_ms = Vec::new();
     for kill in 0..arguments.kills {
-        let mut members = etcd::Members::start(&arguments.etcd, &folder.join(format!("etcd-kill-{kill}"))).await?;
+        let mut members = etcd::EtcdCluster::start(&arguments.etcd, &folder.join(format!("etcd-kill-{kill}"))).await?;
         times_ms.push(members.failover().await?.as_secs_f64() * 1_000.0);
         members.stop().await;
     }
-    Ok(Failover::of(times_ms))
+    Ok(Failover::from_times(times_ms))
 }

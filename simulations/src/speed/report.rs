@@ -1,7 +1,7 @@
 //! The report of `speed`, as a table or as JSON.
 
 use super::Arguments;
-use super::load::{Load, Measured};
+use super::load::{Load, LoadResult};
 use crate::recovery::{self, Failover};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -64,14 +64,14 @@ impl Report {
     pub(super) fn new(
         arguments: &Arguments,
         etcd: Result<String, String>,
-        measured: &[(&'static str, Measured)],
+        measured: &[(&'static str, LoadResult)],
     ) -> Self {
-        let mut groups: BTreeMap<(Load, &'static str), Vec<&Measured>> = BTreeMap::new();
+        let mut groups: BTreeMap<(Load, &'static str), Vec<&LoadResult>> = BTreeMap::new();
         for (system, one) in measured {
             groups.entry((one.load, system)).or_default().push(one);
         }
         let rows = groups.into_iter().map(|((load, system), group)| {
-            let middle = |value: fn(&Measured) -> f64| median(group.iter().map(|one| value(one)).collect());
+            let middle = |value: fn(&LoadResult) -> f64| median(group.iter().map(|one| value(one)).collect());
             let (in_flight, offered_per_s) = match load {
                 Load::InFlight(clients) => (Some(clients), None),
                 Load::Offered(rate) => (None, Some(rate)),
@@ -117,14 +117,14 @@ impl fmt::Display for Report {
         let build = if self.release { "release" } else { "debug" };
         writeln!(f, "speed on {} cores, {build} build, median of {} measurements each", self.cores, self.rounds)?;
         match (&self.etcd, &self.etcd_missing) {
-            (Some(version), _) => writeln!(f, "beside {version}")?,
+            (Some(version), _) => writeln!(f, "compared with {version}")?,
             (None, why) => writeln!(f, "WITHOUT ETCD: {}", why.as_deref().unwrap_or("not measured"))?,
         }
         writeln!(f, "\nload               system  writes/s   p50 ms   p99 ms   µs CPU  disk bytes")?;
         for row in &self.rows {
             let load = match (row.in_flight, row.offered_per_s) {
                 (Some(clients), _) => format!("{clients} in flight"),
-                (None, rate) => format!("{} a second", rate.unwrap_or(0)),
+                (None, rate) => format!("{} per second", rate.unwrap_or(0)),
             };
             let disk = row.node_disk_bytes.map_or_else(|| "?".to_owned(), |bytes| format!("{bytes:.0}"));
             let Row { system, writes_per_s, p50_ms, p99_ms, node_cpu_us, .. } = row;
@@ -133,11 +133,11 @@ impl fmt::Display for Report {
                 "{load:<18} {system:<6} {writes_per_s:>9.0} {p50_ms:>8.2} {p99_ms:>8.2} {node_cpu_us:>8.0} {disk:>11}"
             )?;
         }
-        writeln!(f, "\nCPU and disk bytes: of one node for one record.")?;
+        writeln!(f, "\nCPU time and disk bytes are per node and record.")?;
         if let Some(Idle { idle_percent, one_stopped_percent }) = self.idle {
             writeln!(
                 f,
-                "A node of Tamga without work: {idle_percent:.1} % of a core; with another one stopped \
+                "An idle Tamga node uses {idle_percent:.1} % of a core; with a follower stopped, \
                  {one_stopped_percent:.1} %."
             )?;
         }

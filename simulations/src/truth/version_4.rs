@@ -86,7 +86,7 @@ impl Truth {
             let mut sum = vec![0; world.population.positions(1)];
             for station in world.definition.stations_in(number) {
                 if let Some(machine) = self.shown(station) {
-                    add(&mut sum, &hand_count(world.population.chance(), station, machine));
+                    add(&mut sum, &hand_count(world.population.randomness(), station, machine));
                 }
             }
             // A territory whose stations all hide their counts has no figures.

@@ -53,7 +53,7 @@ impl World {
         basis: Basis,
         constituency: u32,
     ) -> Result<Option<Submission>, WorldError> {
-        let opening = sums.opening(basis, constituency).ok_or(WorldError::Order("a sum to which nobody added"))?;
+        let opening = sums.opening(basis, constituency).ok_or(WorldError::Order("a sum without any contributions"))?;
         if (1..self.cell_papers_min).contains(&opening.papers()) {
             return Ok(None);
         }

@@ -1,7 +1,7 @@
 //! One station: its identification device, its ballot scanner and its ballot boxes.
 
 use super::WorldError;
-use crate::keys::Keyring;
+use crate::keys::AuthorKeys;
 use ed25519_dalek::SigningKey;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tamga_client::counting::{BatchBuilder, CountingError, CountsByConstituency};
@@ -57,7 +57,7 @@ pub(super) struct Ballot {
 }
 
 impl Desk {
-    pub(super) fn new(keys: &Keyring, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
+    pub(super) fn new(keys: &AuthorKeys, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
         let number = station.number;
         let boxes = Boxes {
             builder: BatchBuilder::new(keys.unit_seed(number), definition)?,

@@ -11,14 +11,14 @@
 mod commission;
 mod desk;
 mod organisations;
-mod paper;
+mod station_records;
 
 pub use commission::Sums;
 pub use desk::{Desk, Device};
 pub use organisations::{HOLDERS, THRESHOLD};
 
 use crate::definition::{FORM, FORM_VERSION};
-use crate::keys::Keyring;
+use crate::keys::AuthorKeys;
 use crate::population::{Population, Visit, Voter};
 use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
@@ -35,6 +35,9 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_platform::clock::Clock;
 use tamga_platform::entropy::{Entropy, random_bytes};
+
+#[doc(hidden)]
+pub use crate::compat::world::Founding;
 
 /// The first personal number of a simulated voter. No real number starts with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
@@ -74,7 +77,7 @@ pub struct World {
     /// The commission's record key.
     pub commission: SigningKey,
     /// All authors' keys.
-    pub keys: Keyring,
+    pub keys: AuthorKeys,
     /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
     /// The minimum number of ballots whose counts may be shown.
@@ -90,13 +93,13 @@ pub struct World {
 /// The inputs for creating a [`World`].
 #[derive(Debug)]
 #[expect(missing_docs, reason = "each field is the one of the same name in `World`")]
-pub struct Founding {
+pub struct WorldInputs {
     pub population: Population,
     pub schedule: Schedule,
     pub definition: Definition,
     pub trust: Trust,
     pub commission: SigningKey,
-    pub keys: Keyring,
+    pub keys: AuthorKeys,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
 }
@@ -106,8 +109,8 @@ impl World {
     ///
     /// # Errors
     /// Returns [`WorldError::Counting`] if ballots cannot be counted under the definition.
-    pub fn new(founding: Founding) -> Result<Self, WorldError> {
-        let Founding { population, schedule, definition, trust, commission, keys, clock, entropy } = founding;
+    pub fn new(inputs: WorldInputs) -> Result<Self, WorldError> {
+        let WorldInputs { population, schedule, definition, trust, commission, keys, clock, entropy } = inputs;
         let election = *trust.election_id();
         let (registry_half, commission_half) = keys.tags();
         let stations = definition.stations().values();

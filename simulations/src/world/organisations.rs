@@ -1,7 +1,7 @@
 //! The records of rules version 4 that organisations and territorial commissions sign.
 
 use super::{Desk, World, WorldError};
-use crate::cluster::Founded;
+use crate::cluster::FoundedElection;
 use ed25519_dalek::SigningKey;
 use tamga_client::author::results_seal;
 use tamga_ledger::kinds::{Holder, HolderClass, Holders, KeyGrant};
@@ -20,7 +20,7 @@ pub const THRESHOLD: u8 = 2;
 impl World {
     /// Gives the world the organisations' record keys, which rules version 4 needs for second signatures.
     #[must_use]
-    pub fn with_organisations(mut self, founded: &Founded) -> Self {
+    pub fn with_organisations(mut self, founded: &FoundedElection) -> Self {
         self.organisations = founded.organisations.iter().map(|organisation| organisation.record.clone()).collect();
         self
     }

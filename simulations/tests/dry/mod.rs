@@ -17,21 +17,21 @@ use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::{Entropy, SeededEntropy};
 use tamga_simulations::blueprint::Blueprint;
-use tamga_simulations::cluster::{Founded, found_election};
-use tamga_simulations::keys::Keyring;
+use tamga_simulations::cluster::{FoundedElection, found_election};
+use tamga_simulations::keys::AuthorKeys;
 use tamga_simulations::measure::Measures;
 use tamga_simulations::population::{Event, Population, Visit};
 use tamga_simulations::scale::Size;
 use tamga_simulations::schedule::{HOURS, INTERVALS, Schedule};
 use tamga_simulations::truth::Truth;
-use tamga_simulations::world::{Desk, Founding, Sums, World};
+use tamga_simulations::world::{Desk, Sums, World, WorldInputs};
 
-pub struct Dry {
+pub struct DryRun {
     pub world: World,
     pub state: State,
     clock: Arc<ManualClock>,
     pub measures: Measures,
-    founded: Founded,
+    founded: FoundedElection,
     /// Every leaf, with its confidential body.
     pub leaves: Vec<NewLeaf>,
     /// Each admitted voter's visit, with the leaf that admitted them.
@@ -40,7 +40,7 @@ pub struct Dry {
     disk: Arc<MemDisk>,
 }
 
-impl Dry {
+impl DryRun {
     pub fn new(seed: u64, scale: f64, folder: &Path) -> Self {
         Self::with_rules(3, seed, scale, folder)
     }
@@ -53,13 +53,13 @@ impl Dry {
         let organisations = if rules >= 4 { 4 } else { 3 };
         let founded = found_election(blueprint, organisations, folder, &entropy).unwrap();
         let clock = Arc::new(ManualClock::at(1_000_000));
-        let world = World::new(Founding {
+        let world = World::new(WorldInputs {
             population,
             schedule,
             definition: founded.definition.clone(),
             trust: founded.trust.clone(),
             commission: founded.commission().unwrap().clone(),
-            keys: Keyring::new(&*entropy),
+            keys: AuthorKeys::new(&*entropy),
             clock: Arc::<ManualClock>::clone(&clock),
             entropy,
         });
@@ -214,7 +214,7 @@ impl Dry {
         }
         self.seal_voting();
         let head = self.head();
-        let digest = Truth::of(&self.world).tally().digest();
+        let digest = Truth::from_world(&self.world).tally().digest();
         self.seal(&results_seal(&head, digest));
     }
 }

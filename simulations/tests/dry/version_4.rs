@@ -1,6 +1,6 @@
 //! The steps that rules version 4 adds to a day without a cluster.
 
-use super::Dry;
+use super::DryRun;
 use ed25519_dalek::SigningKey;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ fn holder_folder(number: u8) -> PathBuf {
     format!("/holder-{number}").into()
 }
 
-impl Dry {
+impl DryRun {
     pub fn share_seed(number: u8) -> [u8; 32] {
         blake3::derive_key("share key of a test holder", &[number])
     }

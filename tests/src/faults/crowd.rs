@@ -5,8 +5,8 @@
 //! recorded with its start and end.
 
 use super::directory::Directory;
-use super::linear::{Act, RecordNumber, Span, Told, is_linearizable};
-use crate::load::Acknowledged;
+use super::linear::{Act, AdmissionAnswer, RecordNumber, Span, is_linearizable};
+use crate::load::AcknowledgedRecord;
 use crate::rehearsal::Rehearsal;
 use crate::wait::{GENEROUS, until};
 use crate::world::{Voter, World};
@@ -41,7 +41,7 @@ const PATIENCE: DeviceOptions = DeviceOptions {
 
 /// One operation, with details that help to debug a failure.
 #[derive(Debug, Clone)]
-pub struct Recorded {
+pub struct RecordedOperation {
     /// The part that the checker reads.
     pub span: Span,
     /// The node that was asked.
@@ -58,12 +58,12 @@ pub struct Recorded {
 #[derive(Debug, Default)]
 struct File {
     records: Vec<Submission>,
-    recorded: Vec<Recorded>,
+    recorded: Vec<RecordedOperation>,
     judged: BTreeMap<RecordNumber, Judged>,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct CrowdState {
     world: Arc<World>,
     clients: Vec<DeviceClient>,
     voters: Vec<Voter>,
@@ -73,13 +73,13 @@ struct Shared {
     stop: AtomicBool,
     dice: SeededEntropy,
     files: Mutex<BTreeMap<Voter, File>>,
-    acknowledged: Mutex<Vec<Acknowledged>>,
+    acknowledged: Mutex<Vec<AcknowledgedRecord>>,
 }
 
 /// A running crowd of clients.
 #[derive(Debug)]
 pub struct Crowd {
-    shared: Arc<Shared>,
+    shared: Arc<CrowdState>,
     workers: JoinSet<()>,
 }
 
@@ -89,9 +89,9 @@ impl Crowd {
     /// # Panics
     /// Does not panic in practice.
     #[must_use]
-    pub fn gather(rehearsal: &Rehearsal, seed: u64) -> Self {
+    pub fn start(rehearsal: &Rehearsal, seed: u64) -> Self {
         let world = Arc::clone(&rehearsal.world);
-        let dial = Arc::new(Directory::of(rehearsal));
+        let dial = Arc::new(Directory::from_rehearsal(rehearsal));
         let client = |node: u32| {
             let endpoint = NodeEndpoint { node, address: Directory::name(node), transport: Transport::Tls };
             let trust = Arc::clone(&world.trust);
@@ -100,7 +100,7 @@ impl Crowd {
         // Order the voters so that consecutive ones belong to different stations.
         let voters =
             (0..world.plan.voters).flat_map(|number| (1..=4).map(move |home| Voter { home, number })).collect();
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(CrowdState {
             clients: rehearsal.ids().map(client).collect(),
             world,
             voters,
@@ -145,7 +145,7 @@ impl Crowd {
     /// If the wait times out.
     pub async fn more_elsewhere(&self, than: &[u32], count: usize) {
         let elsewhere = || {
-            let verdict = |one: &&Acknowledged| one.promise.judged.is_some() && !than.contains(&one.node);
+            let verdict = |one: &&AcknowledgedRecord| one.promise.judged.is_some() && !than.contains(&one.node);
             self.shared.acknowledged().iter().filter(verdict).count()
         };
         let due = elsewhere() + count;
@@ -161,7 +161,7 @@ impl Crowd {
     ///
     /// # Panics
     /// If a worker panicked, or a record gets no verdict.
-    pub async fn disperse(mut self) -> Chronicle {
+    pub async fn finish(mut self) -> ClientHistory {
         self.shared.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.workers.join_next().await {
             ended.unwrap();
@@ -185,7 +185,7 @@ impl Crowd {
                     let Some((voter, record)) = due.lock().unwrap_or_else(PoisonError::into_inner).pop() else {
                         return;
                     };
-                    shared.told_at_last(voter, record).await;
+                    shared.final_answer(voter, record).await;
                 }
             });
         }
@@ -194,16 +194,16 @@ impl Crowd {
         }
         let files = std::mem::take(&mut *shared.files());
         let acknowledged = std::mem::take(&mut *shared.acknowledged());
-        Chronicle { voters: files.into_iter().map(|(voter, file)| (voter, file.recorded)).collect(), acknowledged }
+        ClientHistory { voters: files.into_iter().map(|(voter, file)| (voter, file.recorded)).collect(), acknowledged }
     }
 }
 
-impl Shared {
+impl CrowdState {
     fn files(&self) -> MutexGuard<'_, BTreeMap<Voter, File>> {
         self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn acknowledged(&self) -> MutexGuard<'_, Vec<Acknowledged>> {
+    fn acknowledged(&self) -> MutexGuard<'_, Vec<AcknowledgedRecord>> {
         self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -217,7 +217,7 @@ impl Shared {
 
     /// Identifies a voter at two stations at once, then resubmits both records. Each request goes to a random node.
     async fn attend(&self, voter: Voter) {
-        let [here, there] = stations_of(voter, self.throw(2));
+        let [here, there] = stations_of(voter, self.draw(2));
         let first = self.record(voter, here);
         let second = self.record(voter, there);
         tokio::join!(self.identify(voter, first), self.identify(voter, second), self.read(voter));
@@ -227,7 +227,7 @@ impl Shared {
 
     /// Asks a node, as the registry, whether the voter has been admitted. The read is linearizable.
     async fn read(&self, voter: Voter) {
-        let place = self.throw(self.clients.len());
+        let place = self.draw(self.clients.len());
         let question = Question { home_station: voter.home, tag: self.world.tag(voter), standing: None };
         let began = self.instant();
         let at = self.began.elapsed();
@@ -238,7 +238,13 @@ impl Shared {
         let span = Span { began, ended, act: Act::Read(answer.as_ref().map(|answer| answer.admitted.is_some())) };
         let took = self.began.elapsed().saturating_sub(at);
         let leaf = answer.and_then(|answer| answer.admitted).map(LeafIndex::get);
-        self.files().entry(voter).or_default().recorded.push(Recorded { span, node: place as u32 + 1, at, took, leaf });
+        self.files().entry(voter).or_default().recorded.push(RecordedOperation {
+            span,
+            node: place as u32 + 1,
+            at,
+            took,
+            leaf,
+        });
     }
 
     /// Creates a record for the voter at a station, or picks an existing one if the voter has enough.
@@ -249,11 +255,11 @@ impl Shared {
             file.records.push(self.world.identification(station, voter));
             return (file.records.len() - 1) as RecordNumber;
         }
-        self.throw(file.records.len()) as RecordNumber
+        self.draw(file.records.len()) as RecordNumber
     }
 
     async fn identify(&self, voter: Voter, record: RecordNumber) -> bool {
-        let place = self.throw(self.clients.len());
+        let place = self.draw(self.clients.len());
         self.identify_through(voter, record, place).await
     }
 
@@ -266,7 +272,7 @@ impl Shared {
         let judged = match answer.map(|answered| (answered.outcome, answered.node)) {
             Ok((Outcome::Promised { promise, .. }, node)) => {
                 let judged = promise.judged.clone();
-                self.acknowledged().push(Acknowledged { promise, node });
+                self.acknowledged().push(AcknowledgedRecord { promise, node });
                 judged
             }
             // A node that has just started does not know every key yet.
@@ -279,13 +285,13 @@ impl Shared {
         };
         // Read the clock after the answer, so that the recorded end is never too early.
         let ended = judged.is_some().then(|| self.instant());
-        let told = judged.as_ref().map(told);
-        let span = Span { began, ended, act: Act::Identify(record, told) };
+        let outcome_seen = judged.as_ref().map(outcome_seen);
+        let span = Span { began, ended, act: Act::Identify(record, outcome_seen) };
         let took = self.began.elapsed().saturating_sub(at);
         let leaf = judged.as_ref().map(|judged| judged.leaf.get());
         let mut files = self.files();
         let file = files.entry(voter).or_default();
-        file.recorded.push(Recorded { span, node: place as u32 + 1, at, took, leaf });
+        file.recorded.push(RecordedOperation { span, node: place as u32 + 1, at, took, leaf });
         if let Some(judged) = judged {
             let before = file.judged.entry(record).or_insert_with(|| judged.clone());
             assert_eq!(*before, judged, "{voter:?}: two answers about record {record}");
@@ -294,7 +300,7 @@ impl Shared {
         false
     }
 
-    async fn told_at_last(&self, voter: Voter, record: RecordNumber) {
+    async fn final_answer(&self, voter: Voter, record: RecordNumber) {
         let place = (voter.number as usize + usize::from(record)) % self.clients.len();
         let began = Instant::now();
         while !self.identify_through(voter, record, place).await {
@@ -306,35 +312,35 @@ impl Shared {
         self.instants.fetch_add(1, Ordering::SeqCst)
     }
 
-    fn throw(&self, sides: usize) -> usize {
+    fn draw(&self, sides: usize) -> usize {
         u16::from_le_bytes(random_bytes::<2>(&self.dice)) as usize % sides
     }
 }
 
 /// Picks two of three stations: the voter's own, one in the other constituency, and the one without a constituency.
-fn stations_of(voter: Voter, throw: usize) -> [u32; 2] {
+fn stations_of(voter: Voter, draw: usize) -> [u32; 2] {
     let away = if voter.home <= 2 { 3 } else { 1 } + voter.number % 2;
-    [[voter.home, away], [away, 5], [voter.home, 5]][(voter.number as usize + throw) % 3]
+    [[voter.home, away], [away, 5], [voter.home, 5]][(voter.number as usize + draw) % 3]
 }
 
-fn told(judged: &Judged) -> Told {
+fn to_answer(judged: &Judged) -> AdmissionAnswer {
     match &judged.verdict {
-        Verdict::Accepted(_) => Told::Admitted,
-        Verdict::Refused(Refusal::AlreadyAdmitted) => Told::Already,
+        Verdict::Accepted(_) => AdmissionAnswer::Admitted,
+        Verdict::Refused(Refusal::AlreadyAdmitted) => AdmissionAnswer::Already,
         other @ Verdict::Refused(_) => panic!("leaf {}: {other}", judged.leaf),
     }
 }
 
 /// The recorded history of all requests and answers.
 #[derive(Debug)]
-pub struct Chronicle {
+pub struct ClientHistory {
     /// Each voter's operations, in the order in which they ended.
-    pub voters: BTreeMap<Voter, Vec<Recorded>>,
+    pub voters: BTreeMap<Voter, Vec<RecordedOperation>>,
     /// Every promise received.
-    pub acknowledged: Vec<Acknowledged>,
+    pub acknowledged: Vec<AcknowledgedRecord>,
 }
 
-impl Chronicle {
+impl ClientHistory {
     /// Asserts that each voter's history is linearizable, and that the histories are not trivial.
     ///
     /// # Panics
@@ -346,13 +352,13 @@ impl Chronicle {
             assert!(is_linearizable(&spans), "{voter:?} was not treated as one voter:{}", listed());
         }
         let acts = self.voters.values().map(Vec::len).sum::<usize>();
-        let admitted = |recorded: &&Vec<Recorded>| {
-            recorded.iter().any(|one| matches!(one.span.act, Act::Identify(_, Some(Told::Admitted))))
+        let admitted = |recorded: &&Vec<RecordedOperation>| {
+            recorded.iter().any(|one| matches!(one.span.act, Act::Identify(_, Some(AdmissionAnswer::Admitted))))
         };
         let admitted = self.voters.values().filter(admitted).count();
         // All records were judged in the end, so one of each voter's records must have admitted them.
         assert_eq!(admitted, self.voters.len());
-        let reads = |one: &&Recorded| matches!(one.span.act, Act::Read(Some(_)));
+        let reads = |one: &&RecordedOperation| matches!(one.span.act, Act::Read(Some(_)));
         let reads = self.voters.values().flatten().filter(reads).count();
         assert!(reads > 0, "nobody's question was answered");
         let unknown = self.voters.values().flatten().filter(|one| !one.span.act.is_known()).count();

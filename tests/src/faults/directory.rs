@@ -20,7 +20,7 @@ pub struct Directory {
 impl Directory {
     /// Creates a directory of a rehearsal's nodes.
     #[must_use]
-    pub fn of(rehearsal: &Rehearsal) -> Self {
+    pub fn from_rehearsal(rehearsal: &Rehearsal) -> Self {
         let data = rehearsal.ids().map(|id| (Self::name(id), (id, rehearsal.data(id)))).collect();
         Self { ground: rehearsal.ground(), data }
     }
@@ -38,13 +38,13 @@ impl Dial for Directory {
         let found = self.data.get(&address).cloned();
         Box::pin(async move {
             let (node, data) = found.ok_or_else(|| io::Error::other(format!("nobody knows {address}")))?;
-            let stream = TcpStream::connect(ground.reach(node, listed(&data)?.public)?).await?;
+            let stream = TcpStream::connect(ground.reach(node, read_address(&data)?.public)?).await?;
             stream.set_nodelay(true)?;
             Ok(Box::new(stream) as Box<dyn Connection>)
         })
     }
 }
 
-fn listed(data: &Path) -> io::Result<Addresses> {
+fn read_address(data: &Path) -> io::Result<Addresses> {
     Ok(serde_json::from_slice(&std::fs::read(data.join(ADDRESSES_FILE))?)?)
 }

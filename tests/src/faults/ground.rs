@@ -54,7 +54,7 @@ struct Doors {
 }
 
 impl FaultyGround {
-    fn of(wires: Wires) -> Self {
+    fn new(wires: Wires) -> Self {
         Self {
             wires,
             tuning: CoreTuning::default(),
@@ -69,14 +69,14 @@ impl FaultyGround {
     /// Creates an environment on plain loopback. Other faults can still be added.
     #[must_use]
     pub fn plain() -> Self {
-        Self::of(Wires::Plain)
+        Self::new(Wires::Plain)
     }
 
     /// Creates a namespace for each of `nodes` nodes, connected by our switch.
     ///
     /// # Errors
     /// If the system does not permit it.
-    pub fn switched(nodes: u32, links: &Links, seed: u64) -> io::Result<Self> {
+    pub fn with_switch(nodes: u32, links: &Links, seed: u64) -> io::Result<Self> {
         let mut namespaces = BTreeMap::new();
         let mut interfaces = BTreeMap::new();
         for node in 1..=nodes {
@@ -85,20 +85,20 @@ impl FaultyGround {
             namespaces.insert(node, Arc::new(namespace));
         }
         let switch = Switch::begin(interfaces, links, seed);
-        Ok(Self::of(Wires::Switched { namespaces, _switch: switch }))
+        Ok(Self::new(Wires::Switched { namespaces, _switch: switch }))
     }
 
     /// Creates an environment on loopback, with a proxy in front of each of `nodes` nodes.
     ///
     /// # Errors
     /// If ports cannot be bound.
-    pub async fn proxied(nodes: u32, links: &Links) -> io::Result<Self> {
+    pub async fn with_proxies(nodes: u32, links: &Links) -> io::Result<Self> {
         let listens = (1..=nodes).map(|node| Ok((node, ReservedPort::new()?)));
         let listens = listens.collect::<io::Result<BTreeMap<_, _>>>()?;
         let addresses = listens.iter().map(|(node, port)| (*node, port.address())).collect();
         let pids = Pids::default();
         let proxies = Proxies::begin(&addresses, links, &pids).await?;
-        Ok(Self { pids, ..Self::of(Wires::Proxied { listens, proxies }) })
+        Ok(Self { pids, ..Self::new(Wires::Proxied { listens, proxies }) })
     }
 
     /// Sets the tuning of all nodes.

@@ -21,7 +21,7 @@ pub type RecordNumber = u8;
 
 /// The ledger's answer to one record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Told {
+pub enum AdmissionAnswer {
     /// This record admitted the voter.
     Admitted,
     /// Another record had already admitted the voter.
@@ -32,7 +32,7 @@ pub enum Told {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Act {
     /// A record was submitted or resubmitted.
-    Identify(RecordNumber, Option<Told>),
+    Identify(RecordNumber, Option<AdmissionAnswer>),
     /// A linearizable read asked whether the voter has been admitted.
     Read(Option<bool>),
 }
@@ -68,7 +68,8 @@ impl Specification for OneVoter {
         match *act {
             Act::Identify(record, told) => {
                 let after = Admission { first: state.first.or(Some(record)) };
-                let verdict = if after.first == Some(record) { Told::Admitted } else { Told::Already };
+                let verdict =
+                    if after.first == Some(record) { AdmissionAnswer::Admitted } else { AdmissionAnswer::Already };
                 if told.is_none_or(|told| told == verdict) { (true, after) } else { (false, *state) }
             }
             Act::Read(seen) => (seen.is_none_or(|seen| seen == state.first.is_some()), *state),
@@ -106,9 +107,9 @@ pub fn is_linearizable(history: &[Span]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Told::{Admitted, Already};
+    use AdmissionAnswer::{Admitted, Already};
 
-    fn identify(record: RecordNumber, began: u64, ended: u64, told: Told) -> Span {
+    fn identify(record: RecordNumber, began: u64, ended: u64, told: AdmissionAnswer) -> Span {
         Span { began, ended: Some(ended), act: Act::Identify(record, Some(told)) }
     }
 

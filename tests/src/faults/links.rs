@@ -40,7 +40,7 @@ pub const FOUL: Link = Link {
 
 /// Counts of what has happened to packets. A test that asks for loss uses them to check that some occurred.
 #[derive(Debug, Default)]
-pub struct Befallen {
+pub struct PacketCounters {
     /// Packets that passed, including duplicated and reordered ones.
     pub passed: AtomicU64,
     /// Packets that met a cut link.
@@ -53,7 +53,7 @@ pub struct Befallen {
     pub reordered: AtomicU64,
 }
 
-impl Befallen {
+impl PacketCounters {
     /// Increments a counter.
     pub(super) fn count(counter: &AtomicU64) {
         counter.fetch_add(1, Ordering::Relaxed);
@@ -76,15 +76,19 @@ struct Inner {
     nodes: u32,
     table: Mutex<BTreeMap<(u32, u32), Link>>,
     changed: watch::Sender<()>,
-    befallen: Befallen,
+    counters: PacketCounters,
 }
 
 impl Links {
     /// Creates links without faults between nodes 1 to `nodes`.
     #[must_use]
     pub fn clear(nodes: u32) -> Self {
-        let inner =
-            Inner { nodes, table: Mutex::default(), changed: watch::Sender::new(()), befallen: Befallen::default() };
+        let inner = Inner {
+            nodes,
+            table: Mutex::default(),
+            changed: watch::Sender::new(()),
+            counters: PacketCounters::default(),
+        };
         Self(Arc::new(inner))
     }
 
@@ -138,7 +142,7 @@ impl Links {
     }
 
     /// Applies the same conditions to all links. Links that are cut stay cut.
-    pub fn weather(&self, weather: Link) {
+    pub fn set_all(&self, weather: Link) {
         for from in 1..=self.0.nodes {
             for to in self.others(from) {
                 self.change(from, to, |link| *link = Link { open: link.open, ..weather });
@@ -154,8 +158,8 @@ impl Links {
 
     /// Returns the packet counters.
     #[must_use]
-    pub fn befallen(&self) -> &Befallen {
-        &self.0.befallen
+    pub fn counters(&self) -> &PacketCounters {
+        &self.0.counters
     }
 
     /// Waits until the link from `from` to `to` is open, and returns it.

@@ -3,7 +3,7 @@
 //! It works on streams, so it can partition, delay and stall traffic, but cannot drop, duplicate or reorder packets. It
 //! identifies the caller through `/proc`, because Raft gives each node one address for all callers.
 
-use super::links::{Befallen, Links};
+use super::links::{Links, PacketCounters};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -53,7 +53,7 @@ async fn serve(listener: TcpListener, to: u32, target: SocketAddr, links: Links,
     let mut streams = JoinSet::new();
     while let Ok((stream, caller)) = listener.accept().await {
         while streams.try_join_next().is_some() {}
-        let Some(from) = who(caller, &pids) else { continue };
+        let Some(from) = identify_caller(caller, &pids) else { continue };
         streams.spawn(between(stream, from, to, target, links.clone()));
     }
 }
@@ -75,11 +75,11 @@ async fn pump(mut reads: OwnedReadHalf, mut writes: OwnedWriteHalf, links: &Link
     let mut chunk = vec![0; CHUNK_BYTES];
     while let Ok(length @ 1..) = reads.read(&mut chunk).await {
         if !links.between(from, to).open {
-            Befallen::count(&links.befallen().cut);
+            PacketCounters::count(&links.counters().cut);
         }
         let link = links.opened(from, to).await;
         sleep(link.delay).await;
-        Befallen::count(&links.befallen().passed);
+        PacketCounters::count(&links.counters().passed);
         if writes.write_all(&chunk[..length]).await.is_err() {
             return;
         }
@@ -87,7 +87,7 @@ async fn pump(mut reads: OwnedReadHalf, mut writes: OwnedWriteHalf, links: &Link
 }
 
 /// Returns the node whose process owns the socket with this local address.
-fn who(caller: SocketAddr, pids: &Pids) -> Option<u32> {
+fn identify_caller(caller: SocketAddr, pids: &Pids) -> Option<u32> {
     let SocketAddr::V4(caller) = caller else { return None };
     // Match the kernel's format: the address as a hexadecimal number in this machine's byte order.
     let local = format!("{:08X}:{:04X}", u32::from_le_bytes(caller.ip().octets()), caller.port());

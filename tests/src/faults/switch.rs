@@ -4,7 +4,7 @@
 //! only `/dev/net/tun`, and the kernel still runs real TCP on top, with retransmissions, resets, half-open connections
 //! and stalled windows. The random numbers are seeded, but which packet gets which number is not reproducible.
 
-use super::links::{Befallen, Links};
+use super::links::{Links, PacketCounters};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -67,21 +67,21 @@ impl Wire {
 
     async fn pass(&self, from: u32, to: u32, packet: &[u8]) {
         let link = self.links.between(from, to);
-        let befallen = self.links.befallen();
+        let counters = self.links.counters();
         if !link.open {
-            return Befallen::count(&befallen.cut);
+            return PacketCounters::count(&counters.cut);
         }
         if self.falls(link.loss) {
-            return Befallen::count(&befallen.lost);
+            return PacketCounters::count(&counters.lost);
         }
-        Befallen::count(&befallen.passed);
-        let mut delay = link.delay + link.jitter * self.throw() / 1_000;
+        PacketCounters::count(&counters.passed);
+        let mut delay = link.delay + link.jitter * self.draw() / 1_000;
         if self.falls(link.reorder) {
-            Befallen::count(&befallen.reordered);
+            PacketCounters::count(&counters.reordered);
             delay = (link.delay + link.jitter) * 2;
         }
         if self.falls(link.duplicate) {
-            Befallen::count(&befallen.duplicated);
+            PacketCounters::count(&counters.duplicated);
             self.deliver(to, packet, delay + link.jitter).await;
         }
         self.deliver(to, packet, delay).await;
@@ -107,12 +107,12 @@ impl Wire {
     }
 
     /// Returns a random number from 0 to 999.
-    fn throw(&self) -> u32 {
+    fn draw(&self) -> u32 {
         u32::from(u16::from_le_bytes(random_bytes::<2>(&*self.dice as &dyn Entropy))) % 1_000
     }
 
     fn falls(&self, in_a_thousand: u32) -> bool {
-        in_a_thousand > 0 && self.throw() < in_a_thousand
+        in_a_thousand > 0 && self.draw() < in_a_thousand
     }
 }
 

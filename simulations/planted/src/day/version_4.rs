@@ -4,7 +4,7 @@
 //! holders open the totals. Station 7 never opens.
 
 use super::{Day, Lie, with_vote_moved};
-use crate::chance::Chance;
+use crate::random::RandomStream;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::hidden::{ProvenRecord, forge};
 use tamga_ledger::ids::Digest;
@@ -45,16 +45,16 @@ const REMOTE_CELLS: [Hidden; 2] = [(1, [0, 1, 4, 0, 0]), (2, [2, 1, 0, 1, 0])];
 impl Day {
     /// Runs the day to its end. The ledger stays consistent around the forgery, which is its only error.
     pub(crate) fn version_4(seed: &str, forgery: Option<Forgery>) -> Self {
-        let mut chance = Chance::of(seed, "day of version 4");
+        let mut random = RandomStream::new(seed, "day of version 4");
         let mut plan = Plan4::new();
         plan.founding.stations.extend([(5, 1, 0), (6, 1, 0), (7, 1, 0)]);
         // The label makes the election id depend on the seed.
-        plan.founding.official_hour.label = format!("12:05 {}", &Digest(chance.bytes()).to_string()[..8]);
+        plan.founding.official_hour.label = format!("12:05 {}", &Digest(random.bytes()).to_string()[..8]);
         let trust = Trust::from_submission(kit::sign_genesis(&plan.election()), None).unwrap();
-        let liar = 4 + Chance::of(seed, &format!("{forgery:?}")).below(3) as u32;
+        let liar = 4 + RandomStream::new(seed, &format!("{forgery:?}")).below(3) as u32;
         let lie = forgery.map(Lie::Version4);
         let mut day =
-            Self { world: World::enrolled_4(&plan), trust, published: Vec::new(), place: None, lie, liar, chance };
+            Self { world: World::enrolled_4(&plan), trust, published: Vec::new(), place: None, lie, liar, random };
         day.publish();
         day.appoint_holders();
         let shown = day.vote_4();
@@ -72,7 +72,7 @@ impl Day {
 
     /// Returns whether this forgery is due, and notes that the next leaf has it.
     fn forges(&mut self, forgery: Forgery) -> bool {
-        self.lies(Lie::Version4(forgery))
+        self.begin_lie(Lie::Version4(forgery))
     }
 
     fn plans(&self, forgery: Forgery) -> bool {
@@ -103,12 +103,12 @@ impl Day {
 
     /// Opens, runs and closes stations 1 to 6, seals the voting, and returns the counts of stations 1 to 3.
     fn vote_4(&mut self) -> [[u64; 5]; 3] {
-        let shown = [(); 3].map(|()| [5, 4, 1, self.chance.below(3), self.chance.below(3)]);
+        let shown = [(); 3].map(|()| [5, 4, 1, self.random.below(3), self.random.below(3)]);
         for station in 1..=6 {
             assert!(self.world.report(unit(station), Phase::Open, Counters::default()).is_accepted());
         }
         for (station, counts) in (1..).zip(&shown) {
-            self.world.time_ms += 1_000 + self.chance.below(5_000);
+            self.world.time_ms += 1_000 + self.random.below(5_000);
             self.world.admit(station, station, 0..counts.iter().sum::<u64>() as u32);
         }
         for (index, station) in (0..).zip(REMOTE_STATIONS) {
@@ -153,7 +153,7 @@ impl Day {
         if is_liar && self.plans(Forgery::NegativeCounts) {
             let holders = self.world.state.holder_set().unwrap();
             let cells: [(u32, u32, &[i64]); 2] = [(1, 5, &[20, 1, -16, 0, 0]), (2, 4, &[2, 1, 0, 1, 0])];
-            let forged = forge::prove_counts(&holders, unit(station), &cells, &self.chance.bytes()).unwrap();
+            let forged = forge::prove_counts(&holders, unit(station), &cells, &self.random.bytes()).unwrap();
             return self.count_with_invalid_proof(station, &forged, Forgery::NegativeCounts);
         }
         if is_liar && self.plans(Forgery::CopiedProof) {

@@ -4,32 +4,32 @@ use std::collections::BTreeMap;
 
 use tamga_ledger::ids::RecordId;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Compares promises with the ledger.
 #[derive(Debug, Default)]
-pub(super) struct Acknowledged {
+pub(super) struct AcknowledgedRecords {
     leaves: BTreeMap<RecordId, u64>,
     compared: usize,
 }
 
-impl Invariant for Acknowledged {
+impl Invariant for AcknowledgedRecords {
     fn name(&self) -> &'static str {
         "acknowledged"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        let from = look.seen.leaves_new_from;
-        for (leaf, index) in look.seen.leaves[from..].iter().zip(from as u64..) {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        let from = context.seen.leaves_new_from;
+        for (leaf, index) in context.seen.leaves[from..].iter().zip(from as u64..) {
             if let Some(first) = self.leaves.insert(leaf.record, index) {
                 return Err(format!("record {} is in the ledger twice: at {first} and at {index}", leaf.record));
             }
         }
-        if let Some(contradiction) = look.model.contradiction() {
+        if let Some(contradiction) = context.model.contradiction() {
             return Err(contradiction.to_owned());
         }
-        for (record, judged, node) in &look.model.acknowledged()[self.compared..] {
-            let leaf = usize::try_from(judged.leaf.get()).ok().and_then(|leaf| look.seen.leaves.get(leaf));
+        for (record, judged, node) in &context.model.acknowledged()[self.compared..] {
+            let leaf = usize::try_from(judged.leaf.get()).ok().and_then(|leaf| context.seen.leaves.get(leaf));
             let right = leaf.is_some_and(|leaf| leaf.record == *record && leaf.verdict == judged.verdict);
             if !right {
                 return Err(format!(
@@ -38,7 +38,7 @@ impl Invariant for Acknowledged {
                 ));
             }
         }
-        self.compared = look.model.acknowledged().len();
+        self.compared = context.model.acknowledged().len();
         Ok(())
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 use crate::observe::tree_size;
 
 /// Tracks the largest size that each node has published.
@@ -17,13 +17,13 @@ impl Invariant for AppendOnly {
         "append-only"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values().filter(|node| !look.damaged.contains(&node.id)) {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values().filter(|node| !context.damaged.contains(&node.id)) {
             if let Some((size, roots)) = node.size_before {
                 if node.size < size && !node.restarted {
                     return Err(format!("the ledger of n{} shrank from {size} to {}", node.id, node.size));
                 }
-                let core = look.nodes.get(&node.id).and_then(|node| node.core());
+                let core = context.nodes.get(&node.id).and_then(|node| node.core());
                 if let Some(core) = core.filter(|_| size > 0 && size <= node.size) {
                     match core.store().roots_at(tree_size(size)) {
                         Ok(now) if now != roots => {

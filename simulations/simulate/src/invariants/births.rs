@@ -1,7 +1,7 @@
 //! A node id is used only once. A node whose disk was wiped never votes or stores an entry again, because it may have
 //! forgotten earlier votes and acknowledgements.
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Checks that wiped nodes stay out of consensus.
 #[derive(Debug)]
@@ -12,8 +12,8 @@ impl Invariant for Births {
         "births"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        let wiped = look.seen.nodes.values().filter(|node| node.running && look.wiped.contains(&node.id));
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        let wiped = context.seen.nodes.values().filter(|node| node.running && context.wiped.contains(&node.id));
         match wiped.into_iter().find(|node| node.ballot.is_some() || !node.log.is_empty()) {
             Some(node) => Err(format!("n{} was wiped and takes part again: ballot {:?}", node.id, node.ballot)),
             None => Ok(()),

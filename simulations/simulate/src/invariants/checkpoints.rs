@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::history::History;
 use tamga_ledger::trust::Trust;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Verifies a checkpoint like a reader who has only the genesis record, and who gets the history of newer keys from the
 /// same node if necessary.
@@ -30,18 +30,18 @@ impl Invariant for Checkpoints {
         "checkpoints"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values().filter(|node| node.running && node.published_changed) {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values().filter(|node| node.running && node.published_changed) {
             let Some(published) = &node.published else { continue };
-            if let Err(error) = verify(look.trust, published.note.as_bytes(), &node.history) {
+            if let Err(error) = verify(context.trust, published.note.as_bytes(), &node.history) {
                 return Err(format!("what n{} published does not verify: {error}", node.id));
             }
             let size = published.checkpoint.size.get();
             let before = self.latest.insert(node.id, size).unwrap_or(0);
-            if size < before && !look.damaged.contains(&node.id) {
+            if size < before && !context.damaged.contains(&node.id) {
                 return Err(format!("n{} published size {before} and then {size}", node.id));
             }
-            if size > look.seen.leaves.len() as u64 {
+            if size > context.seen.leaves.len() as u64 {
                 return Err(format!("n{} published size {size}; nobody has so many entries", node.id));
             }
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tamga_node::testing::successor;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Compares each node's last-signed state with its known signatures.
 #[derive(Debug, Default)]
@@ -18,13 +18,14 @@ impl Invariant for CosigningMemory {
         "cosigning-memory"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values().filter(|node| node.running) {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values().filter(|node| node.running) {
             if let Some(published) = node.published.as_ref().filter(|_| node.published_changed) {
                 for cosigner in &published.cosigners {
-                    let first = look.trust.nodes().iter().map(|node| (node.keys.id, node.keys.cosigner_name.clone()));
+                    let first =
+                        context.trust.nodes().iter().map(|node| (node.keys.id, node.keys.cosigner_name.clone()));
                     let later =
-                        look.newcomers.iter().map(|(node, place)| (*node, successor(*node, *place).cosigner_name));
+                        context.newcomers.iter().map(|(node, place)| (*node, successor(*node, *place).cosigner_name));
                     if let Some((by, _)) = first.chain(later).find(|(_, name)| *name == cosigner.name) {
                         let known = self.signed.entry(by).or_default();
                         *known = (*known).max(published.checkpoint.size.get());
@@ -33,7 +34,7 @@ impl Invariant for CosigningMemory {
             }
         }
         // A wiped node has forgotten its signatures, and never signs again.
-        for node in look.seen.nodes.values().filter(|node| node.running && !look.wiped.contains(&node.id)) {
+        for node in context.seen.nodes.values().filter(|node| node.running && !context.wiped.contains(&node.id)) {
             let known = self.signed.entry(node.id).or_default();
             if node.cosigned < *known {
                 return Err(format!("n{} has signed size {known} and remembers {}", node.id, node.cosigned));

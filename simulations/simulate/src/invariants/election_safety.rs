@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Tracks leaderships and votes.
 #[derive(Debug, Default)]
@@ -23,8 +23,8 @@ impl Invariant for ElectionSafety {
         "election-safety"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values().filter(|node| node.running) {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values().filter(|node| node.running) {
             if let Some(term) = node.leads() {
                 let first = *self.led.entry((term, node.id)).or_insert(node.incarnation);
                 // At startup, a process may load the vote under which its predecessor led. That alone is not leading.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tamga_consensus::LogPosition;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Checks each new leader's log against the committed entries.
 #[derive(Debug, Default)]
@@ -23,9 +23,9 @@ impl Invariant for LeaderCompleteness {
         "leader-completeness"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
         // Check the leaders first, against the entries that were committed before this step.
-        for node in look.seen.nodes.values() {
+        for node in context.seen.nodes.values() {
             let Some(term) = node.leads() else { continue };
             if !self.led.insert((term, node.id)) {
                 continue;
@@ -41,7 +41,7 @@ impl Invariant for LeaderCompleteness {
                 }
             }
         }
-        for node in look.seen.nodes.values().filter(|node| node.commit_moved) {
+        for node in context.seen.nodes.values().filter(|node| node.commit_moved) {
             let (Some(committed), Some((term, leader, _))) = (node.committed, node.ballot) else { continue };
             let known = self.committed.last_key_value().map_or(0, |(last, _)| last + 1);
             for index in known..=committed.index {

@@ -1,6 +1,6 @@
 //! A read after a barrier sees every record that was acknowledged before the read began.
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Reports any stale read that the clients saw.
 #[derive(Debug, Default)]
@@ -11,7 +11,7 @@ impl Invariant for LinearizableReads {
         "linearizable-reads"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        look.model.stale_read().map_or(Ok(()), |stale| Err(stale.to_owned()))
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        context.model.stale_read().map_or(Ok(()), |stale| Err(stale.to_owned()))
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use tamga_consensus::{EntrySeen, LogPosition};
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Remembers every log entry and its predecessor.
 #[derive(Debug, Default)]
@@ -19,8 +19,8 @@ impl Invariant for LogMatching {
         "log-matching"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values() {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values() {
             let Some(from) = node.changed_from else { continue };
             let start = (from - node.first) as usize;
             for (entry, at) in node.log[start..].iter().zip(start..) {

@@ -19,13 +19,16 @@ use tamga_ledger::trust::Trust;
 
 use crate::cluster::Nodes;
 use crate::model::Model;
-use crate::observe::Seen;
+use crate::observe::ClusterObservation;
+
+#[doc(hidden)]
+pub use crate::compat::invariants::Look;
 
 /// The state that an invariant can inspect.
 #[derive(Clone, Copy)]
-pub struct Look<'a> {
+pub struct InvariantContext<'a> {
     /// The nodes, as observed after the step.
-    pub seen: &'a Seen,
+    pub seen: &'a ClusterObservation,
     /// The nodes themselves, for data that is rarely needed.
     pub nodes: &'a Nodes,
     /// The answers that clients received.
@@ -49,7 +52,7 @@ pub trait Invariant {
     ///
     /// # Errors
     /// Returns a description of the violation.
-    fn check(&mut self, look: Look<'_>) -> Result<(), String>;
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String>;
 }
 
 /// Creates one checker for each invariant.
@@ -62,7 +65,7 @@ pub fn all() -> Vec<Box<dyn Invariant>> {
         Box::<state_machine_safety::StateMachineSafety>::default(),
         Box::<append_only::AppendOnly>::default(),
         Box::<roots_agree::RootsAgree>::default(),
-        Box::<acknowledged::Acknowledged>::default(),
+        Box::<acknowledged::AcknowledgedRecords>::default(),
         Box::<one_admission::OneAdmission>::default(),
         Box::<checkpoints::Checkpoints>::default(),
         Box::new(births::Births),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tamga_ledger::ids::RecordId;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 use crate::model::Voter;
 
 /// Remembers the record that admitted each voter.
@@ -18,9 +18,9 @@ impl Invariant for OneAdmission {
         "one-admission"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for leaf in &look.seen.leaves[look.seen.leaves_new_from..] {
-            let Some(voter) = look.model.voter(&leaf.record) else { continue };
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for leaf in &context.seen.leaves[context.seen.leaves_new_from..] {
+            let Some(voter) = context.model.voter(&leaf.record) else { continue };
             if !leaf.verdict.is_accepted() {
                 continue;
             }

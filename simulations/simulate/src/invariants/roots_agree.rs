@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tamga_ledger::tree::Roots;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Remembers the first roots seen at each size, and the node that had them.
 #[derive(Debug, Default)]
@@ -27,8 +27,8 @@ impl Invariant for RootsAgree {
         "roots-agree"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values().filter(|node| node.running) {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values().filter(|node| node.running) {
             if let Some(roots) = node.roots.filter(|_| node.size_before.is_some() || node.restarted) {
                 self.compare(node.id, node.size, roots)?;
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use tamga_consensus::LogPosition;
 
-use super::{Invariant, Look};
+use super::{Invariant, InvariantContext};
 
 /// Remembers the position committed at each index.
 #[derive(Debug, Default)]
@@ -20,10 +20,10 @@ impl Invariant for StateMachineSafety {
         "state-machine-safety"
     }
 
-    fn check(&mut self, look: Look<'_>) -> Result<(), String> {
-        for node in look.seen.nodes.values() {
+    fn check(&mut self, context: InvariantContext<'_>) -> Result<(), String> {
+        for node in context.seen.nodes.values() {
             for (leaf, found) in &node.new_leaves {
-                let first = usize::try_from(*leaf).ok().and_then(|leaf| look.seen.leaves.get(leaf));
+                let first = usize::try_from(*leaf).ok().and_then(|leaf| context.seen.leaves.get(leaf));
                 if first.is_some_and(|first| first != found) {
                     return Err(format!("leaf {leaf} of n{} is another one than elsewhere", node.id));
                 }

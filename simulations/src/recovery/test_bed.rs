@@ -1,15 +1,15 @@
 //! A test bed for measurements: a cluster of real nodes with an election whose polls are open.
 
 use super::{RecoveryError, io_error};
-use crate::cluster::{Cluster, Founded, Ground, Loopback, found, node_binary};
+use crate::cluster::{Cluster, FoundedElection, Ground, Loopback, found, node_binary};
 use crate::console::Console;
 use crate::day::{Day, DayError};
-use crate::keys::Keyring;
+use crate::keys::AuthorKeys;
 use crate::nodes::Nodes;
 use crate::population::{Population, Visit, Voter};
 use crate::scale::Size;
 use crate::schedule::Schedule;
-use crate::world::{Founding, World, WorldError};
+use crate::world::{World, WorldError, WorldInputs};
 use serde::Deserialize;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub(super) const NODES: u32 = 3;
 const SEED: u64 = 2025;
 /// The interval between checks of a condition.
-pub(super) const LOOK: Duration = Duration::from_millis(5);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// The rate used to lay out the day's hours. It is arbitrary, because the measurements ignore those hours.
@@ -34,7 +34,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 /// The settings of a test bed.
 #[derive(Debug)]
-pub(crate) struct Setting {
+pub(crate) struct TestBedSettings {
     pub(crate) ground: Arc<dyn Ground>,
     /// The number of organisations. Each runs one node.
     pub(crate) nodes: u32,
@@ -44,7 +44,7 @@ pub(crate) struct Setting {
     pub(crate) interval: Duration,
 }
 
-impl Default for Setting {
+impl Default for TestBedSettings {
     fn default() -> Self {
         Self { ground: Arc::new(Loopback), nodes: NODES, seed: SEED, interval: INTERVAL }
     }
@@ -52,22 +52,22 @@ impl Default for Setting {
 
 /// A running cluster with an election whose polls are open.
 #[derive(Debug)]
-pub(crate) struct Stage {
+pub(crate) struct TestBed {
     pub(crate) folder: PathBuf,
-    pub(crate) founded: Founded,
+    pub(crate) founded: FoundedElection,
     pub(crate) cluster: Cluster,
     pub(crate) day: Day,
 }
 
-impl Stage {
+impl TestBed {
     /// Founds an election of this size, starts its nodes and opens its polls.
     pub(super) async fn open(folder: &Path, size: Size) -> Result<Self, RecoveryError> {
-        Self::open_with(folder, size, Setting::default()).await
+        Self::open_with(folder, size, TestBedSettings::default()).await
     }
 
     /// Like [`open`](Self::open), but with the given settings.
-    pub(crate) async fn open_with(folder: &Path, size: Size, setting: Setting) -> Result<Self, RecoveryError> {
-        let Setting { ground, nodes, seed, interval } = setting;
+    pub(crate) async fn open_with(folder: &Path, size: Size, settings: TestBedSettings) -> Result<Self, RecoveryError> {
+        let TestBedSettings { ground, nodes, seed, interval } = settings;
         let binary = tokio::task::block_in_place(node_binary)?;
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
@@ -76,13 +76,13 @@ impl Stage {
         let schedule = Schedule::new(&size, clock.now_ms(), RATE, interval_ms);
         let founded = found(&population, &schedule, nodes, folder, &entropy)?;
         let cluster = Cluster::start_on(ground, &founded, folder, &binary).await?;
-        let world = World::new(Founding {
+        let world = World::new(WorldInputs {
             population,
             schedule,
             definition: founded.definition.clone(),
             trust: founded.trust.clone(),
             commission: founded.commission().cloned().ok_or(WorldError::Order("no commission"))?,
-            keys: Keyring::new(&*entropy),
+            keys: AuthorKeys::new(&*entropy),
             clock,
             entropy: Arc::clone(&entropy),
         })?;
@@ -103,7 +103,7 @@ impl Stage {
     }
 
     /// Waits until the status of each of `nodes` satisfies `good`.
-    pub(crate) async fn all(
+    pub(crate) async fn wait_for_status(
         &self,
         nodes: &[u32],
         what: &'static str,
@@ -121,7 +121,7 @@ impl Stage {
                 if began.elapsed() > within {
                     return Err(RecoveryError::Late { what, seconds: within.as_secs(), last });
                 }
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
         Ok(())
@@ -161,12 +161,12 @@ pub(super) fn median(times: &mut [f64]) -> f64 {
 }
 
 /// Returns the total size of all files in a folder and its subfolders.
-pub(super) fn bytes_below(folder: &Path) -> Result<u64, RecoveryError> {
+pub(super) fn folder_size(folder: &Path) -> Result<u64, RecoveryError> {
     let mut sum = 0;
     for entry in std::fs::read_dir(folder).map_err(io_error(format!("read {}", folder.display())))? {
         let entry = entry.map_err(io_error(format!("read {}", folder.display())))?;
         let metadata = entry.metadata().map_err(io_error(format!("look at {}", entry.path().display())))?;
-        sum += if metadata.is_dir() { bytes_below(&entry.path())? } else { metadata.len() };
+        sum += if metadata.is_dir() { folder_size(&entry.path())? } else { metadata.len() };
     }
     Ok(sum)
 }

@@ -1,6 +1,6 @@
 //! Reads entries as an attacker would: it checks no signatures and keeps everything that it can parse.
 
-use super::shares::SeenShares;
+use super::shares::ShareRecords;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::codec;
 use tamga_ledger::commitment::Commitment;
@@ -31,7 +31,7 @@ pub struct Statement {
 
 /// An identification that admitted a voter.
 #[derive(Debug, Clone)]
-pub struct Identified {
+pub struct AdmittedVoter {
     /// The identification's leaf index.
     pub leaf: u64,
     /// The unit that admitted the voter.
@@ -44,7 +44,7 @@ pub struct Identified {
 
 /// A committed cell of a unit.
 #[derive(Debug, Clone)]
-pub(super) struct SeenCell {
+pub(super) struct CommittedCell {
     pub(super) basis: Basis,
     pub(super) number: u64,
     pub(super) constituency: u32,
@@ -54,7 +54,7 @@ pub(super) struct SeenCell {
 
 /// Everything that the attacker has read.
 #[derive(Debug)]
-pub struct Seen {
+pub struct AttackerKnowledge {
     /// The election's id.
     pub election: ElectionId,
     /// The election's definition, which lists the stations and candidates.
@@ -64,21 +64,21 @@ pub struct Seen {
     /// The published vote counts, in ledger order.
     pub statements: Vec<Statement>,
     /// The admitted voters, in ledger order.
-    pub identified: Vec<Identified>,
+    pub identified: Vec<AdmittedVoter>,
     /// The leaves of each station's voter roll.
     pub rolls: BTreeMap<u32, Vec<RollLeaf>>,
-    pub(super) cells: BTreeMap<UnitId, Vec<SeenCell>>,
+    pub(super) cells: BTreeMap<UnitId, Vec<CommittedCell>>,
     /// Every 32-byte string in each unit's records and confidential bodies. Any of them might be a leaked secret.
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
     /// The units whose protocol hides the counts but reveals votes in a form line, each with the number of ballots
     /// revealed.
-    pub(super) telling_lines: Vec<(UnitId, u64)>,
-    pub(super) shares: SeenShares,
+    pub(super) disclosing_lines: Vec<(UnitId, u64)>,
+    pub(super) shares: ShareRecords,
     annulled: BTreeMap<RecordId, Vec<UnitId>>,
     tables: BTreeMap<RecordId, UnitId>,
 }
 
-impl Seen {
+impl AttackerKnowledge {
     /// Creates an attacker who has read nothing yet. The definition and the minimum are public, so they are passed in.
     #[must_use]
     pub fn new(election: ElectionId, definition: Definition, minimum: u64) -> Self {
@@ -91,8 +91,8 @@ impl Seen {
             rolls: BTreeMap::new(),
             cells: BTreeMap::new(),
             strings: BTreeMap::new(),
-            telling_lines: Vec::new(),
-            shares: SeenShares::default(),
+            disclosing_lines: Vec::new(),
+            shares: ShareRecords::default(),
             annulled: BTreeMap::new(),
             tables: BTreeMap::new(),
         }
@@ -105,17 +105,17 @@ impl Seen {
         let Ok(record) = signed.parse() else { return };
         if let Scope::Unit(unit) = record.scope {
             let strings = self.strings.entry(unit).or_default();
-            strings_of(&signed.record, strings);
-            strings_of(&record.body, strings);
-            strings_of(confidential, strings);
+            collect_strings(&signed.record, strings);
+            collect_strings(&record.body, strings);
+            collect_strings(confidential, strings);
         }
         if entry.verdict.is_accepted() {
             let collided = entry.verdict.flags().iter().any(|flag| flag.code == 10);
-            self.take(leaf, entry.record_id(), &record, confidential, collided);
+            self.read_accepted(leaf, entry.record_id(), &record, confidential, collided);
         }
     }
 
-    fn take(&mut self, leaf: u64, id: RecordId, record: &Record, confidential: &[u8], collided: bool) {
+    fn read_accepted(&mut self, leaf: u64, id: RecordId, record: &Record, confidential: &[u8], collided: bool) {
         let body = &record.body;
         match (Kind::from_number(record.kind), record.scope) {
             (Some(Kind::RollChunk), Scope::Station(station)) => {
@@ -133,7 +133,7 @@ impl Seen {
                 let remote = Identification::from_bytes(body).is_ok_and(|public| public.mode == 1);
                 let secret = codec::decode::<IdentificationSecret>(confidential, CONFIDENTIAL_BYTES_MAX).ok();
                 let voter = secret.map(|secret| (secret.tag, secret.home_station));
-                self.identified.push(Identified { leaf, unit, remote, voter });
+                self.identified.push(AdmittedVoter { leaf, unit, remote, voter });
             }
             (Some(Kind::BallotBatch), Scope::Unit(unit)) => {
                 let Ok(batch) = BallotBatch::from_bytes(body) else { return };
@@ -142,27 +142,27 @@ impl Seen {
             }
             (Some(Kind::TotalOpening), scope) => {
                 if let Ok(opening) = TotalOpening::from_bytes(body) {
-                    self.opening(scope, &opening);
+                    self.read_opening(scope, &opening);
                 }
             }
             (Some(Kind::Protocol), Scope::Unit(unit)) => {
                 if let Ok(protocol) = Protocol::from_bytes(body) {
                     self.tables.insert(id, unit);
-                    self.protocol(unit, &protocol);
+                    self.read_protocol(unit, &protocol);
                 }
             }
             (Some(Kind::Countersign), Scope::Unit(unit)) => {
                 if let Ok(copy) = Countersign::from_bytes(body) {
-                    self.state(Basis::Hand, self.home(unit), BTreeSet::from([unit]), &copy.counts, None);
+                    self.add_statement(Basis::Hand, self.home(unit), BTreeSet::from([unit]), &copy.counts, None);
                 }
             }
             (Some(Kind::SummaryTable), Scope::Constituency(number)) => {
                 if let Ok(table) = SummaryTable::from_bytes(body) {
                     let units = table.sources.iter().filter_map(|source| self.tables.get(source)).copied().collect();
-                    self.state(Basis::Hand, number, units, &table.counts, None);
+                    self.add_statement(Basis::Hand, number, units, &table.counts, None);
                 }
             }
-            (Some(Kind::LegalAct), scope) => self.act(id, scope, body),
+            (Some(Kind::LegalAct), scope) => self.read_act(id, scope, body),
             (Some(Kind::Holders), _) => self.shares.read_holders(id, record),
             (Some(Kind::CellProof), Scope::Unit(unit)) => self.shares.read_proof(unit, body, confidential),
             (Some(Kind::Release), _) => self.read_release(record),
@@ -174,7 +174,7 @@ impl Seen {
         self.definition.shown_constituency(unit.station)
     }
 
-    fn state(
+    fn add_statement(
         &mut self,
         basis: Basis,
         constituency: u32,
@@ -188,7 +188,7 @@ impl Seen {
     }
 
     fn add_cells(&mut self, unit: UnitId, basis: Basis, number: u64, cells: &[tamga_ledger::kinds::Cell]) {
-        let seen = cells.iter().map(|cell| SeenCell {
+        let seen = cells.iter().map(|cell| CommittedCell {
             basis,
             number,
             constituency: cell.constituency,
@@ -198,38 +198,38 @@ impl Seen {
         self.cells.entry(unit).or_default().extend(seen);
     }
 
-    fn protocol(&mut self, unit: UnitId, protocol: &Protocol) {
+    fn read_protocol(&mut self, unit: UnitId, protocol: &Protocol) {
         let Some(basis) = ProtocolBasis::from_number(protocol.basis).map(ProtocolBasis::side) else { return };
-        self.state(basis, self.home(unit), BTreeSet::from([unit]), &protocol.counts, None);
+        self.add_statement(basis, self.home(unit), BTreeSet::from([unit]), &protocol.counts, None);
         if basis == Basis::Hand {
             // A corrected protocol replaces the cells of the earlier one.
             self.cells.entry(unit).or_default().retain(|cell| cell.basis != Basis::Hand);
             self.add_cells(unit, basis, 1, &protocol.cells);
         }
         let form = self.definition.form(&protocol.form, protocol.form_version);
-        let telling = form.map(|form| form.lines.iter().filter(|line| line.discloses == 1)).into_iter().flatten();
-        let told = telling.filter_map(|line| protocol.lines.iter().find(|one| one.code == line.code));
-        let told: u64 = told.map(|line| line.value).sum();
-        if protocol.counts.is_empty() && told > 0 {
-            self.telling_lines.push((unit, told));
+        let disclosing = form.map(|form| form.lines.iter().filter(|line| line.discloses == 1)).into_iter().flatten();
+        let disclosed = disclosing.filter_map(|line| protocol.lines.iter().find(|one| one.code == line.code));
+        let disclosed: u64 = disclosed.map(|line| line.value).sum();
+        if protocol.counts.is_empty() && disclosed > 0 {
+            self.disclosing_lines.push((unit, disclosed));
         }
     }
 
-    fn opening(&mut self, scope: Scope, opening: &TotalOpening) {
+    fn read_opening(&mut self, scope: Scope, opening: &TotalOpening) {
         let Some(basis) = Basis::from_number(opening.basis) else { return };
         let units = match scope {
             Scope::Unit(unit) => BTreeSet::from([unit]),
-            _ => self.covered(basis, opening.constituency),
+            _ => self.covered_units(basis, opening.constituency),
         };
-        self.state(basis, opening.constituency, units, &opening.counts, Some(opening.blinding.0));
+        self.add_statement(basis, opening.constituency, units, &opening.counts, Some(opening.blinding.0));
     }
 
     /// Reads a holder's published sums, and computes each total that has enough of them.
     fn read_release(&mut self, record: &Record) {
         for constituency in self.shares.read_sums(record) {
-            let units = self.covered(Basis::Hand, constituency);
+            let units = self.covered_units(Basis::Hand, constituency);
             if let Some((counts, blinding)) = self.shares.open_total(constituency, &units) {
-                self.state(Basis::Hand, constituency, units, &counts, Some(blinding));
+                self.add_statement(Basis::Hand, constituency, units, &counts, Some(blinding));
             }
         }
     }
@@ -241,7 +241,7 @@ impl Seen {
     }
 
     /// Returns the units that a nationwide total would cover if it were opened now.
-    fn covered(&self, basis: Basis, constituency: u32) -> BTreeSet<UnitId> {
+    fn covered_units(&self, basis: Basis, constituency: u32) -> BTreeSet<UnitId> {
         let annulled: BTreeSet<&UnitId> = self.annulled.values().flatten().collect();
         let hidden = |unit: &UnitId| {
             let papers = self.papers(*unit, basis, constituency);
@@ -251,7 +251,7 @@ impl Seen {
         self.cells.keys().copied().filter(hidden).collect()
     }
 
-    fn act(&mut self, id: RecordId, scope: Scope, body: &[u8]) {
+    fn read_act(&mut self, id: RecordId, scope: Scope, body: &[u8]) {
         let Ok(act) = LegalAct::from_bytes(body) else { return };
         match (&act.effect, scope) {
             (ActEffect::Annul, Scope::Unit(unit)) => drop(self.annulled.insert(id, vec![unit])),
@@ -266,7 +266,7 @@ impl Seen {
 }
 
 /// Collects every 32-byte CBOR string, by searching for its header `58 20` at every offset.
-fn strings_of(bytes: &[u8], found: &mut BTreeSet<[u8; 32]>) {
+fn collect_strings(bytes: &[u8], found: &mut BTreeSet<[u8; 32]>) {
     for (at, head) in bytes.windows(2).enumerate() {
         if head == [0x58, 0x20]
             && let Some(string) = bytes.get(at + 2..at + 34).and_then(|string| <[u8; 32]>::try_from(string).ok())

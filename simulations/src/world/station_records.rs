@@ -161,7 +161,7 @@ impl World {
     fn count_by_hand(&self, desk: &Desk, boxes: &Boxes) -> HandCount {
         let machine = self.shown(desk, boxes);
         let shown_constituency = desk.home.filter(|_| machine.is_some());
-        let shown = machine.map(|machine| hand_count(self.population.chance(), desk.unit.station, &machine));
+        let shown = machine.map(|machine| hand_count(self.population.randomness(), desk.unit.station, &machine));
         let mut hidden = boxes.counted.clone();
         hidden.retain(|constituency, _| Some(*constituency) != shown_constituency);
         HandCount { shown_constituency, shown: shown.unwrap_or_default(), hidden }

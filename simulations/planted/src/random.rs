@@ -1,11 +1,11 @@
 //! Seeded randomness: the same seed text gives the same numbers on every machine.
 
 /// An endless stream of pseudorandom bytes.
-pub(crate) struct Chance(blake3::OutputReader);
+pub(crate) struct RandomStream(blake3::OutputReader);
 
-impl Chance {
+impl RandomStream {
     /// Derives the stream for one purpose, so that a change in one stream does not shift the others.
-    pub(crate) fn of(seed: &str, purpose: &str) -> Self {
+    pub(crate) fn new(seed: &str, purpose: &str) -> Self {
         Self(blake3::Hasher::new().update(purpose.as_bytes()).update(b"\n").update(seed.as_bytes()).finalize_xof())
     }
 

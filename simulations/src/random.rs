@@ -10,9 +10,9 @@ const CONTEXT: &str = "tamga 2025 simulated population v1";
 
 /// The seeded source of every random choice in a simulated election.
 #[derive(Debug, Clone, Copy)]
-pub struct Chance([u8; 32]);
+pub struct Randomness([u8; 32]);
 
-impl Chance {
+impl Randomness {
     /// Derives the source from the seed given on the command line.
     #[must_use]
     pub fn new(seed: u64) -> Self {
@@ -78,9 +78,9 @@ pub struct Permutation {
 impl Permutation {
     /// Derives the permutation for one purpose.
     #[must_use]
-    pub fn new(chance: &Chance, purpose: &str, count: u64) -> Self {
+    pub fn new(randomness: &Randomness, purpose: &str, count: u64) -> Self {
         let bits = u64::BITS - count.saturating_sub(1).leading_zeros();
-        let keys = [0, 1, 2, 3].map(|round| chance.fact(purpose, round));
+        let keys = [0, 1, 2, 3].map(|round| randomness.fact(purpose, round));
         Self { count, half_bits: bits.div_ceil(2).max(1), keys }
     }
 
@@ -123,9 +123,9 @@ mod tests {
 
     #[test]
     fn a_permutation_meets_everybody_once() {
-        let chance = Chance::new(7);
+        let randomness = Randomness::new(7);
         for count in [1, 2, 3, 100, 4_294] {
-            let order = Permutation::new(&chance, "order", count);
+            let order = Permutation::new(&randomness, "order", count);
             let met: BTreeSet<u64> = (0..count).map(|place| order.at(place)).collect();
             assert_eq!(met.len() as u64, count);
             assert!(met.iter().all(|one| *one < count));
@@ -134,9 +134,9 @@ mod tests {
 
     #[test]
     fn the_seed_decides_and_nothing_else() {
-        let one = Chance::new(1);
-        let two = Chance::new(2);
-        assert_eq!(one.fact("a", 5), Chance::new(1).fact("a", 5));
+        let one = Randomness::new(1);
+        let two = Randomness::new(2);
+        assert_eq!(one.fact("a", 5), Randomness::new(1).fact("a", 5));
         assert_ne!(one.fact("a", 5), two.fact("a", 5));
         assert_ne!(one.fact("a", 5), one.fact("b", 5));
         let happened = (0..100_000).filter(|index| one.happens("rare", *index, 5_000)).count();

@@ -2,9 +2,9 @@
 
 /// A SplitMix64 generator. Each purpose has its own stream, so an extra draw in one does not shift the others.
 #[derive(Debug, Clone)]
-pub struct Chance(u64);
+pub struct SplitMix(u64);
 
-impl Chance {
+impl SplitMix {
     /// Derives the stream for `purpose` from a seed.
     #[must_use]
     pub fn new(seed: u64, purpose: &str) -> Self {
@@ -30,7 +30,7 @@ impl Chance {
     }
 
     /// Like [`between`](Self::between), but uniform in the exponent, so small numbers are much more likely.
-    pub fn skewed(&mut self, low: u64, high: u64) -> u64 {
+    pub fn between_skewed(&mut self, low: u64, high: u64) -> u64 {
         let span = high.saturating_sub(low) + 1;
         let bits = 64 - span.leading_zeros();
         let limit = self.between(0, u64::from(bits));

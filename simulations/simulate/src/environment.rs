@@ -8,7 +8,7 @@ use tamga_platform::blocking::{Blocking, BoxFuture};
 use tamga_platform::clock::Clock;
 use tamga_platform::sim_disk::SimDisk;
 
-use crate::chance::Chance;
+use crate::random::SplitMix;
 
 /// The start time of every simulation: 2025-10-05, 06:00 UTC.
 pub const EPOCH_MS: u64 = 1_759_644_000_000;
@@ -59,15 +59,15 @@ impl Clock for SimClock {
 /// Runs one node's blocking work. Simulated time passes before and after the work, so a crash can fall on either side.
 #[derive(Debug, Clone)]
 pub struct SimBlocking {
-    chance: Arc<Mutex<Chance>>,
+    rng: Arc<Mutex<SplitMix>>,
     slow_ms: Arc<AtomicU64>,
 }
 
 impl SimBlocking {
     /// Creates an executor that runs at normal speed.
     #[must_use]
-    pub fn new(chance: Chance) -> Self {
-        Self { chance: Arc::new(Mutex::new(chance)), slow_ms: Arc::default() }
+    pub fn new(rng: SplitMix) -> Self {
+        Self { rng: Arc::new(Mutex::new(rng)), slow_ms: Arc::default() }
     }
 
     /// Delays each piece of work by up to `upto_ms` from now on. Zero restores normal speed.
@@ -78,10 +78,10 @@ impl SimBlocking {
     /// Draws the delays before and after a piece of work. Most work is immediate; some takes a few milliseconds.
     fn draw(&self) -> (u64, u64) {
         let slow_ms = self.slow_ms.load(Ordering::Relaxed);
-        let mut chance = self.chance.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rng = self.rng.lock().unwrap_or_else(PoisonError::into_inner);
         let mut one = |permille| {
-            let usual = if chance.permille(permille) { chance.skewed(1, 4) } else { 0 };
-            if slow_ms > 0 && chance.permille(300) { usual + chance.between(0, slow_ms) } else { usual }
+            let usual = if rng.permille(permille) { rng.between_skewed(1, 4) } else { 0 };
+            if slow_ms > 0 && rng.permille(300) { usual + rng.between(0, slow_ms) } else { usual }
         };
         (one(300), one(150))
     }
