@@ -7,14 +7,14 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tamga_client::source::{DirectorySource, DownloadError, HttpSource, SourceError, download};
-use tamga_client::verify::{Opened, VerifyError, audit};
 use tamga_ledger::audit::Finding;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, OsDisk};
+use tamga_verify::source::{DirectorySource, DownloadError, HttpSource, SourceError, download};
+use tamga_verify::verify::{VerifiedSource, VerifyError, audit};
 use tokio::time::sleep;
 
 #[doc(hidden)]
@@ -131,7 +131,7 @@ pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Re
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let copy = DirectorySource::new(disk, folder);
     let began = Instant::now();
-    let opened = Opened::open(&copy, trust.election_id())?;
+    let opened = VerifiedSource::open(&copy, trust.election_id())?;
     let phase = console.phase("audit", downloaded.checkpoint.checkpoint().size.get());
     let mut before = 0;
     let audited = audit(&opened, |done, _| {

@@ -5,20 +5,21 @@ use crate::scale::Size;
 use crate::schedule::Schedule;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
-use tamga_client::author::{AuthorError, DefinitionPlan, GenesisPlan};
-use tamga_client::election::ElectionPlan;
-use tamga_client::evidence::Language;
+use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
+use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::{Definition, ExtraParts, Round, Territory};
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
+use tamga_verify::evidence::Language;
 
 /// Under rules version 4, stations whose number is a multiple of this count by hand only.
 const WITHOUT_SCANNER_EVERY: u32 = 12;
 
 static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| {
     // It is compiled into the program, and the client's tests read it.
-    ElectionPlan::shipped("kg-2027-president").unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
+    ElectionPlan::from_shipped("kg-2027-president")
+        .unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
 });
 
 /// The inputs for founding an election, except the organisations' keys.

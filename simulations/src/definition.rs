@@ -4,8 +4,8 @@
 use crate::scale::{CONSTITUENCIES, Size};
 use crate::schedule::Schedule;
 use std::sync::LazyLock;
-use tamga_client::author::{DefinitionPlan, GenesisPlan};
-use tamga_client::election::ElectionFile;
+use tamga_author::author::{DefinitionPlan, GenesisPlan};
+use tamga_author::election::ElectionFile;
 use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Organisation, Station};
 
 /// The name of the shipped election definition.
@@ -17,7 +17,8 @@ pub const FORM_VERSION: u32 = 1;
 
 static FILE: LazyLock<ElectionFile> = LazyLock::new(|| {
     // The definition is compiled into the program, and the client's tests check that it is valid.
-    ElectionFile::shipped(ELECTION).unwrap_or_else(|problems| panic!("the shipped definition is sound: {problems}"))
+    ElectionFile::from_shipped(ELECTION)
+        .unwrap_or_else(|problems| panic!("the shipped definition is sound: {problems}"))
 });
 
 /// Returns the shipped definition, unchanged.

@@ -9,9 +9,9 @@ use crate::nodes::NodesError;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::{DeliveryError, Device, DeviceClient, DeviceError, Outcome, UsedNumbers};
+use tamga_device::{DeliveryError, Device, DeviceClient, DeviceError, SubmitOutcome, UsedNumbers};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tokio::sync::RwLock;
 
@@ -69,12 +69,12 @@ impl Devices {
         what: &'static str,
         number: usize,
         submission: &Submission,
-    ) -> Result<Judged, NodesError> {
+    ) -> Result<Judgement, NodesError> {
         let device = self.slot(number)?.device.read().await;
         let answered = device.as_ref().ok_or(DeviceError::Closed)?.submit_for_verdict(submission).await?;
         match answered.outcome {
-            Outcome::Promised { promise, .. } => promise.judged.ok_or(NodesError::NoVerdict { what }),
-            Outcome::Refused { refusal, .. } => {
+            SubmitOutcome::Promised { promise, .. } => promise.judged.ok_or(NodesError::NoVerdict { what }),
+            SubmitOutcome::Refused { refusal, .. } => {
                 let node = answered.node;
                 let code = refusal.code;
                 let text = refusal.text;

@@ -12,7 +12,7 @@ use crate::summary::format_summary;
 use crate::world::WorldError;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-use tamga_client::device::DeviceError;
+use tamga_device::DeviceError;
 
 /// An error that prevents the election from being run.
 #[derive(Debug, thiserror::Error)]

@@ -10,11 +10,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tamga_client::author::Scribe;
-use tamga_client::device::{DeviceClient, WantedShare};
-use tamga_client::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
-use tamga_client::source::{HttpSource, SourceError};
-use tamga_client::verify::{Memory, Opened, VerifyError, audit_remembering};
+use tamga_author::author::RecordBuilder;
+use tamga_author::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
+use tamga_device::{DeviceClient, WantedShare};
 use tamga_keys::{KeyFileError, Passphrases};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Holder as HolderCard;
@@ -24,6 +22,8 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
+use tamga_verify::source::{HttpSource, SourceError};
+use tamga_verify::verify::{AuditCache, VerifiedSource, VerifyError, audit_with_cache};
 use tokio::runtime::Handle;
 
 /// How long a holder waits for a new checkpoint. The other holder may need a while to check its shares.
@@ -56,9 +56,9 @@ pub(crate) struct HolderOffice {
     folder: PathBuf,
     election: ElectionId,
     source: HttpSource,
-    cache: Memory,
+    cache: AuditCache,
     client: DeviceClient,
-    scribe: Scribe,
+    record_builder: RecordBuilder,
     audited_entries: u64,
     audit_time: Duration,
     release_time: Option<Duration>,
@@ -80,9 +80,9 @@ impl HolderOffice {
             folder: folder.to_owned(),
             election,
             source: HttpSource::new(&format!("http://{address}"))?,
-            cache: Memory::new(Arc::new(OsDisk), &folder.join("audit-cache")),
+            cache: AuditCache::new(Arc::new(OsDisk), &folder.join("audit-cache")),
             client,
-            scribe: Scribe::new(election, Arc::new(OsEntropy)),
+            record_builder: RecordBuilder::new(election, Arc::new(OsEntropy)),
             audited_entries: 0,
             audit_time: Duration::ZERO,
             release_time: None,
@@ -115,7 +115,7 @@ impl HolderOffice {
     }
 
     pub(crate) fn key_test(&self, state: &State) -> Result<Submission, HolderError> {
-        Ok(self.open(state)?.key_test(&self.scribe, state)?)
+        Ok(self.open(state)?.key_test(&self.record_builder, state)?)
     }
 
     /// Audits up to a published checkpoint that covers `leaf`, and continues until `is_ready` accepts the state.
@@ -137,7 +137,7 @@ impl HolderOffice {
         loop {
             let opened = wait_for_checkpoint(&self.source, &self.election, leaf)?;
             let began = Instant::now();
-            let audited = audit_remembering(&opened, &mut self.cache, |entries, _| show_progress(entries))?;
+            let audited = audit_with_cache(&opened, &mut self.cache, |entries, _| show_progress(entries))?;
             self.audit_time += began.elapsed();
             if let Some(finding) = audited.report.findings.first() {
                 return Err(HolderError::Finding(finding.text.clone()));
@@ -165,7 +165,7 @@ impl HolderOffice {
         loop {
             self.receive_shares(&mut holder, &state)?;
             // An honest day gives the operator nothing to confirm.
-            let round = holder.next_round(&self.scribe, &state, SystemClock.now_ms(), &mut |_| false);
+            let round = holder.next_round(&self.record_builder, &state, SystemClock.now_ms(), &mut |_| false);
             let round = round.map_err(HolderError::from)?;
             if round.is_finished() && round.is_complete() {
                 break;
@@ -197,7 +197,7 @@ impl HolderOffice {
                 return Err(HolderError::Stuck(text));
             }
             let mut failure = None;
-            read_proofs(&Opened::open(&self.source, &self.election)?, wanted, |proof, record| {
+            read_proofs(&VerifiedSource::open(&self.source, &self.election)?, wanted, |proof, record| {
                 if let Some(ciphertext) = fetched.ciphertexts.get(&proof.record)
                     && let Err(error) = holder.receive(state, &record, ciphertext)
                 {
@@ -214,11 +214,11 @@ fn wait_for_checkpoint<'s>(
     source: &'s HttpSource,
     election: &ElectionId,
     leaf: u64,
-) -> Result<Opened<'s>, HolderError> {
+) -> Result<VerifiedSource<'s>, HolderError> {
     let began = Instant::now();
     loop {
         let is_overdue = began.elapsed() > CHECKPOINT_WITHIN;
-        match Opened::open(source, election) {
+        match VerifiedSource::open(source, election) {
             Ok(opened) if opened.size().get() > leaf => return Ok(opened),
             Ok(_) => {}
             // A node answers 503 until its first checkpoint is published, and while it is busy.

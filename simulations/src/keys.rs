@@ -5,9 +5,9 @@
 
 use crate::scale::Size;
 use ed25519_dalek::SigningKey;
-use tamga_client::author::Grant;
-use tamga_client::counting::UnitSeed;
-use tamga_client::registry::{CommissionKey, RegistryKey};
+use tamga_author::author::Grant;
+use tamga_author::counting::UnitSeed;
+use tamga_author::registry::{CommissionKey, RegistryKey};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{HolderClass, KeyGrant, territory_scope};
 use tamga_ledger::record::{Scope, UnitId};

@@ -4,12 +4,10 @@
 use crate::devices::Devices;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::{
-    DeliveryError, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, TcpDial, VerifiedBytes,
-};
+use tamga_device::{DeliveryError, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, TcpDial, VerifiedBytes};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
@@ -162,7 +160,7 @@ impl Nodes {
         what: &'static str,
         device: usize,
         submission: &Submission,
-    ) -> Result<Judged, NodesError> {
+    ) -> Result<Judgement, NodesError> {
         self.devices.submit(what, device % self.devices.count().max(1), submission).await
     }
 
@@ -175,7 +173,7 @@ impl Nodes {
         what: &'static str,
         device: usize,
         submission: &Submission,
-    ) -> Result<Judged, NodesError> {
+    ) -> Result<Judgement, NodesError> {
         let judged = self.submit(what, device, submission).await?;
         if judged.verdict.is_accepted() {
             return Ok(judged);

@@ -30,8 +30,8 @@ const ROUNDS_S: f64 = 3.5;
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
 /// The fraction of the machine's CPU time that the run expects to get.
 const CPU_SHARE: f64 = 0.9;
-/// The longest scheduled voting period, in seconds. A full-size election adds `VOTING_SCALED_S_MAX` to it. The cap keeps
-/// a briefly busy machine from producing a very slow schedule.
+/// The longest scheduled voting period, in seconds. A full-size election adds `VOTING_SCALED_S_MAX` to it. The cap
+/// keeps a briefly busy machine from producing a very slow schedule.
 const VOTING_S_MAX: f64 = 40.0;
 const VOTING_SCALED_S_MAX: f64 = 1_200.0;
 /// The highest estimated rate. Above it, latency is the limit rather than CPU time.

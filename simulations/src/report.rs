@@ -8,7 +8,7 @@ use serde::Serialize;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, Elected, Outcome, certain_results};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results};
 
 /// The report of one round. The first round's report is the top level of the JSON file.
 #[derive(Debug, Clone, Serialize)]
@@ -99,7 +99,7 @@ impl ConstituencyReport {
     }
 
     fn new(constituency: &Constituency, result: &CertainResult) -> Self {
-        let describe = |&Elected { position, votes }: &Elected| CandidateReport {
+        let describe = |&ElectedCandidate { position, votes }: &ElectedCandidate| CandidateReport {
             position,
             name: name_of(&constituency.candidates, position).to_owned(),
             votes,

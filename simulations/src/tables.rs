@@ -7,13 +7,14 @@ use crate::schedule::{CURVE, INTERVALS};
 use crate::truth::ledger_hours;
 use crate::world::World;
 use std::fmt::Write as _;
-use tamga_client::evidence::Language;
 use tamga_ledger::kinds::{Basis, Candidate, Constituency};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
-    CertainResult, ConstituencyResult, Elected, Outcome, Seats, certain_results, share, tally, territory_results,
+    CertainResult, ConstituencyResult, ElectedCandidate, Outcome, Seats, certain_results, share, tally,
+    territory_results,
 };
+use tamga_verify::evidence::Language;
 
 /// Formats the turnout at each official hour of the simulated day.
 #[must_use]
@@ -127,7 +128,7 @@ fn format_undecided(result: &CertainResult, candidates: &[Candidate]) -> String 
 }
 
 fn format_seats(seats: &Seats, candidates: &[Candidate]) -> String {
-    let with_votes = |one: &Elected| format!("{} {}", name_of(candidates, one.position), one.votes);
+    let with_votes = |one: &ElectedCandidate| format!("{} {}", name_of(candidates, one.position), one.votes);
     match seats {
         Seats::Filled { elected } => elected.iter().map(with_votes).collect::<Vec<_>>().join(", "),
         Seats::NeedsLot { tied, elected } => {
@@ -231,7 +232,7 @@ mod tests {
     #[test]
     fn a_tie_names_its_candidates() {
         let candidates = &crate::definition::constituencies()[0].candidates;
-        let seats = Seats::NeedsLot { tied: vec![2, 3], elected: vec![Elected { position: 1, votes: 9 }] };
+        let seats = Seats::NeedsLot { tied: vec![2, 3], elected: vec![ElectedCandidate { position: 1, votes: 9 }] };
         let [first, second, third] = [0, 1, 2].map(|index| &candidates[index].name_ru);
         let expected = format!("{first} 9, tied, to be decided by lot: {second} / {third}");
         assert_eq!(format_seats(&seats, candidates), expected);

@@ -6,7 +6,7 @@
 mod dry;
 
 use dry::DryRun;
-use tamga_client::author::{IdentificationFacts, Mode, phase};
+use tamga_author::author::{IdentificationFacts, Mode, phase};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Verdict};

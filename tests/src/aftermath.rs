@@ -5,7 +5,7 @@ use crate::load::AcknowledgedRecord;
 use crate::rehearsal::Rehearsal;
 use std::time::Duration;
 use tamga_client::source::HttpSource;
-use tamga_client::verify::{Opened, audit};
+use tamga_client::verify::{VerifiedSource, audit};
 
 /// Asserts that no acknowledged record is lost or duplicated, that all nodes publish the same ledger, and that an audit
 /// of one node has no findings.
@@ -31,7 +31,7 @@ pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged
     let genesis = *rehearsal.world.trust.election_id();
     let report = tokio::task::spawn_blocking(move || {
         let source = HttpSource::new(&url).unwrap();
-        audit(&Opened::open(&source, &genesis).unwrap(), |_, _| ()).unwrap().report
+        audit(&VerifiedSource::open(&source, &genesis).unwrap(), |_, _| ()).unwrap().report
     });
     let report = report.await.unwrap();
     assert!(report.ok, "{:?}", report.findings);

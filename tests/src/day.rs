@@ -6,8 +6,10 @@ use crate::world::{STATIONS, Voter, unit};
 use std::sync::Arc;
 use tamga_client::author::{admitted_root, voting_seal};
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{ActEffect, CHECKS_ALL, Case, CaseState, Custody, CustodyEvent, Issuer, Item, LegalAct};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::kinds::{
+    ActEffect, CHECKS_ALL, Case, CaseState, Custody, CustodyEvent, EquipmentKind, Issuer, LegalAct,
+};
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
@@ -16,7 +18,7 @@ use tamga_ledger::submission::Submission;
 #[derive(Debug)]
 pub struct Day {
     /// The identifications, each with its verdict.
-    pub identifications: Vec<(Submission, Judged)>,
+    pub identifications: Vec<(Submission, Judgement)>,
     /// The admitted voters in order, each with the station where they voted.
     pub voters: Vec<(u32, Voter)>,
     /// The leaf of a voter's refused second attempt.
@@ -50,7 +52,7 @@ pub async fn pass(rehearsal: &Rehearsal, one_missing: bool) -> Day {
 /// The state after the voters have voted, while the stations are still open.
 #[derive(Debug)]
 pub struct AfterVoting {
-    identifications: Vec<(Submission, Judged)>,
+    identifications: Vec<(Submission, Judgement)>,
     voters: Vec<(u32, Voter)>,
     second_attempt: u64,
 }
@@ -119,14 +121,14 @@ pub const SERIALS: [&str; 3] = ["KEG-0117", "МОДЕМ-9", "PRN-2-1"];
 pub async fn enter_equipment(rehearsal: &Rehearsal) {
     let [scanner, modem, _] = SERIALS;
     for (serial, item, event, seals, checks) in [
-        (scanner, Item::Scanner, CustodyEvent::Enter, &[][..], 0),
-        (scanner, Item::Scanner, CustodyEvent::Seal, &["KG-771", "KG-772"], 0),
-        (scanner, Item::Scanner, CustodyEvent::Store, &["KG-771", "KG-772"], 0),
+        (scanner, EquipmentKind::Scanner, CustodyEvent::Enter, &[][..], 0),
+        (scanner, EquipmentKind::Scanner, CustodyEvent::Seal, &["KG-771", "KG-772"], 0),
+        (scanner, EquipmentKind::Scanner, CustodyEvent::Store, &["KG-771", "KG-772"], 0),
         // One seal fewer than when the scanner was stored.
-        (scanner, Item::Scanner, CustodyEvent::Check, &["KG-771"], CHECKS_ALL),
-        (scanner, Item::Scanner, CustodyEvent::Deploy, &["KG-771", "KG-772"], 0),
-        (modem, Item::Modem, CustodyEvent::Enter, &[], 0),
-        (modem, Item::Modem, CustodyEvent::Lose, &[], 0),
+        (scanner, EquipmentKind::Scanner, CustodyEvent::Check, &["KG-771"], CHECKS_ALL),
+        (scanner, EquipmentKind::Scanner, CustodyEvent::Deploy, &["KG-771", "KG-772"], 0),
+        (modem, EquipmentKind::Modem, CustodyEvent::Enter, &[], 0),
+        (modem, EquipmentKind::Modem, CustodyEvent::Lose, &[], 0),
     ] {
         let seals = seals.iter().map(|seal| (*seal).to_owned()).collect();
         custody(rehearsal, 1, Custody { seals, checks, ..piece(serial, item, event) }).await;
@@ -138,10 +140,10 @@ pub async fn enter_equipment(rehearsal: &Rehearsal) {
 /// # Panics
 /// If the record is refused.
 pub async fn enter_printer(rehearsal: &Rehearsal) {
-    custody(rehearsal, 2, piece(SERIALS[2], Item::Printer, CustodyEvent::Enter)).await;
+    custody(rehearsal, 2, piece(SERIALS[2], EquipmentKind::Printer, CustodyEvent::Enter)).await;
 }
 
-fn piece(serial: &str, item: Item, event: CustodyEvent) -> Custody {
+fn piece(serial: &str, item: EquipmentKind, event: CustodyEvent) -> Custody {
     Custody {
         item: item as u8,
         serial: serial.to_owned(),

@@ -9,7 +9,7 @@ use crate::world::{STATIONS, Voter, World};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tamga_client::device::{DeviceClient, Outcome};
+use tamga_client::device::{DeviceClient, SubmitOutcome};
 use tamga_ledger::promise::Promise;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -105,11 +105,13 @@ async fn identify_all(world: &World, station: u32, client: &DeviceClient, kept: 
         let Ok(answer) = timeout(PATIENCE, client.submit(&record)).await else { continue };
         let Ok(answered) = answer else { continue };
         match answered.outcome {
-            Outcome::Promised { promise, .. } => {
+            SubmitOutcome::Promised { promise, .. } => {
                 let one = AcknowledgedRecord { promise, node: answered.node };
                 kept.lock().unwrap_or_else(PoisonError::into_inner).push(one);
             }
-            Outcome::Refused { refusal, .. } => panic!("refused at admission: {}: {}", refusal.code, refusal.text),
+            SubmitOutcome::Refused { refusal, .. } => {
+                panic!("refused at admission: {}: {}", refusal.code, refusal.text)
+            }
         }
     }
 }

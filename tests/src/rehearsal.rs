@@ -12,11 +12,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::author::standby_cosigner_name;
-use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, Outcome, TcpDial, Transport, VerifiedBytes};
+use tamga_client::device::{
+    DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport, VerifiedBytes,
+};
 use tamga_ledger::history::History;
 use tamga_ledger::kinds::Governance;
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::promise::{Judged, NodeRefusal};
+use tamga_ledger::promise::{Judgement, NodeRefusal};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
@@ -337,7 +339,7 @@ impl Rehearsal {
     ///
     /// # Panics
     /// If it is refused at admission.
-    pub async fn judged(&self, record: &Submission) -> Judged {
+    pub async fn judged(&self, record: &Submission) -> Judgement {
         judged(&self.client(1), record).await
     }
 
@@ -345,7 +347,7 @@ impl Rehearsal {
     ///
     /// # Panics
     /// If it is refused.
-    pub async fn accepted(&self, record: &Submission) -> Judged {
+    pub async fn accepted(&self, record: &Submission) -> Judgement {
         let judged = self.judged(record).await;
         assert!(judged.verdict.is_accepted(), "leaf {}: {}", judged.leaf, judged.verdict);
         judged
@@ -355,7 +357,7 @@ impl Rehearsal {
     ///
     /// # Panics
     /// If it is refused or flagged.
-    pub async fn clean(&self, record: &Submission) -> Judged {
+    pub async fn clean(&self, record: &Submission) -> Judgement {
         let judged = self.judged(record).await;
         assert_eq!(judged.verdict, Verdict::Accepted(Vec::new()), "leaf {}", judged.leaf);
         judged
@@ -365,7 +367,7 @@ impl Rehearsal {
     ///
     /// # Panics
     /// If no receipt arrives in time.
-    pub async fn receipt(&self, record: &Submission, judged: &Judged) -> VerifiedBytes {
+    pub async fn receipt(&self, record: &Submission, judged: &Judgement) -> VerifiedBytes {
         self.client(1).receipt_at(&record.signed.id(), judged.leaf, wait::GENEROUS).await.unwrap()
     }
 
@@ -373,7 +375,7 @@ impl Rehearsal {
     ///
     /// # Panics
     /// If the voter is refused.
-    pub async fn admit(&self, station: u32, voter: Voter) -> (Submission, Judged) {
+    pub async fn admit(&self, station: u32, voter: Voter) -> (Submission, Judgement) {
         let record = self.world.identification(station, voter);
         let judged = self.accepted(&record).await;
         self.world.desk(station).cast(voter);
@@ -532,11 +534,11 @@ impl Drop for Rehearsal {
 ///
 /// # Panics
 /// If it is refused at admission, or not judged in time.
-pub async fn judged(client: &DeviceClient, record: &Submission) -> Judged {
+pub async fn judged(client: &DeviceClient, record: &Submission) -> Judgement {
     let answered = client.submit_for_verdict(record).await.unwrap_or_else(|error| panic!("{error}"));
     match answered.outcome {
-        Outcome::Promised { promise, .. } => promise.judged.unwrap(),
-        Outcome::Refused { refusal, .. } => panic!("refused at admission: {}: {}", refusal.code, refusal.text),
+        SubmitOutcome::Promised { promise, .. } => promise.judged.unwrap(),
+        SubmitOutcome::Refused { refusal, .. } => panic!("refused at admission: {}: {}", refusal.code, refusal.text),
     }
 }
 
@@ -546,8 +548,8 @@ pub async fn judged(client: &DeviceClient, record: &Submission) -> Judged {
 /// If the record is admitted.
 pub async fn refused(client: &DeviceClient, record: &Submission) -> NodeRefusal {
     match client.submit(record).await.unwrap_or_else(|error| panic!("{error}")).outcome {
-        Outcome::Refused { refusal, .. } => refusal,
-        Outcome::Promised { promise, .. } => panic!("it was taken: {promise:?}"),
+        SubmitOutcome::Refused { refusal, .. } => refusal,
+        SubmitOutcome::Promised { promise, .. } => panic!("it was taken: {promise:?}"),
     }
 }
 

@@ -11,8 +11,8 @@ use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{
-    DefinitionPlan, GenesisDraft, GenesisPlan, IdentificationFacts, Mode, NEW_ELECTIONS_RULES, Scribe, open_phase,
-    roll_seal,
+    DefinitionPlan, GenesisDraft, GenesisPlan, IdentificationFacts, Mode, NEW_ELECTIONS_RULES, RecordBuilder,
+    open_phase, roll_seal,
 };
 use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
@@ -98,7 +98,7 @@ pub struct World {
     /// The keys of devices, scanners, members and the registry.
     pub keys: AuthorKeys,
     /// The record builder.
-    pub record_builder: Scribe,
+    pub record_builder: RecordBuilder,
     /// The registry, which attests voters.
     pub registry: Registry,
     /// The stations in order, starting with station 1.
@@ -147,7 +147,7 @@ impl World {
             genesis: founded.genesis.clone(),
             definition: founded.definition.clone(),
             commission: founded.commission().unwrap().clone(),
-            record_builder: Scribe::new(election, Arc::clone(entropy)),
+            record_builder: RecordBuilder::new(election, Arc::clone(entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(entropy)),
             desks: STATIONS.map(|(station, home)| Desk::new(&keys, station, home, &founded.definition)).into(),
             parts: founded.parts.clone(),

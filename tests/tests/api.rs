@@ -185,14 +185,14 @@ impl Stream {
     /// Reads events until `count` protocols have arrived.
     async fn until_protocols(&mut self, count: usize) -> Vec<Event> {
         let mut events = Vec::new();
-        while of(&events, "protocol").count() < count {
+        while events_named(&events, "protocol").count() < count {
             events.push(self.event().await);
         }
         events
     }
 }
 
-fn of<'a>(events: &'a [Event], name: &str) -> impl Iterator<Item = &'a Event> {
+fn events_named<'a>(events: &'a [Event], name: &str) -> impl Iterator<Item = &'a Event> {
     events.iter().filter(move |event| event.name == name)
 }
 
@@ -200,19 +200,19 @@ fn of<'a>(events: &'a [Event], name: &str) -> impl Iterator<Item = &'a Event> {
 async fn what_is_new_is_told(address: SocketAddr, mut early: Stream) {
     let listed = whole_list(address, "/api/v1/records?kind=protocol&", 200).await;
     let told = early.until_protocols(listed.len()).await;
-    let protocols: Vec<&Value> = of(&told, "protocol").map(|event| &event.data).collect();
+    let protocols: Vec<&Value> = events_named(&told, "protocol").map(|event| &event.data).collect();
     assert_eq!(protocols, listed.iter().collect::<Vec<_>>(), "each protocol as the list has it, in order");
     let sizes: Vec<u64> =
-        of(&told, "checkpoint").map(|event| event.data["checkpoint"]["size"].as_u64().unwrap()).collect();
+        events_named(&told, "checkpoint").map(|event| event.data["checkpoint"]["size"].as_u64().unwrap()).collect();
     assert!(sizes.len() > 1 && sizes.is_sorted_by(|one, next| one < next), "{sizes:?}");
     let came = |event: &Event| event.data["nation_cumulative"].as_array().unwrap().last().unwrap()["total"].as_u64();
-    let turnout: Vec<u64> = of(&told, "turnout").filter_map(came).collect();
+    let turnout: Vec<u64> = events_named(&told, "turnout").filter_map(came).collect();
     let now = http::found(address, "/api/v1/turnout").await.json();
     let now = now["nation_cumulative"].as_array().unwrap().last().unwrap()["total"].as_u64().unwrap();
     assert!(turnout.len() > 1 && turnout.is_sorted() && turnout.last() == Some(&now), "{turnout:?} {now}");
-    let third = of(&told, "protocol").nth(2).unwrap().id;
+    let third = events_named(&told, "protocol").nth(2).unwrap().id;
     let missed = Stream::open(address, Some(third)).await.until_protocols(listed.len() - 3).await;
-    let again: Vec<&Value> = of(&missed, "protocol").map(|event| &event.data).collect();
+    let again: Vec<&Value> = events_named(&missed, "protocol").map(|event| &event.data).collect();
     assert_eq!(again, listed.iter().skip(3).collect::<Vec<_>>());
     // A client that is up to date, or that names an unknown event id, waits for new events.
     for id in [told.last().unwrap().id, u64::MAX] {

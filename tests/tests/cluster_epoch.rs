@@ -9,7 +9,7 @@ use std::path::Path;
 use tamga_client::author::node_add;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{Governance, NodeRole};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_node::provision::{self, GeneratedNode};
@@ -63,7 +63,7 @@ fn lay_out_standby(rehearsal: &Rehearsal, node: u32) {
 }
 
 /// Submits a decision of all organisations to a surviving node.
-async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judged {
+async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judgement {
     let judged = judged(&rehearsal.client_alone(1), &rehearsal.decision(change)).await;
     assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
     judged

@@ -10,7 +10,7 @@ use tamga_client::author::{node_rotate_keys, policy_text};
 use tamga_ledger::court::CourtBundle;
 use tamga_ledger::history::History;
 use tamga_ledger::kinds::{Governance, NodeKeys, RotationReason};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::tree::TreeSize;
@@ -31,7 +31,7 @@ const MIDDLE: u32 = VOTERS / 2;
 /// The node whose keys change.
 const NODE: u32 = 2;
 
-async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judged {
+async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judgement {
     rehearsal.accepted(&rehearsal.decision(change)).await
 }
 
@@ -43,7 +43,7 @@ async fn fetch_trust(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
 }
 
 /// Waits until a node's history includes a decision.
-async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judged) -> (Trust, History) {
+async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judgement) -> (Trust, History) {
     until("a decision to be proven", async || {
         let (trust, history) = fetch_trust(rehearsal, node).await;
         let found = history.steps.iter().any(|step| step.leaf == judged.leaf);
@@ -275,9 +275,9 @@ async fn revoked(rehearsal: &Rehearsal) {
         until("the revocation at each node", async || {
             let answered = rehearsal.client_alone(node).submit(&late).await.map_err(|error| error.to_string())?;
             match answered.outcome {
-                tamga_client::device::Outcome::Refused { refusal, .. } if refusal.code == "key-revoked" => Ok(()),
+                tamga_client::device::SubmitOutcome::Refused { refusal, .. } if refusal.code == "key-revoked" => Ok(()),
                 // A node that has not applied the revocation yet gives a promise, and the rules then reject the record.
-                tamga_client::device::Outcome::Promised { promise, .. } => match promise.judged {
+                tamga_client::device::SubmitOutcome::Promised { promise, .. } => match promise.judged {
                     Some(judged) => {
                         assert_eq!(judged.verdict, Verdict::Refused(Refusal::KeyRevoked));
                         Ok(())
@@ -291,7 +291,7 @@ async fn revoked(rehearsal: &Rehearsal) {
         // This node has applied the revocation now.
         let next = world.identification(3, Voter { home: 3, number: MIDDLE + node });
         let outcome = rehearsal.client_alone(node).submit(&next).await.unwrap().outcome;
-        let tamga_client::device::Outcome::Refused { refusal, .. } = outcome else { panic!("{outcome:?}") };
+        let tamga_client::device::SubmitOutcome::Refused { refusal, .. } = outcome else { panic!("{outcome:?}") };
         assert_eq!(refusal.code, "key-revoked");
     }
 }

@@ -4,14 +4,15 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::author::{DraftSet, Scribe};
+use tamga_client::author::{DraftSet, RecordBuilder};
 use tamga_client::counting::{ShareRecipients, UnitSeed, hide_cells};
 use tamga_client::source::DirectorySource;
-use tamga_client::verify::{Opened, audit};
+use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::hidden::{CellOpening, forge};
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
+use tamga_platform::calendar::BISHKEK_OFFSET_MS;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
@@ -23,7 +24,6 @@ const DAY: &str = "docs/guides/election-day.md";
 const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
-const BISHKEK_OFFSET_MS: u64 = 6 * 60 * MINUTE_MS;
 /// How long the polls stay open, in addition to the rest of the current minute.
 const VOTING_MS: u64 = 2 * MINUTE_MS;
 
@@ -134,7 +134,7 @@ async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str
 async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> String {
     run(reader, "tamga download kg-2025 copy").await;
     let source = DirectorySource::new(Arc::new(OsDisk), &reader.desk().join("copy"));
-    let state = audit(&Opened::open(&source, &election).unwrap(), |_, _| {}).unwrap().state;
+    let state = audit(&VerifiedSource::open(&source, &election).unwrap(), |_, _| {}).unwrap().state;
     let unit = UnitId { station: 1, unit: 1 };
     let seed = std::fs::read_to_string(reader.desk().join("unit.seed")).unwrap();
     let seed = UnitSeed::new(hex::decode(seed.trim()).unwrap().try_into().unwrap());
@@ -145,7 +145,7 @@ async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> Str
 
     let members = &state.unit(unit).unwrap().protocol(Basis::Hand).unwrap().signers;
     let signers: Vec<PublicKey> = members.iter().map(|member| state.key(member).unwrap().key).collect();
-    let record_builder = Scribe::new(election, Arc::new(OsEntropy));
+    let record_builder = RecordBuilder::new(election, Arc::new(OsEntropy));
     record_builder.resume(members[0], 50);
     let draft =
         record_builder.draft_proven(&signers, unit, &ShareRecipients::from_state(&state).unwrap(), proven).unwrap();

@@ -13,7 +13,7 @@ use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedChe
 use tamga_ledger::tree::Hash;
 use tamga_node::proto::OfferCosignatureRequest;
 use tamga_node::proto::peer_client::PeerClient;
-use tamga_node::tls::{LivePins, Pins, Shown, TlsDialer};
+use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer};
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::{Plan, Rehearsal, Voter};
@@ -26,12 +26,13 @@ const SOON: Duration = Duration::from_secs(15);
 /// A connection to `wanted` as node `own`, with its certificate.
 async fn dial_as(rehearsal: &Rehearsal, own: u32, wanted: u32) -> Channel {
     let identity = &rehearsal.founded.nodes[own as usize - 1].identity.tls;
-    let pins = Pins::of(&rehearsal.world.trust);
+    let pins = Pins::from_trust(&rehearsal.world.trust);
     let text = std::fs::read_to_string(rehearsal.data(wanted).join("addresses.json")).unwrap();
     let addresses: serde_json::Value = serde_json::from_str(&text).unwrap();
     let address: SocketAddr = addresses["peer"].as_str().unwrap().parse().unwrap();
     let dialer =
-        TlsDialer::new(&Shown::new(identity).unwrap(), &LivePins::new(pins), Arc::new(TcpDialer), SOON).unwrap();
+        TlsDialer::new(&ReloadableCertificate::new(identity).unwrap(), &LivePins::new(pins), Arc::new(TcpDialer), SOON)
+            .unwrap();
     let mut stream = Some(dialer.dial(NodeId(u64::from(wanted)), &address.to_string()).await.unwrap());
     let connector = tower::service_fn(move |_: tonic::transport::Uri| {
         let stream = stream.take().map(TokioIo::new);
@@ -45,7 +46,7 @@ fn forge_checkpoint(rehearsal: &Rehearsal, honest: &Checkpoint, nodes: &[u32]) -
     let mut lie = honest.clone();
     lie.roots.sha256 = Hash::new([7; 32]);
     lie.roots.blake3 = Hash::new([8; 32]);
-    let mut note = UnverifiedCheckpoint::unsigned(lie).unwrap();
+    let mut note = UnverifiedCheckpoint::new_unsigned(lie).unwrap();
     let trust = &rehearsal.world.trust;
     for node in nodes {
         let secrets = &rehearsal.founded.nodes[*node as usize - 1].identity.secrets;

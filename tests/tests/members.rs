@@ -13,7 +13,7 @@ use tamga_ledger::ids::Nonce;
 use tamga_ledger::inquiry::{Answer, Inquiry, VoterPresence};
 use tamga_ledger::kinds::{AttestedVoter, Governance, NodeRole, RemovalReason};
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
@@ -33,7 +33,7 @@ const OLD: u32 = 3;
 /// The exit code of `tamga-node run` when the node must not return under its id.
 const NEW_ID: i32 = 3;
 
-async fn decide(rehearsal: &Rehearsal, change: &Governance) -> (Submission, Judged) {
+async fn decide(rehearsal: &Rehearsal, change: &Governance) -> (Submission, Judgement) {
     let record = rehearsal.decision(change);
     let judged = rehearsal.accepted(&record).await;
     (record, judged)

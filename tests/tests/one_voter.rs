@@ -6,7 +6,7 @@ use futures::StreamExt as _;
 use std::sync::Arc;
 use tamga_client::device::DeviceClient;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_tests::copy::Copy;
 use tamga_tests::rehearsal::judged;
@@ -17,7 +17,7 @@ const AT_ONCE: usize = 16;
 
 /// The answers that the two devices got.
 struct Race {
-    told: [(RecordId, Judged); 2],
+    told: [(RecordId, Judgement); 2],
 }
 
 /// Identifies a voter at their home station and at another constituency's (or the remote one) at the same moment.

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
+use tamga_platform::calendar::BISHKEK_OFFSET_MS;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::port::ReservedPort;
 use tamga_tests::http;
@@ -17,7 +18,6 @@ const PAGE: &str = "docs/guides/presidential-election.md";
 const ORGANISATIONS: [&str; 4] = ["cec", "university", "observers", "lawyers"];
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
-const BISHKEK_OFFSET_MS: u64 = 6 * 60 * MINUTE_MS;
 /// The polls close at the first whole minute after this time. A slower run is only flagged as late.
 const VOTING_MS: u64 = 40_000;
 const SHOWN_BALLOTS_MIN: usize = 10;

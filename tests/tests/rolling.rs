@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use tamga_client::device::{
-    Answered, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, Outcome, SubmitStream, TcpDial,
+    DeviceClient, DeviceError, DeviceOptions, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream, TcpDial,
 };
 use tamga_ledger::promise::Promise;
 use tamga_ledger::submission::Submission;
@@ -37,7 +37,7 @@ enum StationTransport {
 }
 
 impl StationTransport {
-    async fn submit(&self, record: &Submission) -> Result<Answered, DeviceError> {
+    async fn submit(&self, record: &Submission) -> Result<NodeAnswer, DeviceError> {
         match self {
             Self::Calls(client) => client.submit(record).await,
             Self::Stream(stream) => stream.submit(record).await,
@@ -87,10 +87,10 @@ impl Stations {
                         return;
                     }
                     match line.submit(&world.identification(station, voter)).await {
-                        Ok(Answered { outcome: Outcome::Promised { promise, .. }, node, .. }) => {
+                        Ok(NodeAnswer { outcome: SubmitOutcome::Promised { promise, .. }, node, .. }) => {
                             promises.lock().unwrap().push(AcknowledgedRecord { promise, node });
                         }
-                        Ok(Answered { outcome: Outcome::Refused { refusal, .. }, node, .. }) => {
+                        Ok(NodeAnswer { outcome: SubmitOutcome::Refused { refusal, .. }, node, .. }) => {
                             failed.lock().unwrap().push(format!("node {node} refused: {}", refusal.code));
                         }
                         Err(error) => failed.lock().unwrap().push(error.to_string()),
@@ -198,13 +198,14 @@ async fn software(rehearsal: &Rehearsal, told_by: u32) -> Vec<Option<String>> {
 
 /// Waits until a node has written a new file of its on-disk index.
 async fn wait_for_new_index_file(rehearsal: &Rehearsal, id: u32) {
-    let shelf = || -> BTreeSet<String> {
+    let index_files = || -> BTreeSet<String> {
         let files = std::fs::read_dir(rehearsal.node(id).data.join("state")).into_iter().flatten().flatten();
         let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
         names.filter(|name| name.starts_with("shelf-")).collect()
     };
-    let before = shelf();
-    until("a new shelf", async || if shelf().is_subset(&before) { Err(format!("{before:?}")) } else { Ok(()) }).await;
+    let before = index_files();
+    until("a new shelf", async || if index_files().is_subset(&before) { Err(format!("{before:?}")) } else { Ok(()) })
+        .await;
 }
 
 /// Moves the nodes of a cluster between an older and a newer program.

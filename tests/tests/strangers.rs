@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::author::{IdentificationFacts, Scribe};
+use tamga_client::author::{IdentificationFacts, RecordBuilder};
 use tamga_client::proto::SubmitRequest;
 use tamga_client::proto::submission_client::SubmissionClient;
 use tamga_client::proto::submit_reply::Answer;
@@ -26,7 +26,7 @@ use tamga_node::config::Config;
 use tamga_node::proto::ForwardRequest;
 use tamga_node::proto::peer_client::PeerClient;
 use tamga_node::provision;
-use tamga_node::tls::{LivePins, Pins, Shown, TlsDialer, TlsIdentity};
+use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer, TlsIdentity};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_tests::program::{run, tamga_node};
@@ -78,7 +78,7 @@ fn bad_submissions(world: &World) -> Vec<(&'static str, &'static str, Vec<u8>)> 
     let device = world.keys.device(1);
     let header = |edit: &dyn Fn(&mut Record)| resigned(world, &facts, &device, edit).to_bytes();
     let stranger = SigningKey::from_bytes(&random_bytes(&OsEntropy));
-    let other = Scribe::new(tamga_ledger::ids::ElectionId([9; 32]), Arc::new(OsEntropy));
+    let other = RecordBuilder::new(tamga_ledger::ids::ElectionId([9; 32]), Arc::new(OsEntropy));
     let opening = TotalOpening { basis: 0, constituency: 1, counts: vec![1; 5], blinding: Digest([0; 32]) };
     let opening = world.record_builder.write(Scope::Constituency(1), &[&world.commission], &opening).unwrap();
     let mut truncated = bytes.clone();
@@ -274,8 +274,13 @@ async fn identifications_without_a_sound_attestation_are_recorded_as_refused() {
 
 /// Connects to a node's peer port with the certificate `own`, expecting to reach node `wanted`.
 async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: SocketAddr) -> std::io::Result<Channel> {
-    let dialer =
-        TlsDialer::new(&Shown::new(own).unwrap(), &LivePins::new(pins.clone()), Arc::new(TcpDialer), SOON).unwrap();
+    let dialer = TlsDialer::new(
+        &ReloadableCertificate::new(own).unwrap(),
+        &LivePins::new(pins.clone()),
+        Arc::new(TcpDialer),
+        SOON,
+    )
+    .unwrap();
     let mut stream = Some(dialer.dial(NodeId(u64::from(wanted)), &address.to_string()).await?);
     let connector = tower::service_fn(move |_: tonic::transport::Uri| {
         let stream = stream.take().map(TokioIo::new);
@@ -366,7 +371,7 @@ async fn only_nodes_with_their_own_certificates_are_nodes() {
     let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let before = size(&rehearsal).await;
     let trust = &rehearsal.world.trust;
-    let pins = Pins::of(trust);
+    let pins = Pins::from_trust(trust);
     let cluster = trust.election_id().0;
     let address = peer_address(&rehearsal, 1);
 

@@ -9,10 +9,10 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{archive_seal, results_seal, voting_seal};
 use tamga_client::source::HttpSource;
-use tamga_client::verify::{Opened, ProofFile, audit, read_proof};
+use tamga_client::verify::{ProofFile, VerifiedSource, audit, read_proof};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Kind, Seal};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::tally;
@@ -27,7 +27,7 @@ use tamga_tests::{Plan, Rehearsal, http};
 struct Story {
     rehearsal: Rehearsal,
     /// Everything that was submitted and judged.
-    records: Vec<(Submission, Judged)>,
+    records: Vec<(Submission, Judgement)>,
 }
 
 impl Story {
@@ -85,7 +85,7 @@ impl Story {
         let genesis = *self.rehearsal.world.trust.election_id();
         let digest = tokio::task::spawn_blocking(move || {
             let source = HttpSource::new(&address).unwrap();
-            let audited = audit(&Opened::open(&source, &genesis).unwrap(), |_, _| ()).unwrap();
+            let audited = audit(&VerifiedSource::open(&source, &genesis).unwrap(), |_, _| ()).unwrap();
             assert!(audited.report.ok, "{:?}", audited.report.findings);
             tally(&audited.state).digest()
         });

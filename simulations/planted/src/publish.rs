@@ -30,7 +30,7 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: Signers) -> St
     let head = frontier.head();
     let origin = day.trust.origin().clone();
     let mut note =
-        UnverifiedCheckpoint::unsigned(Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots })
+        UnverifiedCheckpoint::new_unsigned(Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots })
             .unwrap();
     // The cosigners' clocks are correct, so they show the latest time of any entry.
     let readable = entries[..size as usize].iter().filter_map(|entry| Entry::from_bytes(entry).ok());
@@ -50,7 +50,7 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: Signers) -> St
 
 /// Returns a day's ledger as honest nodes would publish it.
 pub(crate) fn build_copy(day: &Day) -> Copy {
-    let ledger = Copy::of(&day.world.leaves);
+    let ledger = Copy::from_leaves(&day.world.leaves);
     let archive: Vec<_> =
         day.published.iter().map(|size| (*size, note(day, &ledger.entries, *size, Signers::All))).collect();
     let steps = day.world.state.nodes().leaves().into_iter().map(|leaf| {

@@ -8,15 +8,15 @@ use tamga_ledger::audit::{Class, Report};
 use tamga_ledger::ids::ElectionId;
 use tamga_planted::{Due, ERRORS, ERRORS_V4, Set};
 use tamga_test_election::copy::Files;
-use tamga_verify::source::{Fetched, Resource, Source, SourceError};
-use tamga_verify::verify::{Opened, VerifyError, audit};
+use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError};
+use tamga_verify::verify::{VerifiedSource, VerifyError, audit};
 
 /// An in-memory copy of a ledger.
 struct Folder<'a>(&'a Files);
 
 impl Source for Folder<'_> {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
-        Ok(self.0.get(&resource.to_string()).cloned().map_or(Fetched::Absent, Fetched::Found))
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
+        Ok(self.0.get(&resource.to_string()).cloned().map_or(FetchOutcome::Absent, FetchOutcome::Found))
     }
 
     fn find(&self, _: &tamga_ledger::ids::RecordId) -> Result<Option<tamga_ledger::tree::LeafIndex>, SourceError> {
@@ -30,7 +30,7 @@ impl Source for Folder<'_> {
 
 fn run_audit(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError> {
     let folder = Folder(files);
-    let opened = Opened::open(&folder, genesis)?;
+    let opened = VerifiedSource::open(&folder, genesis)?;
     Ok(audit(&opened, |_, _| {})?.report)
 }
 

@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::submission::Submission;
-use tamga_node::core::{Answer, Core, CoreSeams, CoreSetup, Index, Member, NodeId, NodeSecrets, Tuning};
+use tamga_node::core::{Answer, Core, CoreDeps, CoreSetup, Index, Member, NodeId, NodeSecrets, Tuning};
 use tamga_node::peer;
 use tamga_node::testing::{TestElection, secrets, successor_secrets};
 use tamga_platform::entropy::SeededEntropy;
@@ -259,7 +259,7 @@ impl Node {
         };
         let inner = &self.0;
         let entropy = SeededEntropy::new(inner.seed ^ (u64::from(inner.id) << 48) ^ (incarnation << 32));
-        let deps = CoreSeams {
+        let deps = CoreDeps {
             disk: Arc::new(inner.disk.clone()),
             clock: Arc::new(inner.clock.clone()),
             entropy: Arc::new(entropy),

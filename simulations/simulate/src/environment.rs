@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tamga_platform::blocking::{Blocking, BoxFuture};
+use tamga_platform::blocking::{BlockingExecutor, BoxFuture};
 use tamga_platform::clock::Clock;
 use tamga_platform::sim_disk::SimDisk;
 
@@ -87,7 +87,7 @@ impl SimBlocking {
     }
 }
 
-impl Blocking for SimBlocking {
+impl BlockingExecutor for SimBlocking {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let (before_ms, after_ms) = self.draw();
         // Spawn a task, so that the work completes even if the caller stops waiting. A crash still cancels the task.
@@ -120,7 +120,7 @@ pub(crate) struct DiskBound {
 /// The interval at which waiting work polls a hung disk, in ms.
 const HUNG_POLL_MS: u64 = 50;
 
-impl Blocking for DiskBound {
+impl BlockingExecutor for DiskBound {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let (report, written) = tokio::sync::oneshot::channel();
         let disk = self.disk.clone();

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 
 /// A voter, identified by home station and position on that station's roll.
 pub type Voter = (u32, u32);
@@ -14,7 +14,7 @@ pub struct RecordKnown {
     /// The voter that the record identifies, if it is an identification.
     pub voter: Option<Voter>,
     /// The verdict that a node promised.
-    pub judged: Option<Judged>,
+    pub judged: Option<Judgement>,
     /// The nodes that gave a pending promise for it.
     pub pending: Vec<u32>,
 }
@@ -23,7 +23,7 @@ pub struct RecordKnown {
 #[derive(Debug, Default)]
 pub struct Model {
     records: BTreeMap<RecordId, RecordKnown>,
-    acknowledged: Vec<(RecordId, Judged, u32)>,
+    acknowledged: Vec<(RecordId, Judgement, u32)>,
     contradiction: Option<String>,
     stale_read: Option<String>,
     /// The number of reads that were answered.
@@ -39,7 +39,7 @@ impl Model {
     }
 
     /// Notes that `node` promised a verdict. A verdict that differs from an earlier one counts as a contradiction.
-    pub fn note_verdict(&mut self, id: RecordId, judged: &Judged, node: u32) {
+    pub fn note_verdict(&mut self, id: RecordId, judged: &Judgement, node: u32) {
         let known = self.records.entry(id).or_default();
         match &known.judged {
             None => {
@@ -95,7 +95,7 @@ impl Model {
 
     /// Returns the promised verdicts in order, each with the node that promised it first.
     #[must_use]
-    pub fn acknowledged(&self) -> &[(RecordId, Judged, u32)] {
+    pub fn acknowledged(&self) -> &[(RecordId, Judgement, u32)] {
         &self.acknowledged
     }
 

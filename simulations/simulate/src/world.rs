@@ -15,7 +15,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::trust::Trust;
 use tamga_node::testing::TestElection;
 use tamga_platform::disk::Disk as _;
-use tamga_platform::sim_disk::{Faults as DiskFaults, Injected, Loss};
+use tamga_platform::sim_disk::{Faults as DiskFaults, InjectedFaults, Loss};
 use turmoil::{Builder, Sim};
 
 use crate::availability::Availability;
@@ -125,7 +125,7 @@ pub(crate) struct World<'a> {
     /// The processes that are exiting by themselves, each with the time at which it is gone.
     ending: BTreeMap<u32, u64>,
     /// The faults that each disk had injected by the time its node's process started.
-    excuses: BTreeMap<u32, Injected>,
+    excuses: BTreeMap<u32, InjectedFaults>,
     /// For each pending power cut: which unsynced writes survive, and how long the node then stays down.
     cuts: BTreeMap<u32, (Remains, u64)>,
     /// Nodes whose disk is damaged, possibly so badly that they cannot recover.

@@ -3,7 +3,7 @@
 
 use super::knowledge::AttackerKnowledge;
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
+use tamga_author::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
 use tamga_ledger::ids::{RollLeaf, Tag};
 
 /// A person whom the attacker has found on a voter roll.

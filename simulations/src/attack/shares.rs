@@ -11,7 +11,9 @@
 use super::cells::ExposedBallots;
 use super::knowledge::AttackerKnowledge;
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_ledger::hidden::{HolderSecret, HolderSet, ProvenCell, ProvenCells, Sharing, SummedShare, interpolate};
+use tamga_ledger::hidden::{
+    HolderSecret, HolderSet, ProvenCell, ProvenCells, ShareCommitments, SummedShare, interpolate,
+};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{Basis, Body as _, CellProof, Holders, Release};
 use tamga_ledger::record::{Record, UnitId};
@@ -88,9 +90,9 @@ impl ShareRecords {
     /// Interpolates a constituency's published sums, assuming that they cover the cells of `units`.
     pub(super) fn open_total(&self, constituency: u32, units: &BTreeSet<UnitId>) -> Option<(Vec<u64>, [u8; 32])> {
         let cells = self.proofs.iter().filter(|seen| units.contains(&seen.unit)).flat_map(|seen| &seen.proof.cells);
-        let parts: Vec<Sharing> =
+        let parts: Vec<ShareCommitments> =
             cells.filter(|cell| cell.constituency == constituency).map(ProvenCell::sharing).collect();
-        let sharing = Sharing::sum(self.holders.as_ref()?.threshold(), &parts).ok()?;
+        let sharing = ShareCommitments::sum(self.holders.as_ref()?.threshold(), &parts).ok()?;
         let sums: Vec<_> = self.sums.get(&constituency)?.iter().map(|(holder, sum)| (*holder, sum)).collect();
         let (counts, blinding) = interpolate(&sharing, &sums).ok()?;
         Some((counts.as_slice().to_vec(), blinding))

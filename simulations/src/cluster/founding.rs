@@ -6,7 +6,7 @@ use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, GenesisDraft, GenesisPlan};
+use tamga_author::author::{AuthorError, GenesisDraft, GenesisPlan};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{DefinitionPart, Title};
 use tamga_ledger::submission::Submission;

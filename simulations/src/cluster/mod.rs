@@ -22,7 +22,7 @@ pub use process::NodeProcess;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::{NodeEndpoint, Transport};
+use tamga_device::{NodeEndpoint, Transport};
 use tamga_node::config::{ConfigError, Peer};
 use tamga_node::provision::{self, GeneratedNode, ProvisionError};
 use tamga_platform::disk::{Disk, OsDisk};

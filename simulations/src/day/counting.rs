@@ -6,7 +6,7 @@ use crate::console::Console;
 use crate::truth::Truth;
 use crate::world::{Desk, Sums, WorldError};
 use std::sync::Arc;
-use tamga_client::author::{results_seal, voting_seal_of_units};
+use tamga_author::author::{results_seal, voting_seal_of_units};
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::tree::LeafIndex;

@@ -4,7 +4,7 @@ use super::{Day, DayError};
 use crate::population::{Event, Visit};
 use crate::world::{Desk, Device, WorldError};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
@@ -45,7 +45,11 @@ impl Day {
         Ok(self.world.desk(visit.station).ok_or(WorldError::Order("a visit to an unknown station"))?)
     }
 
-    async fn attempt(&self, visit: &Visit, intended: Option<Instant>) -> Result<(Instant, RecordId, Judged), DayError> {
+    async fn attempt(
+        &self,
+        visit: &Visit,
+        intended: Option<Instant>,
+    ) -> Result<(Instant, RecordId, Judgement), DayError> {
         let desk = self.desk_of(visit)?;
         let mut device = desk.device.lock().await;
         self.identify_voter(desk, &mut device, visit, intended).await
@@ -59,7 +63,7 @@ impl Day {
         device: &mut Device,
         visit: &Visit,
         intended: Option<Instant>,
-    ) -> Result<(Instant, RecordId, Judged), DayError> {
+    ) -> Result<(Instant, RecordId, Judgement), DayError> {
         let began = intended.unwrap_or_else(Instant::now);
         let submission: Submission = self.world.identification(desk, device, visit)?;
         let judged = self.submit(desk, &submission).await?;
@@ -67,7 +71,7 @@ impl Day {
         Ok((began, submission.signed.id(), judged))
     }
 
-    async fn submit(&self, desk: &Desk, submission: &Submission) -> Result<Judged, DayError> {
+    async fn submit(&self, desk: &Desk, submission: &Submission) -> Result<Judgement, DayError> {
         let device = self.nodes.device_of(desk.unit.station);
         Ok(self.nodes.devices.submit("an identification", device, submission).await?)
     }
@@ -93,7 +97,7 @@ impl Day {
         Ok(())
     }
 
-    fn count_admitted(&self, interval: usize, visit: &Visit, judged: &Judged) {
+    fn count_admitted(&self, interval: usize, visit: &Visit, judged: &Judgement) {
         match (&judged.verdict, self.world.desk(visit.station)) {
             (Verdict::Accepted(flags), Some(desk)) => {
                 self.world.cast(desk, visit);
@@ -116,7 +120,7 @@ impl Day {
         }
     }
 
-    fn expect_refusal(&self, what: &str, visit: &Visit, judged: &Judged, due: Refusal) {
+    fn expect_refusal(&self, what: &str, visit: &Visit, judged: &Judgement, due: Refusal) {
         match judged.verdict {
             Verdict::Refused(code) if code == due => {
                 let counter = match due {
@@ -169,7 +173,7 @@ impl Day {
     }
 
     /// Fetches and verifies a receipt in the background, and records the latency.
-    fn time_receipt(&self, station: u32, record: RecordId, judged: Judged, began: Instant) {
+    fn time_receipt(&self, station: u32, record: RecordId, judged: Judgement, began: Instant) {
         let day = self.clone();
         self.background.spawn(async move {
             match day.nodes.receipt(station as usize, &record, judged.leaf).await {

@@ -12,7 +12,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tamga_client::counting::ShareRecipients;
+use tamga_author::counting::ShareRecipients;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;

@@ -5,7 +5,7 @@ use super::{Day, DayError};
 use crate::console::Console;
 use crate::keys::MEMBERS;
 use crate::world::{Desk, WorldError};
-use tamga_client::author::roll_seal;
+use tamga_author::author::roll_seal;
 use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 
 /// The maximum number of one author's records in flight. The ledger remembers each author's last 256 sequence numbers.

@@ -10,7 +10,7 @@ use crate::report::{HolderFigures, ProofFigures};
 use crate::world::{HOLDERS, WorldError};
 use std::net::SocketAddr;
 use std::path::Path;
-use tamga_client::counting::ShareRecipients;
+use tamga_author::counting::ShareRecipients;
 use tamga_ledger::kinds::DefinitionPart;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;

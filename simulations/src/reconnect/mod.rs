@@ -29,7 +29,7 @@ use crate::scale::{ORDINARY_MIN, Size};
 use clap::Parser;
 use std::path::PathBuf;
 use std::time::Instant;
-use tamga_client::device::DeliveryError;
+use tamga_device::DeliveryError;
 use tamga_ledger::state::UnitState;
 
 /// The ratio of the mean roll to the records per device. It leaves room, as the smallest roll is a third of the mean.

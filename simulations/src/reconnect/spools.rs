@@ -8,13 +8,13 @@ use crate::world::{Desk, World, WorldError};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{IdentificationFacts, Mode, phase};
-use tamga_client::device::{Device, DeviceClient, TcpDial};
-use tamga_client::station::PATIENCE;
+use tamga_author::author::{IdentificationFacts, Mode, phase};
+use tamga_device::{Device, DeviceClient, TcpDial};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, MemDisk};
 use tamga_platform::entropy::{Entropy, OsEntropy};
+use tamga_station::PATIENCE;
 
 /// An offline device with spooled records.
 pub(super) struct Spool {

@@ -9,11 +9,11 @@ use crate::world::WorldError;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use tamga_client::device::Device;
-use tamga_client::station::{DELIVER_EVERY, RECEIPT_WITHIN};
-use tamga_ledger::promise::Judged;
+use tamga_device::Device;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_station::{DELIVER_EVERY, RECEIPT_WITHIN};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -105,7 +105,7 @@ pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Resul
 async fn deliver(device: &Device, began: Instant) -> Delivery {
     let mut done = Delivery::default();
     loop {
-        let on_delivered = |delivered: &tamga_client::device::Delivered| {
+        let on_delivered = |delivered: &tamga_device::DeliveredRecord| {
             done.judged.get_or_insert_with(|| began.elapsed());
             done.acknowledged += 1;
             done.last = done.last.max(Some(delivered.judged.leaf));
@@ -132,7 +132,7 @@ async fn deliver(device: &Device, began: Instant) -> Delivery {
 
 /// Returns whether the record was flagged because its voter had already been admitted online. Any other flag or a
 /// rejection is an error.
-fn second_vote(judged: &Judged) -> Result<bool, String> {
+fn second_vote(judged: &Judgement) -> Result<bool, String> {
     match &judged.verdict {
         Verdict::Accepted(flags) => match flags.as_slice() {
             [] => Ok(false),
@@ -181,7 +181,7 @@ async fn race_online_stations(
     Ok(found)
 }
 
-async fn ask(day: &crate::day::Day, voter: Voter, station: u32) -> Result<Judged, RecoveryError> {
+async fn ask(day: &crate::day::Day, voter: Voter, station: u32) -> Result<Judgement, RecoveryError> {
     let desk = day.world.desk(station).ok_or(WorldError::Order("a visit to an unknown station"))?;
     let mut device = desk.device.lock().await;
     let record = day.world.identification(desk, &mut device, &Visit { voter, station, remote: true })?;

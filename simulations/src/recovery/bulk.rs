@@ -20,8 +20,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_consensus::{
-    Application, ClusterId, Committed, Config as ConsensusConfig, Consensus, EntryKind, Fatal, LogPosition, NodeId,
-    Role, Seams, TcpDialer,
+    Application, ClusterId, CommittedEntry, Config as ConsensusConfig, Consensus, ConsensusDeps, EntryKind, Fatal,
+    LogPosition, NodeId, Role, TcpDialer,
 };
 use tamga_ledger::batch::{BATCH_ITEM_BYTES_MAX, BATCH_ITEMS_MAX, Batch, Item};
 use tamga_node::config::Config;
@@ -158,14 +158,14 @@ async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> Result<C
         require_peer_identity: false,
         ..ConsensusConfig::new(NodeId(u64::from(node)), cluster, folder)
     };
-    let seams = Seams {
+    let deps = ConsensusDeps {
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
         blocking: Arc::new(ThreadPool),
         dialer: Arc::new(TcpDialer),
     };
-    let started = Consensus::start(config, seams, DiscardingApplication::default()).await;
+    let started = Consensus::start(config, deps, DiscardingApplication::default()).await;
     let consensus = started.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
     let listener = TcpListener::bind(address).await.map_err(io_error(format!("listen on {address}")))?;
     let server = Server::builder().initial_stream_window_size(4 << 20).initial_connection_window_size(16 << 20);
@@ -221,7 +221,7 @@ impl Application for DiscardingApplication {
         self.applied
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.applied = entries.last().map(|entry| entry.position).or(self.applied);
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }

@@ -10,8 +10,8 @@ use super::report::CatchUp;
 use super::test_bed::TestBed;
 use crate::cluster::node_binary;
 use crate::world::WorldError;
-use tamga_client::author::{node_add, node_set_role};
-use tamga_client::device::Outcome;
+use tamga_author::author::{node_add, node_set_role};
+use tamga_device::SubmitOutcome;
 use tamga_ledger::kinds::NodeRole;
 use tamga_ledger::sign;
 use tamga_node::config::Peer;
@@ -65,7 +65,7 @@ async fn decide(test_bed: &TestBed, change: &tamga_ledger::kinds::Governance) ->
     let client = clients.first().ok_or_else(|| RecoveryError::Wrong("no node is left".to_owned()))?;
     let answered = client.submit_for_verdict(&record).await?;
     match answered.outcome {
-        Outcome::Promised { promise, .. }
+        SubmitOutcome::Promised { promise, .. }
             if promise.judged.as_ref().is_some_and(|judged| judged.verdict.is_accepted()) =>
         {
             Ok(())

@@ -12,7 +12,7 @@ use crate::scale::Size;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, Outcome, TcpDial, Transport};
+use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport};
 use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::OsEntropy;
 use tokio::sync::mpsc;
@@ -129,7 +129,7 @@ async fn first_verdict(
             let sender = sender.clone();
             asking.spawn(async move {
                 let answer = client.submit(&record).await;
-                if let Ok(Outcome::Promised { promise, .. }) = answer.map(|answered| answered.outcome)
+                if let Ok(SubmitOutcome::Promised { promise, .. }) = answer.map(|answered| answered.outcome)
                     && promise.judged.is_some()
                 {
                     // The receiver is dropped after the first verdict.

@@ -30,7 +30,7 @@ use crate::scale::ScaleError;
 use crate::world::WorldError;
 use clap::Parser;
 use std::path::{Path, PathBuf};
-use tamga_client::device::DeviceError;
+use tamga_device::DeviceError;
 
 /// Measures failover, restart, catch-up, use and audit with a large ledger. Builds and starts real nodes on loopback.
 ///

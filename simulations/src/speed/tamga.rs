@@ -9,7 +9,7 @@ use crate::scale::{ROLL_2025, Size};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::{DeviceClient, Outcome};
+use tamga_device::{DeviceClient, SubmitOutcome};
 use tamga_ledger::submission::Submission;
 
 /// The smallest election scale that the benchmark uses.
@@ -139,7 +139,7 @@ impl WriteTarget for RunningCluster {
         let record = usize::try_from(record).ok().and_then(|record| records.get(record));
         let record = record.ok_or_else(|| RecoveryError::Wrong("more records than were prepared".to_owned()))?;
         match client.submit_for_verdict(record).await?.outcome {
-            Outcome::Promised { promise, .. }
+            SubmitOutcome::Promised { promise, .. }
                 if promise.judged.as_ref().is_some_and(|judged| judged.verdict.is_accepted()) =>
             {
                 Ok(())

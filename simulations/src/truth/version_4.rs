@@ -7,7 +7,7 @@ use std::fmt::Debug;
 use tamga_ledger::kinds::{Basis, Constituency};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
-    CertainResult, Coverage, Elected, Outcome, Seats, certain_results, seats, tally, territory_results,
+    CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally, territory_results,
 };
 
 fn compare<T: PartialEq + Debug>(found: &mut Vec<String>, what: &str, ledger: &T, simulated: &T) {
@@ -107,7 +107,7 @@ impl Truth {
 /// for one sex can give a later seat to the same candidate whoever wins the lot.
 fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
     match seats(&constituency.candidates, counts, places, same_sex_max) {
-        Seats::Filled { elected } => elected.into_iter().map(|winner: Elected| winner.position).collect(),
+        Seats::Filled { elected } => elected.into_iter().map(|winner: ElectedCandidate| winner.position).collect(),
         Seats::NeedsLot { tied, .. } => {
             let winners_if_first = |first: u32| {
                 // Doubling keeps the order, and leaves room to put one tied candidate ahead.

@@ -2,8 +2,8 @@
 
 use super::{World, WorldError};
 use std::sync::{Mutex, PoisonError};
-use tamga_client::author::admitted_root;
-use tamga_client::counting::{Aggregator, CountingError, Opening};
+use tamga_author::author::admitted_root;
+use tamga_author::counting::{Aggregator, CountingError, Opening};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::submission::Submission;

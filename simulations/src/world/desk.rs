@@ -4,7 +4,7 @@ use super::WorldError;
 use crate::keys::AuthorKeys;
 use ed25519_dalek::SigningKey;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use tamga_client::counting::{BatchBuilder, CountingError, CountsByConstituency};
+use tamga_author::counting::{BatchBuilder, CountingError, CountsByConstituency};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{BallotBatch, Counters, Protocol, Station};
 use tamga_ledger::record::UnitId;

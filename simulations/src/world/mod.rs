@@ -24,9 +24,9 @@ use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tamga_client::author::{AuthorError, IdentificationFacts, Mode, Scribe};
-use tamga_client::counting::CountingError;
-use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
+use tamga_author::author::{AuthorError, IdentificationFacts, Mode, RecordBuilder};
+use tamga_author::counting::CountingError;
+use tamga_author::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{RollLeaf, Tag};
 use tamga_ledger::kinds::{AttestedVoter, Form};
@@ -71,7 +71,7 @@ pub struct World {
     /// The root of trust that verifiers pin.
     pub trust: Trust,
     /// The builder that creates and signs records.
-    pub scribe: Scribe,
+    pub scribe: RecordBuilder,
     /// The registry, which attests voters.
     pub registry: Registry,
     /// The commission's record key.
@@ -118,7 +118,7 @@ impl World {
         // The parliamentary definition has several forms, and the presidential one has only its own.
         let form = definition.form(FORM, FORM_VERSION).or_else(|| definition.forms().values().next());
         Ok(Self {
-            scribe: Scribe::new(election, Arc::clone(&entropy)),
+            scribe: RecordBuilder::new(election, Arc::clone(&entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(&entropy)),
             tags: TagKeys::new(election, registry_half, commission_half),
             cell_papers_min: u64::from(trust.election().cell_papers_min),

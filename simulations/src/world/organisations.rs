@@ -3,7 +3,7 @@
 use super::{Desk, World, WorldError};
 use crate::cluster::FoundedElection;
 use ed25519_dalek::SigningKey;
-use tamga_client::author::results_seal;
+use tamga_author::author::results_seal;
 use tamga_ledger::kinds::{Holder, HolderClass, Holders, KeyGrant};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;

@@ -6,8 +6,8 @@ mod version_4;
 
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{results_seal, roll_seal, voting_seal_of_units};
-use tamga_ledger::judge::{Integrated, NewLeaf};
+use tamga_author::author::{results_seal, roll_seal, voting_seal_of_units};
+use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
@@ -82,7 +82,7 @@ impl DryRun {
         let authentic = authenticate(&submission.to_bytes(), &self.state.election_id(), &self.state).unwrap();
         self.state.advance_time(now_ms);
         match self.state.integrate(now_ms, authentic) {
-            Integrated::Leaf(leaf) => {
+            IntegrationOutcome::Leaf(leaf) => {
                 self.leaves.push((*leaf).clone());
                 leaf.verdict
             }

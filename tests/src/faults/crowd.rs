@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, Outcome, Question, Transport};
-use tamga_ledger::promise::Judged;
+use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, Question, SubmitOutcome, Transport};
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{Refusal, Verdict};
@@ -59,7 +59,7 @@ pub struct RecordedOperation {
 struct File {
     records: Vec<Submission>,
     recorded: Vec<RecordedOperation>,
-    judged: BTreeMap<RecordNumber, Judged>,
+    judged: BTreeMap<RecordNumber, Judgement>,
 }
 
 #[derive(Debug)]
@@ -270,14 +270,14 @@ impl CrowdState {
         let at = self.began.elapsed();
         let answer = self.clients[place].submit(&submission).await;
         let judged = match answer.map(|answered| (answered.outcome, answered.node)) {
-            Ok((Outcome::Promised { promise, .. }, node)) => {
+            Ok((SubmitOutcome::Promised { promise, .. }, node)) => {
                 let judged = promise.judged.clone();
                 self.acknowledged().push(AcknowledgedRecord { promise, node });
                 judged
             }
             // A node that has just started does not know every key yet.
-            Ok((Outcome::Refused { refusal, .. }, _)) if LAGGING.contains(&refusal.code.as_str()) => None,
-            Ok((Outcome::Refused { refusal, .. }, node)) => {
+            Ok((SubmitOutcome::Refused { refusal, .. }, _)) if LAGGING.contains(&refusal.code.as_str()) => None,
+            Ok((SubmitOutcome::Refused { refusal, .. }, node)) => {
                 panic!("{voter:?} was refused at admission by node {node}: {}: {}", refusal.code, refusal.text)
             }
             // No node answered in time, so the outcome is unknown.
@@ -323,7 +323,7 @@ fn stations_of(voter: Voter, draw: usize) -> [u32; 2] {
     [[voter.home, away], [away, 5], [voter.home, 5]][(voter.number as usize + draw) % 3]
 }
 
-fn to_answer(judged: &Judged) -> AdmissionAnswer {
+fn to_answer(judged: &Judgement) -> AdmissionAnswer {
     match &judged.verdict {
         Verdict::Accepted(_) => AdmissionAnswer::Admitted,
         Verdict::Refused(Refusal::AlreadyAdmitted) => AdmissionAnswer::Already,
