@@ -275,7 +275,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     assert!(small["error"].as_str().unwrap().contains("small-cell"), "one paper would be shown: {small:#}");
     reader.substitute("parts/1.part parts/2.part parts/3.part kg-2025", &format!("parts/*.part {}", desk.url));
     reader.substitute("--constituency 7", &format!("--constituency 1 --genesis {}", desk.genesis));
-    reader.follow("docs/guides/election-day.md", "Votes that were cast elsewhere").await;
+    reader.follow("docs/guides/election-day.md", "Open the totals of remote ballots").await;
     desk.record(&[&commission], &["--constituency", "1"], &all, "accepted").await;
     by_hand(&desk, &commission, &units).await;
 
@@ -294,7 +294,7 @@ async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let config = rehearsal.data(1).parent().unwrap().join("node.toml");
     assert!(rehearsal.node_mut(1).end_in_order().await.is_some_and(|status| status.success()));
     reader.substitute("node.toml", config.to_str().unwrap());
-    reader.follow("docs/guides/operations.md", "The confidential bodies are erased").await;
+    reader.follow("docs/guides/operations.md", "Erase the confidential bodies").await;
 }
 
 /// Drafts a stage seal and returns the program's output.
@@ -392,18 +392,18 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
     for (station, part) in (1..).zip(parts) {
         std::fs::copy(part, &unit).unwrap();
         reader.substitute("1-1.sealed", &format!("sealed/{station}-1.sealed"));
-        reader.follow(page, "A unit seals its part").await;
+        reader.follow(page, "A unit encrypts its part").await;
     }
     // A part that does not match the ledger's commitments is detected at the station.
     let other = std::fs::read_to_string(parts[0]).unwrap().replace("\"station\": 1", "\"station\": 5");
     std::fs::write(&unit, other).unwrap();
-    let mut seal = reader.steps(page, "A unit seals its part").remove(0);
+    let mut seal = reader.steps(page, "A unit encrypts its part").remove(0);
     seal.code = 2;
     let refused = reader.run_step(&seal).await.unwrap();
     assert!(refused.err.contains("does not open what unit 5/1 has committed for constituency 1"), "{refused:?}");
-    reader.follow(page, "A station installs the holders").await;
+    reader.follow(page, "A station installs the holders' keys").await;
     reader.follow(page, "Each holder inspects the files").await;
-    reader.follow(page, "Two holders open").await;
+    reader.follow(page, "Two holders decrypt the parts").await;
     reader
 }
 
@@ -630,7 +630,9 @@ async fn a_commission_does_its_day_from_the_manual() {
     for (file, text) in [("counts.csv", "1,1,3,1,1,0,0\n"), ("act.pdf", "an act"), ("complaint.pdf", "a complaint")] {
         std::fs::write(desk.join(file), text).unwrap();
     }
-    for heading in ["Before the first command", "Keys of people", "Equipment", "The roll is sealed", "The unit opens"] {
+    for heading in
+        ["Before the first command", "Register people's keys", "Equipment", "Seal the roll", "Open the polls"]
+    {
         reader.follow(PAGE, heading).await;
     }
     for station in 2..=5 {
@@ -640,7 +642,7 @@ async fn a_commission_does_its_day_from_the_manual() {
         rehearsal.admit(1, Voter { home: 1, number }).await;
     }
     reader.follow(PAGE, "The count").await;
-    let closed = reader.follow(PAGE, "The unit closes").await;
+    let closed = reader.follow(PAGE, "Close the polls").await;
     assert!(closed.iter().all(|ran| !ran.out.contains("flag") && !ran.err.contains("flag")), "{closed:#?}");
     let mut sums = Sums::default();
     for station in 2..=5 {
@@ -649,7 +651,7 @@ async fn a_commission_does_its_day_from_the_manual() {
         rehearsal.accepted(&closing.report).await;
     }
     rehearsal.published(1, rehearsal.applied(1).await).await;
-    for heading in ["Voting is sealed", "Counts are opened", "Protocols"] {
+    for heading in ["Seal the voting", "Open the counts", "Protocols"] {
         reader.follow(PAGE, heading).await;
     }
     let entry = until("the protocol is listed", async || {
@@ -664,7 +666,7 @@ async fn a_commission_does_its_day_from_the_manual() {
     for heading in ["Observers' copies and summary tables", "Legal acts", "Complaints and incidents"] {
         reader.follow(PAGE, heading).await;
     }
-    let shown = reader.follow(PAGE, "Results are sealed").await;
+    let shown = reader.follow(PAGE, "Seal the results").await;
     assert!(shown[0].out.contains("waiting for units 3/1, 4/1, 5/1"), "what is missing is named: {}", shown[0].out);
     let audit = Desk::new(&rehearsal).query(&["audit"]).await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");

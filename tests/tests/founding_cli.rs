@@ -45,13 +45,13 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     desk.tamga(&["election", "parts", "example-small", "--out", &other]).await.ended_with(0);
     let refused = submit(&[format!("{other}/part-0.cbor")], "other.records").await.ended_with(2).json();
     assert!(refused["error"].as_str().unwrap().contains("Rehearsal: a small example"), "{refused:#}");
-    reader.follow(PAGE, "Begin with a copy").await;
+    reader.follow(PAGE, "Start from a built-in definition").await;
     let own = reader.desk().join("organisation");
     std::fs::create_dir(&own).unwrap();
     std::fs::copy(&key, own.join("record.key")).unwrap();
     // This election was founded on parts, which may be named in place of the folder.
     reader.substitute("http://HOST:PORT election", &format!("{} {}", desk.url, parts.join(" ")));
-    reader.follow(PAGE, "Into the ledger").await;
+    reader.follow(PAGE, "Submit the definition").await;
     // Resubmit the same records, as after an interruption. Nothing is recorded twice.
     let applied = desk.rehearsal.applied(1).await;
     let records = reader.desk().join("definition.records");
@@ -115,13 +115,13 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     let foreign = import("foreign.tamga", &[(1, 77)]).await;
     let refused = submit(&foreign, "foreign.records").await.ended_with(2).json();
     assert!(refused["error"].as_str().unwrap().contains("station 77"), "{refused:#}");
-    reader.follow(PAGE, "Into the ledger").await;
+    reader.follow(PAGE, "Submit the roll").await;
     let done = submit(&roll, &records).await.ended_with(0).json();
     assert_eq!((&done["accepted"], &done["flagged"]), (&done["records"], &json!(0)), "{done:#}");
     assert_eq!(submit(&foreign, &records).await.code, 2, "the kept records are others");
     desk.rehearsal.published(1, desk.rehearsal.applied(1).await).await;
     reader.follow(PAGE, "Amendments").await;
-    reader.follow(PAGE, "Is a voter on the roll, and where?").await;
+    reader.follow(PAGE, "Look up a voter").await;
 
     listed(desk, &registry, &keys, &roll).await;
     amendments(desk, &registry, &voters, &import).await;

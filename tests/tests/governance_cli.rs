@@ -194,9 +194,9 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
     reader.substitute("--node 6", "--node 7");
     NAMES.iter().for_each(|(word, name)| reader.substitute(word, name));
     for heading in [
-        "A node joins, or takes the place of another",
-        "A node gets other keys; the trust policy changes",
-        "Restart and upgrade, one node after the other",
+        "Add or replace a node",
+        "Change keys or the trust policy",
+        "Restart and upgrade",
         "No majority is left, or the nodes contradict each other",
     ] {
         for mut step in reader.steps(PAGE, heading) {

@@ -243,6 +243,9 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/station.md", "tamga registry pack", "as above"),
     ("docs/guides/station.md", "tamga station run", "as above"),
     ("docs/guides/station.md", "tamga registry serve", "as above"),
+    ("docs/guides/station.ky.md", "tamga ", "a translation: the commands are those of docs/guides/station.md"),
+    ("docs/guides/station.ru.md", "tamga ", "as above"),
+    ("docs/reference/certain-results.md", "tamga results", "needs territories: client/tests/certain.rs"),
 ];
 
 /// Returns the commands that stories run from a page: those under a heading that a story names along with the page, or

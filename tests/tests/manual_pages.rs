@@ -35,7 +35,7 @@ async fn organisations_found_an_election_as_the_ceremony_says() {
     reader.substitute("DIGEST", id.unwrap_or_else(|| panic!("{drafted}")));
     for (_, name) in ALL {
         reader.run_step(&extra_step(format!("cd '{desk}/{name}'"))).await.unwrap();
-        reader.follow(PAGE, "3. Reading and signing (each organisation, without a network)").await;
+        reader.follow(PAGE, "3. Reading and signing (each organisation, offline)").await;
     }
     for step in reader.steps(PAGE, "4. The genesis record") {
         if !step.command.starts_with("tamga-node run") {

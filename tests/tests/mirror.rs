@@ -330,7 +330,9 @@ async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     reader.substitute("URL", &format!("https://{}", story.rehearsal.public(1)));
     reader.substitute("LEAF", &day.hand_protocols[0].to_string());
     reader.substitute("RECORD", &day.identifications[0].0.signed.id().to_string());
-    for part in ["Name the election", "A file", "The whole ledger", "For a court", "Other people's tools"] {
+    for part in
+        ["Pin the election", "Verify a file", "Audit the whole ledger", "Evidence for a court", "Third-party tools"]
+    {
         reader.follow("docs/guides/verify.md", part).await;
     }
     reader.follow("docs/reference/audit.md", "").await;
