@@ -7,7 +7,7 @@
 //! | on the page | the reader |
 //! |---|---|
 //! | a block marked `sh` | pastes it, command by command; variables and the current folder last from one to the next |
-//! | `DIGEST`, `HOST:PORT`, a fixed port | substitutes the value that the test has set ([`Reader::writes`]) |
+//! | `DIGEST`, `HOST:PORT`, a fixed port | substitutes the value that the test has set ([`Reader::substitute`]) |
 //! | `tamga-node run …` | starts the node, and continues once all started nodes are ready |
 //! | `tamga … &` | starts the service, and continues once it has printed the `text` block that follows |
 //! | `# exit code 1` after a command | expects that code, and 0 everywhere else |

@@ -14,11 +14,59 @@ use tamga_node::core::Tuning;
 use tamga_tests::page::{Step, steps};
 
 #[allow(dead_code, unreachable_pub, unused_imports, reason = "only the parser is used")]
-#[path = "../../client/src/bin/tamga/args/mod.rs"]
-mod tamga;
+#[path = "../../client/src/bin/tamga"]
+mod tamga {
+    // The program's module tree, reduced to its argument files.
+    pub mod support {
+        pub mod args;
+    }
+    pub mod commands {
+        pub mod args;
+        pub mod holders {
+            pub mod args;
+        }
+        pub mod monitor {
+            pub mod args;
+        }
+        pub mod prepare {
+            pub mod key_args;
+            pub mod ceremony {
+                pub mod args;
+            }
+            pub mod election {
+                pub mod args;
+            }
+        }
+        pub mod record {
+            pub mod args;
+            pub mod day_args;
+            pub mod governance_args;
+            pub mod legal_args;
+            pub mod signing_args;
+        }
+        pub mod registry {
+            pub mod args;
+        }
+        pub mod results {
+            pub mod args;
+            pub mod protocols {
+                pub mod args;
+            }
+        }
+        pub mod station {
+            pub mod args;
+        }
+        pub mod verify {
+            pub mod args;
+        }
+    }
+    pub(crate) use commands::args::Arguments;
+}
+// The argument files refer to each other as `crate::commands` and `crate::support`.
+use tamga::{commands, support};
 
 #[allow(dead_code, reason = "only the parser is used")]
-#[path = "../../node/src/arguments.rs"]
+#[path = "../../node/src/bin/tamga-node/arguments.rs"]
 mod tamga_node_arguments;
 
 #[path = "manual/sources.rs"]

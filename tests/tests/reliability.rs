@@ -3,6 +3,8 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod layout;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -79,11 +81,12 @@ fn a_test_that_does_not_exist_is_missed() {
 fn every_file_of_tests_is_compiled() {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let manifest = std::fs::read_to_string(here.join("Cargo.toml")).unwrap();
-    let stories = std::fs::read_to_string(here.join("tests/stories.rs")).unwrap();
+    let read = |file: &str| std::fs::read_to_string(here.join(file)).unwrap();
+    let roots = read("tests/stories.rs") + &read("tests/reliability.rs");
     for entry in std::fs::read_dir(here.join("tests")).unwrap() {
         let name = entry.unwrap().file_name().into_string().unwrap();
         let Some(name) = name.strip_suffix(".rs") else { continue };
-        let known = manifest.contains(&format!("name = \"{name}\"")) || stories.contains(&format!("mod {name};"));
+        let known = manifest.contains(&format!("name = \"{name}\"")) || roots.contains(&format!("mod {name};"));
         assert!(known, "tests/stories.rs has no `mod {name};`: its tests never run");
     }
 }

@@ -20,7 +20,7 @@ use tamga_ledger::tree::TreeHead;
 use tamga_tests::copy::Copy;
 use tamga_tests::day::visits;
 use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
-use tamga_tests::station::{Closing, Sums};
+use tamga_tests::station::{ClosingRecords, Sums};
 use tamga_tests::world::STATIONS;
 use tamga_tests::{Plan, Rehearsal, http};
 
@@ -57,7 +57,8 @@ impl Story {
     async fn count(&mut self) -> Vec<Vec<u64>> {
         let world = Arc::clone(&self.rehearsal.world);
         let mut sums = Sums::default();
-        let closings: Vec<Closing> = STATIONS.iter().map(|(station, _)| world.close(*station, &mut sums)).collect();
+        let closings: Vec<ClosingRecords> =
+            STATIONS.iter().map(|(station, _)| world.close(*station, &mut sums)).collect();
         let mut own = vec![vec![0_u64; 5]; 2];
         for (closing, (_, constituency)) in closings.iter().zip(STATIONS) {
             self.submit(closing.batch.clone()).await;

@@ -285,8 +285,8 @@ impl CrowdState {
         };
         // Read the clock after the answer, so that the recorded end is never too early.
         let ended = judged.is_some().then(|| self.instant());
-        let outcome_seen = judged.as_ref().map(outcome_seen);
-        let span = Span { began, ended, act: Act::Identify(record, outcome_seen) };
+        let admission = judged.as_ref().map(to_answer);
+        let span = Span { began, ended, act: Act::Identify(record, admission) };
         let took = self.began.elapsed().saturating_sub(at);
         let leaf = judged.as_ref().map(|judged| judged.leaf.get());
         let mut files = self.files();
