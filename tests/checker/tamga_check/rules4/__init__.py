@@ -3,8 +3,8 @@
 | module | page under docs/reference |
 |---|---|
 | `state`, `judge` | what version 4 adds to the state, and which function judges each kind |
-| `choices`, `definition`, `keys`, `tables`, `acts` | definition-v4.md |
-| `units`, `capacity`, `protocols`, `seals`, `stubs`, `acts` | units-v4.md |
+| `choices`, `definition`, `keys`, `tables`, `acts` | RULES.md §5, §6, §11b, §14 |
+| `units`, `capacity`, `protocols`, `seals`, `stubs`, `acts` | RULES.md §1 to §3a, §8 to §11d, §13, §14 |
 | `holders`, `proofs`, `sets`, `releases` | remote-totals.md |
 | `results`, `outcomes` | certain-results.md |
 """
