@@ -27,6 +27,7 @@ class Report:
     def __init__(self):
         self.findings, self.entries, self.withheld, self.stubs = [], 0, 0, 0
         self.organisations = []
+        self.state = None
         # Identifications that came with their confidential body, and the leaves of those that did not.
         self.bodies = 0
         self.without_body: list[int] = []
@@ -194,11 +195,21 @@ def audit(folder, pinned):
         if known != in_force:
             first = min(set(known) ^ set(in_force))
             report.find(207, first, "the policies are not those that the ledger puts in force")
-    if b3("tamga 2025 election id v1", Entry(entries[0]).signed[0]) != pinned:
+    if election_id(entries[0]) != pinned:
         report.find(206, 0, "the copy does not begin with the pinned genesis record")
     report.findings.sort(key=lambda one: size if one[1] is None else one[1])
     report.entries, report.withheld = size, state.withheld
+    report.state = state
     return report
+
+
+def election_id(first_entry):
+    """Returns the digest of the entry's record, or None if the entry is malformed or a stub."""
+    try:
+        signed = Entry(first_entry).signed
+    except Fault:
+        return None
+    return signed and b3("tamga 2025 election id v1", signed[0])
 
 
 def one_leaf(report, state, leaf, data, body):
