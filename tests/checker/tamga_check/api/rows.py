@@ -1,0 +1,165 @@
+"""Turns an audited ledger's state into flat dicts, which `pandas.DataFrame` and `csv.DictWriter` accept."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Literal, TypedDict
+
+from ..hidden.context import UnitId
+from ..rules import Judge, legal
+from ..rules.coverage import HAND, MACHINE
+from ..rules.tally import counts_of
+from ..rules4 import Judge4, outcomes, results
+
+Choice = Literal["candidate", "against-all", "invalid"]
+
+
+class ResultRow(TypedDict):
+    """The total of one ballot position in one constituency."""
+
+    constituency: int
+    position: int
+    choice: Choice
+    name_ky: str | None
+    name_ru: str | None
+    votes: int
+    machine_votes: int
+    elected: bool
+    advancing: bool | None
+
+
+class ConstituencyRow(TypedDict):
+    """A constituency's outcome. `missing` and `excess` are `None` before rules version 4."""
+
+    constituency: int
+    title_ky: str
+    title_ru: str
+    title_en: str
+    seats: int
+    outcome: str
+    ballots: int
+    missing: int | None
+    excess: int | None
+
+
+class UnitRow(TypedDict):
+    """The hand count of one ballot position in one unit."""
+
+    constituency: int
+    station: int
+    unit: int
+    position: int
+    votes: int
+    protocol_entry: int
+
+
+@dataclass
+class _Result:
+    votes: list[int]
+    machine_votes: list[int]
+    outcome: str
+    elected: list[int]
+    advancing: list[int] | None = None
+    missing: int | None = None
+    excess: int | None = None
+
+
+def list_results(state: Judge) -> list[ResultRow]:
+    rows: list[ResultRow] = []
+    for number, _, _, candidates in state.constituencies:
+        result = _compute_result(state, number)
+        choices: list[tuple[Choice, str | None, str | None]] = [("candidate", ky, ru) for _, ky, ru, _ in candidates]
+        choices += [("against-all", None, None), ("invalid", None, None)]
+        for position, (choice, name_ky, name_ru) in enumerate(choices, 1):
+            row = ResultRow(
+                constituency=number,
+                position=position,
+                choice=choice,
+                name_ky=name_ky,
+                name_ru=name_ru,
+                votes=result.votes[position - 1],
+                machine_votes=result.machine_votes[position - 1],
+                elected=position in result.elected,
+                advancing=None if result.advancing is None else position in result.advancing,
+            )
+            rows.append(row)
+    return rows
+
+
+def list_constituencies(state: Judge) -> list[ConstituencyRow]:
+    rows = []
+    for number, (title_ky, title_ru, title_en), seats, _ in state.constituencies:
+        result = _compute_result(state, number)
+        row = ConstituencyRow(
+            constituency=number,
+            title_ky=title_ky,
+            title_ru=title_ru,
+            title_en=title_en,
+            seats=seats,
+            outcome=result.outcome,
+            ballots=sum(result.votes),
+            missing=result.missing,
+            excess=result.excess,
+        )
+        rows.append(row)
+    return rows
+
+
+def list_unit_results(state: Judge) -> list[UnitRow]:
+    annulled = legal.annulled_units(state, state.time)
+    return [
+        UnitRow(
+            constituency=state.home(station),
+            station=station,
+            unit=unit,
+            position=position,
+            votes=votes,
+            protocol_entry=entry,
+        )
+        for (station, unit), entry, counts in sorted(_find_usable_counts(state))
+        if (station, unit) not in annulled
+        for position, votes in enumerate(counts, 1)
+    ]
+
+
+def _find_usable_counts(state: Judge) -> Iterator[tuple[UnitId, int, list[int]]]:
+    """Yields the unit, entry number and published counts of each usable hand protocol, even in annulled units."""
+    if isinstance(state, Judge4):
+        protocols = results.list_usable_protocols(state, state.time)
+    else:
+        in_force = {unit_id: unit.protocols.get(HAND) for unit_id, unit in state.units.items()}
+        protocols = {unit_id: hand for unit_id, hand in in_force.items() if hand and not hand["blocked"]}
+    for unit_id, protocol in protocols.items():
+        yield unit_id, protocol["leaf"], protocol["counts"]
+
+
+def _compute_result(state: Judge, number: int) -> _Result:
+    if not isinstance(state, Judge4):
+        return _compute_result_before_version_4(state, number)
+    count = results.count_constituency(state, number, state.time)
+    outcome = outcomes.find_outcome(state, number, count, state.time)
+    return _Result(
+        votes=count.votes,
+        machine_votes=results.count_machine_votes(state, number, state.time),
+        outcome=outcome.name,
+        elected=outcome.elected,
+        advancing=outcome.advancing,
+        missing=count.missing,
+        excess=count.excess,
+    )
+
+
+def _compute_result_before_version_4(state: Judge, number: int) -> _Result:
+    constituency = state.constituency(number)
+    elected, tied = legal.seats(state, number, state.time)
+    if legal.of_constituency(state, legal.ANNUL, number, state.time):
+        outcome = "annulled"
+    elif elected is not None:
+        outcome = "elected"
+    else:
+        outcome = "tied" if tied else "undecided"
+    return _Result(
+        votes=counts_of(state, constituency, HAND, state.time),
+        machine_votes=counts_of(state, constituency, MACHINE, state.time),
+        outcome=outcome,
+        elected=elected or [],
+    )

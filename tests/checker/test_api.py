@@ -1,0 +1,221 @@
+"""Tests `tamga_check.api` on committed data. The expected figures all come from the Rust implementation."""
+
+import json
+import pickle
+import shutil
+import tempfile
+import unittest
+from base64 import b64encode
+from collections import Counter
+from pathlib import Path
+from typing import Any
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from tamga_check import cbor
+from tamga_check.api import AuditedLedger, AuditError, Election, ReceiptError, VerificationError, WrongElectionError
+from tamga_check.archive import tile_path
+from tamga_check.history import Trust
+from tamga_check.note import COSIGNER, LOG, Key
+from tamga_check.trees import BOTH, root_of
+
+ROOT = Path(__file__).resolve().parents[2]
+COPY = ROOT / "client/tests/data/one-small-box"
+# Written by `tamga prove COPY --leaf 17`.
+RECEIPT = ROOT / "tests/checker/example/receipt.tamga"
+DIGEST = "00edeb67fcb0fe401b6d968994075f76404848f9191399648a417a8e433f4f7e"
+ENTRIES = "tile/entries/000.p/18"
+
+
+def load_vectors(name: str) -> Any:
+    return json.loads((ROOT / "ledger/tests/vectors/json" / name).read_text(encoding="utf-8"))
+
+
+def flip_bit(data: bytes, offset: int) -> bytes:
+    changed = bytearray(data)
+    changed[offset] ^= 1
+    return bytes(changed)
+
+
+def sign_checkpoint(origin: str, size: int, roots: list[bytes]) -> str:
+    """Signs with the test election's keys, which `tamga_test_election::key` derives from small numbers."""
+    text = f"{origin}\n{size}\n{b64encode(roots[0]).decode()}\nblake3 {b64encode(roots[1]).decode()}\n"
+    time_s = 1_764_489_700
+    signers = [(origin, LOG, 4001, "", b"")]
+    for node in range(1, 5):
+        header = f"cosignature/v1\ntime {time_s}\n"
+        signers.append((f"node{node}.example/cosigner", COSIGNER, 2000 + node, header, time_s.to_bytes(8)))
+    note = text + "\n"
+    for name, kind, seed, header, timestamp in signers:
+        secret = Ed25519PrivateKey.from_private_bytes(seed.to_bytes(4) + bytes(27) + b"\1")
+        key = Key(name, kind, secret.public_key().public_bytes_raw())
+        note += f"\u2014 {name} {b64encode(key.hash + timestamp + secret.sign((header + text).encode())).decode()}\n"
+    return note
+
+
+def write_copy(folder: Path, digest: str, entries: list[bytes]) -> None:
+    """Publishes a test election's entries as a copy without confidential bodies."""
+    files = {"genesis": entries[0]}
+
+    def add_tiles(kind: str, items: list[bytes]) -> None:
+        for first in range(0, len(items), 256):
+            tile = items[first : first + 256]
+            files[tile_path(kind, first // 256, len(tile))] = b"".join(tile)
+
+    add_tiles("tile/entries", [len(entry).to_bytes(2) + entry for entry in entries])
+    roots = []
+    tree: Any
+    for tree, prefix in zip(BOTH, ("tile", "blake3/tile"), strict=True):
+        leaves = [tree.leaf(entry) for entry in entries]
+        add_tiles(f"{prefix}/0", leaves)
+        add_tiles(f"{prefix}/1", [root_of(tree, leaves[end - 256 : end]) for end in range(256, len(leaves) + 1, 256)])
+        roots.append(root_of(tree, leaves))
+    origin = Trust(entries[0], bytes.fromhex(digest)).origin
+    files["checkpoint"] = sign_checkpoint(origin, len(entries), roots).encode()
+    for path, data in files.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_bytes(data)
+
+
+class Receipts(unittest.TestCase):
+    def test_a_receipt_reports_what_tamga_verify_reports(self) -> None:
+        receipt = Election(DIGEST).verify_receipt(RECEIPT)
+        self.assertEqual(receipt.record_id, "e6d458f11e95cc7a5a1b5509505da89996c830119f8725565c92389a9f4419c6")
+        self.assertEqual((receipt.entry, receipt.verdict, receipt.checkpoint_size), (17, "flagged", 18))
+        self.assertEqual(receipt.time.isoformat(), "2026-12-26T13:09:41.977000+00:00")
+        self.assertEqual(receipt.cosigners, ("cec", "university", "observers"))
+
+    def test_receipts_are_judged_as_in_the_vectors(self) -> None:
+        ledger = load_vectors("ledger.json")
+        vectors = load_vectors("checkpoints.json")
+        genesis = bytes.fromhex(ledger["entries"][0]["entry"])
+        history = bytes.fromhex(vectors["histories"][0]["history"])
+        cases = [(case, bytes.fromhex(case["bundle"])) for case in vectors["bundles"]]
+        for case in vectors["receipts"]:
+            cases.append((case, cbor.encode([2, genesis, bytes.fromhex(case["receipt"]), history])))
+        election = Election(ledger["election_id"])
+        for case, data in cases:
+            with self.subTest(case["what"]):
+                if case["accepted"]:
+                    receipt = election.verify_receipt(data)
+                    self.assertEqual(receipt.record_id, ledger["entries"][receipt.entry]["record_id"])
+                else:
+                    self.assertRaises(VerificationError, election.verify_receipt, data)
+
+    def test_a_tampered_entry_is_refused(self) -> None:
+        bundle = cbor.decode(RECEIPT.read_bytes())
+        proof = cbor.decode(bundle[2])
+        proof[2] = flip_bit(proof[2], 200)
+        bundle[2] = cbor.encode(proof)
+        with self.assertRaisesRegex(ReceiptError, "another root"):
+            Election(DIGEST).verify_receipt(cbor.encode(bundle))
+
+    def test_other_files_are_refused(self) -> None:
+        for data in (b"", b"%PDF-1.7", RECEIPT.read_bytes()[:-1]):
+            with self.assertRaisesRegex(ReceiptError, "not a receipt"):
+                Election(DIGEST).verify_receipt(data)
+
+
+class Pinning(unittest.TestCase):
+    def test_a_digest_can_be_typed_as_the_gazette_prints_it(self) -> None:
+        printed = " ".join(DIGEST[first : first + 4] for first in range(0, 64, 4)).upper()
+        self.assertEqual(Election(printed).genesis_digest, DIGEST)
+
+    def test_a_malformed_digest_is_refused(self) -> None:
+        for digest in ("", DIGEST[2:], DIGEST + "00", "g" + DIGEST[1:]):
+            self.assertRaisesRegex(ValueError, "64 hexadecimal digits", Election, digest)
+
+    def test_a_wrong_digest_is_refused(self) -> None:
+        election = Election("1" + DIGEST[1:])
+        self.assertRaises(WrongElectionError, election.audit, COPY)
+        self.assertRaises(WrongElectionError, election.verify_receipt, RECEIPT)
+
+
+class Audits(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory())) / "copy"
+
+    def audit_vectors(self, vectors: Any) -> AuditedLedger:
+        write_copy(self.folder, vectors["election_id"], [bytes.fromhex(case["entry"]) for case in vectors["entries"]])
+        return Election(vectors["election_id"]).audit(self.folder)
+
+    def test_rows_match_tamga_results(self) -> None:
+        ledger = Election(DIGEST).audit(COPY)
+        rows = ledger.results()
+        self.assertEqual([row["votes"] for row in rows], [1031, 862, 708, 558, 404, 304, 104, 50, 25, 15])
+        self.assertEqual([row["choice"] for row in rows], ["candidate"] * 8 + ["against-all", "invalid"])
+        self.assertFalse(any(row["elected"] for row in rows))
+        self.assertEqual([(row["outcome"], row["ballots"]) for row in ledger.constituencies()], [("undecided", 4061)])
+        self.assertEqual(sum(row["votes"] for row in ledger.unit_results()), 4061)
+        self.assertEqual((ledger.rules_version, ledger.results_sealed), (3, False))
+
+    def test_version_4_rows_match_the_vectors(self) -> None:
+        vectors = load_vectors("version4.json")
+        ledger = self.audit_vectors(vectors)
+        self.assertEqual((ledger.rules_version, ledger.results_sealed), (4, True))
+        self.assertGreater(ledger.unchecked_verdicts, 0)
+        shown: Counter[tuple[int, int]] = Counter()
+        for unit in ledger.unit_results():
+            shown[unit["constituency"], unit["position"]] += unit["votes"]
+        for summary, expected in zip(ledger.constituencies(), vectors["certain_results"], strict=True):
+            rows = [row for row in ledger.results() if row["constituency"] == expected["constituency"]]
+            self.assertEqual([row["votes"] for row in rows], expected["counts"])
+            elected = {candidate["position"] for candidate in expected["elected"]}
+            self.assertEqual({row["position"] for row in rows if row["elected"]}, elected)
+            hidden = [row["votes"] - shown[row["constituency"], row["position"]] for row in rows]
+            self.assertEqual(hidden, expected["remote_counts"])
+            self.assertEqual(summary["outcome"], expected["outcome"])
+            self.assertEqual(summary["missing"], expected["bound"]["missing"])
+            self.assertEqual(summary["excess"], expected["bound"]["excess"])
+
+    def test_majority_rows_match_the_vectors(self) -> None:
+        vectors = load_vectors("majority.json")
+        results = self.audit_vectors(vectors).results()
+        for number, machine, hand in cbor.decode(bytes.fromhex(vectors["tally"])):
+            rows = [row for row in results if row["constituency"] == number]
+            self.assertEqual([row["machine_votes"] for row in rows], machine)
+            self.assertEqual([row["votes"] for row in rows], hand)
+
+    def test_a_false_verdict_is_refused_even_if_every_organisation_signed_it(self) -> None:
+        vectors = load_vectors("majority.json")
+        last = vectors["entries"][-1]
+        entry = cbor.decode(bytes.fromhex(last["entry"]))
+        entry[2:5] = [2, 100, []]
+        last["entry"] = cbor.encode(entry).hex()
+        with self.assertRaises(AuditError) as caught:
+            self.audit_vectors(vectors)
+        self.assertEqual([finding[:2] for finding in caught.exception.findings], [(105, last["leaf"])])
+
+    def test_a_tampered_copy_is_refused(self) -> None:
+        cases = [
+            (ENTRIES, -200, "finding 302 at entry 17"),
+            # The first entry no longer decodes.
+            (ENTRIES, 2, "finding 302 at entry 0"),
+            ("checkpoint", 50, "finding 201"),
+            ("checkpoints/8", 50, "finding 201"),
+            ("blake3/tile/0/000.p/18", 0, "finding 301"),
+            ("history", 0, "policy history is invalid"),
+        ]
+        for path, offset, message in cases:
+            with self.subTest(path=path, offset=offset):
+                shutil.copytree(COPY, self.folder, dirs_exist_ok=True)
+                (self.folder / path).write_bytes(flip_bit((COPY / path).read_bytes(), offset))
+                with self.assertRaisesRegex(AuditError, message) as caught:
+                    Election(DIGEST).audit(self.folder)
+                # Worker processes pass exceptions on by pickling them.
+                self.assertEqual(str(pickle.loads(pickle.dumps(caught.exception))), str(caught.exception))
+
+    def test_an_incomplete_copy_is_refused(self) -> None:
+        self.assertRaises(FileNotFoundError, Election(DIGEST).audit, self.folder)
+        shutil.copytree(COPY, self.folder)
+        (self.folder / ENTRIES).unlink()
+        self.assertRaisesRegex(AuditError, "finding 205", Election(DIGEST).audit, self.folder)
+
+    def test_results_do_not_depend_on_the_files_after_the_audit(self) -> None:
+        shutil.copytree(COPY, self.folder)
+        ledger = Election(DIGEST).audit(self.folder)
+        shutil.rmtree(self.folder)
+        self.assertEqual(ledger.results()[0]["votes"], 1031)
+
+
+if __name__ == "__main__":
+    unittest.main()
