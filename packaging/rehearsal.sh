@@ -1,10 +1,11 @@
 #!/bin/sh
-# Founds a small rehearsal election of three organisations on this machine, runs its nodes, and audits what they publish.
-# Everything is made by the installed programs, in a new folder. Ports 7001 to 7003, 8001 to 8003, 9001 to 9003 on loopback.
+# Founds a small rehearsal election with three organisations on this machine, runs its nodes, and audits what they
+# publish. It uses the installed programs and works in a new folder. The nodes listen on loopback ports 7001 to 7003,
+# 8001 to 8003 and 9001 to 9003.
 #
-#   rehearsal.sh FOLDER [DEFINITION]        DEFINITION: an election's folder; a small example for today if it is not stated
+#   rehearsal.sh FOLDER [DEFINITION]        DEFINITION is an election's folder (default: a small example, dated today)
 #
-# With KEEP=1 the nodes go on running, and their addresses are printed.
+# With KEEP=1, the nodes keep running and their addresses are printed.
 set -eu
 folder=${1:?"usage: rehearsal.sh FOLDER [DEFINITION]"}
 definition=${2:+$(readlink -f "$2")}
@@ -44,13 +45,13 @@ until tamga-node doctor --config cec/node.toml >doctor.log 2>&1; do
 done
 cat doctor.log
 
-echo "== the definition gets into the ledger, and a copy is audited"
+echo "== the definition is submitted, and a copy is audited"
 tamga election submit http://127.0.0.1:8001 founding/election --key cec/organisation/record.key --records definition.records
 tamga download http://127.0.0.1:8002 copy >download.log
 tamga audit copy
 
 if [ "${KEEP:-}" = 1 ]; then
     trap - EXIT
-    echo "The nodes go on. Stop them with: kill $nodes"
+    echo "The nodes are still running. Stop them with: kill $nodes"
     echo "In a browser: http://127.0.0.1:8001"
 fi

@@ -3,7 +3,7 @@ rule_files: [tamga.rules.yml]
 evaluation_interval: 15s
 tests:
   - interval: 1m
-    name: a node that is well alerts nobody
+    name: a healthy node raises no alerts
     input_series:
       - {series: 'tamga_ready{instance="a"}', values: "1x60"}
       - {series: 'tamga_applied_size{instance="a"}', values: "10+10x60"}
@@ -20,7 +20,7 @@ tests:
       - {eval_time: 30m, alertname: TamgaClockOff, exp_alerts: []}
       - {eval_time: 90m, alertname: TamgaEvidence, exp_alerts: []}
   - interval: 15s
-    name: a node that fails at each start, and is started again, is missed
+    name: a node in a crash loop raises an alert
     input_series:
       - {series: 'up{job="tamga",instance="a"}', values: "1 1 0 1 0 0 1 0 1 1 0 0 0 1 0 1 1 0 1"}
       - series: 'tamga_ready{job="tamga",instance="a"}'
@@ -33,10 +33,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: tamga, instance: a}
             exp_annotations:
-              summary: "a takes no records"
-              description: "Run `tamga-node doctor` on it; /readyz or its log has the reason."
+              summary: "a  is not accepting records"
+              description: "Run `tamga-node doctor` on it. /readyz or its log gives the reason."
   - interval: 1m
-    name: an organisation is away, and nothing is published
+    name: an organisation is offline, and nothing is published
     input_series:
       - {series: 'tamga_applied_size{instance="a"}', values: "10x60"}
       - {series: 'tamga_published_size{instance="a"}', values: "9x60"}
@@ -47,17 +47,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: "Records wait for publication since five minutes"
+              summary: "Records have been waiting for publication for five minutes"
               description: "tamga_cosigner_missing_since_seconds names the organisations whose signature is missing."
       - eval_time: 20m
         alertname: TamgaCosignerMissing
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, organisation: cec}
             exp_annotations:
-              summary: "cec has signed nothing for five minutes"
+              summary: "cec has not cosigned for five minutes"
               description: "Ask the operator of that organisation's node to run `tamga-node doctor`."
   - interval: 1m
-    name: the disk is full tomorrow
+    name: the disk will be full tomorrow
     input_series:
       - {series: 'tamga_disk_full_in_seconds{instance="a"}', values: "86400x60"}
     alert_rule_test:
@@ -66,5 +66,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: "The disk of a is full soon"
-              description: "Make room, or move data_dir to a larger disk while the node is stopped."
+              summary: "The disk of a will soon be full"
+              description: "Free up disk space, or stop the node and move data_dir to a larger disk."
