@@ -1,4 +1,4 @@
-//! The interface for getting the registry's attestation that a voter is present, from a server ([`super::line`]) or
+//! The interface for getting the registry's attestation that a voter is present, from a server ([`super::connection`]) or
 //! from a country's own system.
 
 use std::pin::Pin;

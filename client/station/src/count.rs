@@ -22,10 +22,10 @@ mod signing;
 
 pub use attachments::ProofStatus;
 
-use super::book::{Day, Progress};
 use super::desk::Desk;
 use super::error::DeskError;
-use super::meaning::{Meaning, meaning};
+use super::journal::{Day, Progress};
+use super::known_lines::{Meaning, meaning};
 use super::sheet::{Field, Figures, Sheet};
 use attachments::Attachment;
 use minicbor::{Decode, Encode};
@@ -336,7 +336,7 @@ impl Desk {
 
 #[cfg(test)]
 mod tests {
-    use super::super::book::{Report, Visit};
+    use super::super::journal::{Report, Visit};
     use super::*;
     use tamga_ledger::ids::RollLeaf;
     use tamga_ledger::record::Title;

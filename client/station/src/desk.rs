@@ -9,12 +9,12 @@ mod identify;
 mod reports;
 
 use super::attestor::Attestor;
-use super::book::{Book, Day, Progress};
+use super::ballots::Announced;
 use super::count::Count;
 use super::error::DeskError;
-use super::handing::Announced;
+use super::journal::{Book, Day, Progress};
 use super::ledger_facts::LedgerFacts;
-use super::pack::StationPack;
+use super::voter_list::StationPack;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::io;

@@ -12,18 +12,18 @@
 //! | `error` | [`DeskError`]: why a desk fails; [`Reported`]: the outcome of a report |
 //! | `answer` | [`Answer`]: what to do with the voter, in three languages |
 //! | `attestor` | [`Attestor`]: gets the registry's attestation for a voter who is present |
-//! | `pack` | [`StationPack`]: the offline voter list (a "pack"), encrypted for one device |
-//! | `signed_pack` | [`PackFile`]: the registry's signature on that list |
+//! | `voter_list` | [`StationPack`]: the offline voter list (a "pack"), encrypted for one device |
+//! | `voter_list_file` | [`PackFile`]: the registry's signature on that list |
 //! | `card` | [`StationCard`]: a device's public details, for the registry |
-//! | [`mod@line`] | the client and server for the registry, over mutual TLS |
-//! | `book` | the station journal, encrypted on disk |
-//! | `handing` | tracks who has received a ballot, and who left without one |
+//! | [`connection`] | the client and server for the registry, over mutual TLS |
+//! | `journal` | the station journal, encrypted on disk |
+//! | `ballots` | tracks who has received a ballot, and who left without one |
 //! | `unanswered` | identifications that were in flight when the connection failed |
-//! | `elsewhere` | reads the unit's records that were not signed on this machine |
+//! | `catch_up` | reads the unit's records that were not signed on this machine |
 //! | `ledger_facts` | reads the holders and the legal acts (rules version 4) |
 //! | `setup` | units without a scanner, failed scanners and unused mobile boxes (rules version 4) |
-//! | `numbers` | lets a station's machines choose sequence numbers without coordinating |
-//! | `meaning` | recognises the form lines that the station can fill in itself |
+//! | `sequence_numbers` | lets a station's machines choose sequence numbers without coordinating |
+//! | `known_lines` | recognises the form lines that the station can fill in itself |
 //! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
 //! | `count` | [`Count`]: the hand count, entered twice, reconciled, signed and sent |
 //! | `pages` | the browser interface, and the API for devices on this machine |
@@ -33,37 +33,40 @@
 
 mod answer;
 mod attestor;
-mod book;
+mod ballots;
 mod card;
+mod catch_up;
+pub mod connection;
 mod count;
 mod desk;
-mod elsewhere;
 mod error;
-mod handing;
+mod journal;
+mod known_lines;
 mod ledger_facts;
-pub mod line;
-mod meaning;
-mod numbers;
-mod pack;
 pub mod pages;
+mod sequence_numbers;
 mod setup;
 mod sheet;
-mod signed_pack;
 mod unanswered;
+mod voter_list;
+mod voter_list_file;
 
 use tamga_author::author::time_in_words;
 
 pub use answer::Answer;
+#[doc(hidden)]
+pub use connection as line;
+
 pub use attestor::{Asking, Attested, Attesting, Attestor, LocalRegistry};
-pub use book::{Conflict, Day, Elsewhere, Progress, Report, Visit};
 pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
 pub use count::{Count, ProofStatus, Typed};
 pub use desk::{DELIVER_EVERY, Desk, DeskPlan, Listed, PATIENCE, RECEIPT_WITHIN};
 pub use error::{DeskError, Reported};
-pub use pack::{PACK_BYTES_MAX, PackError, StationPack};
+pub use journal::{Conflict, Day, Elsewhere, Progress, Report, Visit};
 pub use sheet::{Field, Figures, Remark, Sheet};
-pub use signed_pack::PackFile;
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};
+pub use voter_list::{PACK_BYTES_MAX, PackError, StationPack};
+pub use voter_list_file::PackFile;
 
 /// Formats a local time of day, such as `10:12`, for contexts in which the date is obvious.
 fn hour(at_ms: u64) -> String {

@@ -2,10 +2,10 @@
 //!
 //! UnitSetup records are kept among the journal's reports, whether they were signed here or elsewhere.
 
-use super::book::{Day, Report};
+use super::ballots::ToSign;
 use super::desk::Desk;
 use super::error::{DeskError, Reported};
-use super::handing::ToSign;
+use super::journal::{Day, Report};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Body as _, Kind, Setup, UnitSetup};
 use tamga_ledger::record::{Record, Scope, UnitId};

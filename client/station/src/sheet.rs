@@ -1,6 +1,6 @@
 //! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
 
-use super::meaning::meaning;
+use super::known_lines::meaning;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 use tamga_author::counting::CountsByConstituency;

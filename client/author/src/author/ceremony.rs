@@ -11,8 +11,8 @@
 //! A [`Review`] is the summary that a person reads before signing. It is built from the draft's bytes, and only if the
 //! draft matches the reviewer's own cards and definition parts.
 
+mod description;
 mod error;
-mod words;
 
 pub use error::CeremonyError;
 
@@ -196,9 +196,9 @@ pub fn review(
         real: election.real != 0,
         quorum,
         organisations: election.organisations.iter().map(fingerprint).collect(),
-        lines: words::in_words(election, &definition, quorum, Language::En),
+        lines: description::in_words(election, &definition, quorum, Language::En),
         translated: [Language::Ky, Language::Ru]
-            .map(|language| words::in_words(election, &definition, quorum, language)),
+            .map(|language| description::in_words(election, &definition, quorum, language)),
     })
 }
 

@@ -1,7 +1,7 @@
 //! Consistency checks between a definition's main settings and its lists.
 
-use super::head::Head;
 use super::lists::{Lists, Placed};
+use super::main_file::Head;
 use crate::document::{Problem, Problems, Where};
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};

@@ -9,18 +9,18 @@
 //! |---|---|
 //! | `plan` | [`ElectionPlan`]: settings, lists and forms combined, ready for the ledger |
 //! | `file` | [`ElectionFile`]: the contents of the files |
-//! | `head` | the main file's settings, without the lists |
+//! | `main_file` | the main file's settings, without the lists |
 //! | `law`, `law_values` | the legal choices of rules version 4, and their spelling |
 //! | `extras` | territories, units without a scanner, and the order of registration |
 //! | `version_4` | assembles those into definition parts; warnings about legal choices |
-//! | `law_words` | [`describe_choices`], [`describe_extras`]: the same in plain language |
+//! | `law_description` | [`describe_choices`], [`describe_extras`]: the same in plain language |
 //! | `checks` | consistency checks between the settings and the lists |
-//! | `trial` | a dry run against the ledger's rules, before anyone signs |
+//! | `dry_run` | a dry run against the ledger's rules, before anyone signs |
 //! | `follows` | [`Follows`]: a second round's link to the first |
 //! | `second_round` | [`second_round`]: generates a second round's files from the first round's ledger |
 //! | [`import`] | imports candidates and stations from a spreadsheet |
 //! | `another_day` | [`on_another_day`]: moves a built-in definition to the day of a rehearsal |
-//! | `stated` | [`Stated`]: compares the values that a definition, a plan and a draft share |
+//! | `genesis_values` | [`Stated`]: compares the values that a definition, a plan and a draft share |
 //! | `lists` | constituencies with their candidates; stations, singly or in groups |
 //! | `hours`, `instant` | converts local voting hours to UTC |
 //! | `numbers` | parses ranges such as `1-2492` |
@@ -30,33 +30,34 @@
 
 mod another_day;
 mod checks;
+mod dry_run;
 mod extras;
 mod file;
 mod follows;
 mod form;
-mod head;
+mod genesis_values;
 mod hours;
 pub mod import;
 mod instant;
 mod law;
+mod law_description;
 mod law_values;
-mod law_words;
 mod lists;
+mod main_file;
 mod numbers;
 mod plan;
 mod second_round;
 mod shipped;
 mod sources;
-mod stated;
-mod trial;
 mod version_4;
 
 pub use another_day::{AnotherDay, on_another_day};
 pub use file::{ElectionFile, REHEARSAL_TITLES, Rules};
 pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
+pub use genesis_values::{Contradiction, Figure, Stated};
 pub use hours::Voting;
-pub use law_words::{describe_choices, describe_extras};
+pub use law_description::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
 pub use plan::ElectionPlan;
 pub use second_round::{
@@ -64,5 +65,4 @@ pub use second_round::{
 };
 pub use shipped::{Shipped, ShippedElection, shipped_election, shipped_elections, shipped_form, shipped_forms};
 pub use sources::{Files, Folder};
-pub use stated::{Contradiction, Figure, Stated};
 pub(crate) use version_4::is_rehearsal_form;

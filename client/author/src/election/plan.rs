@@ -2,15 +2,15 @@
 //! ledger would accept them.
 
 use super::checks::{check, notices};
+use super::dry_run::refusal;
 use super::file::ElectionFile;
 use super::follows::Follows;
 use super::form::FormFile;
-use super::head::Head;
 use super::hours::{Hours, Voting};
 use super::lists::Lists;
+use super::main_file::Head;
 use super::shipped::{ELECTION_FILE, shipped_election};
 use super::sources::{Files, text_of};
-use super::trial::refusal;
 use super::version_4::{extra_parts, legal_notices};
 use crate::author::DefinitionPlan;
 use crate::document::{Document, Problem, Problems, Section, Where};

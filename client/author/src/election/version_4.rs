@@ -1,8 +1,8 @@
 //! Assembles the definition parts of rules version 4, and warns about choices that a commission may not intend.
 
 use super::form::FormFile;
-use super::head::Head;
 use super::lists::Lists;
+use super::main_file::Head;
 use super::sources::Files;
 use crate::document::{Problem, Problems, Where};
 use tamga_ledger::codec;

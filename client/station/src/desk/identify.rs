@@ -12,9 +12,9 @@
 use super::{Desk, permission};
 use crate::answer::Answer;
 use crate::attestor::{Asking, Attested};
-use crate::book::{Day, Progress, Visit};
+use crate::ballots::{Announced, Subject};
 use crate::error::DeskError;
-use crate::handing::{Announced, Subject};
+use crate::journal::{Day, Progress, Visit};
 use std::time::Duration;
 use tamga_author::author::{IdentificationFacts, Mode};
 use tamga_author::registry::{PersonalNumber, RegistryError};

@@ -1,10 +1,10 @@
 //! Signs and sends the members' reports, and delivers the records that wait in the spool.
 
 use super::{DELIVER_EVERY, Desk, RECEIPT_WITHIN};
-use crate::book::Report;
+use crate::ballots::ToSign;
 use crate::error::{DeskError, Reported};
-use crate::handing::ToSign;
-use crate::numbers::Lane;
+use crate::journal::Report;
+use crate::sequence_numbers::Lane;
 use std::io;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};

@@ -4,7 +4,7 @@
 //! voter whose answer the clerk is looking at, who need not be the last one that the desk has seen.
 
 use super::Site;
-use crate::handing::Subject;
+use crate::ballots::Subject;
 use crate::{Answer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};

@@ -1,7 +1,7 @@
 //! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
 use super::Site;
-use super::frame::{code_of, language, page};
+use super::layout::{code_of, language, page};
 use super::reports::{Fields, became, correcting, due, figure, name, sign, visitors_label};
 use super::setup;
 use crate::{Conflict, Day, Report, Reported, hour};

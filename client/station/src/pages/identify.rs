@@ -5,7 +5,7 @@
 
 use super::Site;
 use super::answers::{Asker, BallotState, LoggedAnswer};
-use super::frame::{code_of, language, page};
+use super::layout::{code_of, language, page};
 use crate::hour;
 use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};

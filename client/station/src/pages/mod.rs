@@ -3,7 +3,7 @@
 //! | module | purpose |
 //! |---|---|
 //! | `guard` | access control: requires this machine, this run's token, and these pages as the origin |
-//! | `frame` | the layout that all pages share |
+//! | `layout` | the layout that all pages share |
 //! | `identify` | one input field, and the answer in large letters |
 //! | `answers` | the most recent answers, by which pages and devices refer to a voter |
 //! | `day` | the current state of the unit's day |
@@ -20,9 +20,9 @@
 mod answers;
 mod day;
 mod device;
-mod frame;
 mod guard;
 mod identify;
+mod layout;
 mod members;
 mod paper;
 mod proofs;

@@ -1,7 +1,7 @@
 //! Printable fallbacks for when machines fail: the voter list, showing who was admitted, and a blank protocol.
 
 use super::Site;
-use super::frame::{code_of, language, page};
+use super::layout::{code_of, language, page};
 use super::protocol::{groups, sheet};
 use crate::hour;
 use axum::Router;

@@ -2,7 +2,7 @@
 //! then sign it in turn, and it is printed.
 
 use super::Site;
-use super::frame::{code_of, language, page};
+use super::layout::{code_of, language, page};
 use super::{members, proofs};
 use crate::{Count, DeskError, Field, Figures, Reported, Sheet, Typed};
 use axum::extract::{Path, Query, State};

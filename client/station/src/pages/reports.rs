@@ -1,7 +1,7 @@
 //! The forms for the reports that a unit's members can make next, and the signing of those reports.
 
 use super::Site;
-use super::frame::code_of;
+use super::layout::code_of;
 use super::{members, setup};
 use crate::{Day, Reported, hour};
 use maud::{Markup, html};

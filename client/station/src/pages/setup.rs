@@ -2,7 +2,7 @@
 //! and have a form of their own afterwards.
 
 use super::Site;
-use super::frame::code_of;
+use super::layout::code_of;
 use super::members;
 use super::reports::{Fields, became};
 use crate::Reported;

@@ -4,9 +4,9 @@
 //! it until the unit closes. At closing, the members sign that the ballot was not collected, which is also
 //! irreversible.
 
-use super::book::Progress;
 use super::desk::Desk;
 use super::error::{DeskError, Reported};
+use super::journal::Progress;
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::kinds::{IdentificationVoid, Setup, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;

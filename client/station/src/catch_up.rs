@@ -5,9 +5,9 @@
 //! - A node counts the unit's voters. The journal proposes that count to the members, who confirm it by signing.
 
 use super::attestor::Attested;
-use super::book::{Day, Elsewhere, Progress, Report, Visit, named};
 use super::desk::{Desk, PATIENCE, RECEIPT_WITHIN};
 use super::error::DeskError;
+use super::journal::{Day, Elsewhere, Progress, Report, Visit, named};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
